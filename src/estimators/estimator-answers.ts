@@ -1,5 +1,5 @@
 /** The answers of estimators, pipelines and ONNX models, for `predictRows` and `tutti predict`. */
-import { ConfigError, DataError } from '../base/errors.ts'
+import { ConfigError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { type Answers, type Prediction, predictionsOf } from '../nn/inference/prediction.ts'
@@ -29,7 +29,9 @@ export async function estimatorAnswers(model: object, x: object, asValues = fals
   const able = model as Able
   const classes = asValues || !able.classes_?.length ? undefined : able.classes_
   const shares = classes && (await probabilitiesOf(able, x))
-  if (shares) return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
+  // The operators of an ONNX file do not always show that its second output has decision values.
+  if (shares && (!able.hasProbabilities || areProbabilities(shares)))
+    return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
   return plainAnswers(able, x, classes)
 }
 
@@ -47,8 +49,6 @@ async function plainAnswers(able: Able, x: object, classes: Answers['classes']):
 export async function estimatorPredictions(model: object, x: object): Promise<Prediction[]> {
   const able = model as Able
   const answers = await estimatorAnswers(model, x)
-  // The ONNX file of an SVM calls its decision values probabilities.
-  if (able.hasProbabilities && !areProbabilities(answers.values)) return predictionsOf(await plainAnswers(able, x, answers.classes))
   const predictions = predictionsOf(answers)
   if (answers.classes) return predictions
   if ('offset_' in able && able.scoreSamples) {
@@ -61,13 +61,7 @@ export async function estimatorPredictions(model: object, x: object): Promise<Pr
   return predictionsOf({ rows, values: shares, classes: upTo(shares.length / rows), scores: 'probabilities' })
 }
 
-/** @throws {DataError} if a value is NaN, because the class of its row would be arbitrary */
-function areProbabilities(values: ArrayLike<number>): boolean {
-  const all = Array.from(values)
-  if (all.some(Number.isNaN))
-    throw new DataError('predictRows: the ONNX model cannot answer a row — expected probabilities, got NaN (fill its missing values)')
-  return all.every((value) => value > -1e-4 && value < 1 + 1e-4)
-}
+const areProbabilities = (values: Float64Array): boolean => values.every((value) => value > -1e-4 && value < 1 + 1e-4)
 
 /** Undefined if the model has no probabilities, at least with its options, such as a hinge loss. */
 async function probabilitiesOf(model: Able, x: object): Promise<Float64Array | undefined> {

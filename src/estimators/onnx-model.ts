@@ -13,6 +13,7 @@ import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredi
 import { classNames } from './class-names.ts'
 import { estimatorPredictions } from './estimator-answers.ts'
 import { blocksOf, isEmptyList, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
+import { handlesMissing, hasDecisionValues } from './onnx-abilities.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
 import { classesOf, givesPositions } from './onnx-classes.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
@@ -52,6 +53,8 @@ export class OnnxModel {
   readonly classes_: readonly (number | string)[]
   /** Whether the model outputs class probabilities in addition to the predicted class. */
   readonly hasProbabilities: boolean
+  /** Whether the model has a rule for missing values, as the trees of LightGBM and XGBoost do. */
+  readonly acceptsMissing: boolean
   /** The dtype of the predicted values. */
   readonly dtype: 'float32' | 'float64'
   /** Whether the model has one input per column, instead of one input for the whole row. */
@@ -95,9 +98,12 @@ export class OnnxModel {
     withoutMaps(graph)
     const [first, second] = graph.output ?? []
     this.dtype = first?.type?.tensorType?.elemType === floatKind ? 'float32' : 'float64'
-    this.hasProbabilities = this.classes_.length > 0 && second !== undefined && !/^scores_*$/.test(second.name!)
+    const isScores = (output: string): boolean =>
+      /^scores_*$/.test(output) || (model.producerName !== 'tutti' && hasDecisionValues(graph, output))
+    this.hasProbabilities = this.classes_.length > 0 && second !== undefined && !isScores(second.name!)
     this.#outputs = (graph.output ?? []).map((output) => output.name!)
     this.#checks = checksOf(model)
+    this.acceptsMissing = this.#checks.length > 0 ? this.#checks.every((check) => check.allowsMissing) : handlesMissing(graph, this.#names)
     for (const { tensor } of this.#checks) if (!this.#names.includes(tensor)) graph.output!.push({ name: tensor })
     this.#bytes = toBytes()
   }
@@ -151,7 +157,10 @@ export class OnnxModel {
    */
   async predict(rows: Rows | TableRows): Promise<Float64Array> {
     if (isEmptyList(rows)) return new Float64Array(0)
-    const [first] = await this.#run(rows)
+    const [first, scores] = await this.#run(rows)
+    // The class of such a row would be arbitrary.
+    if (this.classes_.length > 0 && (scores?.data as Float32Array | undefined)?.some(Number.isNaN))
+      throw new DataError(`onnx: ${this.name} cannot answer a row — expected scores, got NaN (fill its missing values)`)
     const answers = Array.from(first.data as ArrayLike<number | bigint | string>)
     return Float64Array.from(answers, (answer) => {
       if (typeof answer === 'string') return this.classes_.indexOf(answer)

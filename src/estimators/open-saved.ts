@@ -39,7 +39,9 @@ export async function openSaved(who: string, path: string, { kind, system, ...op
   const asOnnx = async (): Promise<Saved> => ({ kind: 'onnx', model: (await import('./onnx-model.ts')).OnnxModel.read(path) })
   if (kind === 'onnx' || isEstimator(path)) return asOnnx()
   try {
-    return { kind: 'network', model: (await import('../nn/inference/trained-model.ts')).loadModel(path, options) }
+    const model = (await import('../nn/inference/trained-model.ts')).loadModel(path, options)
+    const mayBeTransformer = content === 'converted' && kind === undefined && options.output === undefined
+    return mayBeTransformer && (await hasSeveralValues(model)) ? asOnnx() : { kind: 'network', model }
   } catch (error) {
     if (!(error instanceof DataError) || kind === 'network') throw error
     // Forests and other models of skl2onnx have operators that no network has.
@@ -49,7 +51,13 @@ export async function openSaved(who: string, path: string, { kind, system, ...op
   }
 }
 
-function contentOf(who: string, path: string): 'onnx' | 'estimator' | 'stream' {
+/** A network's values count as the scores of classes. But a converted PCA, scaler or regression has no classes. */
+async function hasSeveralValues(network: TrainedModel): Promise<boolean> {
+  const [{ networkClasses }, { scoresOf }] = await Promise.all([import('../nn/inference/network-answers.ts'), import('../nn/scores.ts')])
+  return networkClasses(network) !== undefined && scoresOf(network.model) === 'scores'
+}
+
+function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' {
   const refuse = (what: string, got: string, fix: string, cause?: unknown): DataError =>
     new DataError(faultText(`${who}: ${path} ${what}`, 'a model as ONNX or safetensors', got, fix), { path }, cause)
   let head: Uint8Array = new Uint8Array(0)
@@ -58,8 +66,9 @@ function contentOf(who: string, path: string): 'onnx' | 'estimator' | 'stream' {
     using file = new RangeFile(path)
     head = file.read([0, Math.min(file.size, 9)])
     if (!startsSafetensors(head)) {
-      if (!Number(decodeFile(path, 'head').irVersion)) throw new RangeError('the file names no version of ONNX')
-      return 'onnx'
+      const { irVersion, producerName } = decodeFile(path, 'head')
+      if (!Number(irVersion)) throw new RangeError('the file names no version of ONNX')
+      return /^(skl2onnx|onnxmltools)$/i.test(producerName ?? '') ? 'converted' : 'onnx'
     }
     const copy = (at: number, into: Uint8Array): void => into.set(file.read([at, at + into.length]))
     metadata = readHeader({ size: file.size, copy, close() {} }, (what) => new DataError(what)).metadata
@@ -68,13 +77,24 @@ function contentOf(who: string, path: string): 'onnx' | 'estimator' | 'stream' {
       throw refuse('cannot be read', String((cause as NodeJS.ErrnoException).code), 'check its permissions', cause)
     // An ONNX file starts with the tag of its version, 8.
     const isModel = head.length === 0 || head[0] === 8 || startsSafetensors(head)
-    if (!isModel) throw refuse('is not a model', 'another format', 'name a run folder, or a file that save has written', cause)
+    if (!isModel) throw refuse('is not a model', ...otherFormat(path, head), cause)
     throw refuse('is damaged', head.length === 0 ? 'an empty file' : 'an incomplete file', 'copy or save it again', cause)
   }
   if (metadata['estimator'] !== undefined) return metadata['estimator'] === streamModelKind ? 'stream' : 'estimator'
   const folder = dirname(path)
   const fix = isPretrained(folder) ? `pass ${folder}` : basename(folder) === 'checkpoint' ? `pass ${dirname(folder)}` : 'use its ONNX file'
   throw refuse('has only the weights of a model', 'tensors without a graph', fix)
+}
+
+/** Names the format of a file that tutti does not read, and the way to a file that it reads. */
+function otherFormat(path: string, head: Uint8Array): [got: string, fix: string] {
+  if (/(\.pth?|\.ckpt|pytorch_model\.bin)$/i.test(path)) return ['a file of PyTorch', 'convert it with torch.onnx.export']
+  const startsPickle = head[0] === 0x80 && head[1] >= 2 && head[1] <= 5
+  if (startsPickle || /\.(pkl|pickle|joblib)(\.\w+)?$/i.test(path))
+    return ['a pickle of Python', 'convert it to ONNX with skl2onnx, or with onnxmltools for LightGBM and XGBoost']
+  if (/^(tree\r?\n|\{"learner|\{L)/.test(String.fromCharCode(...head)))
+    return ['a file of LightGBM or XGBoost', 'convert it to ONNX with onnxmltools']
+  return ['another format', 'name a run folder, or a file that save has written']
 }
 
 /** A safetensors file starts with the length of its JSON header, in eight bytes. */

@@ -42,7 +42,7 @@ describe('models from skl2onnx', () => {
       expect(model.classes_).toEqual(classes)
       const found = Array.from(await model.predict(x.slice(0, 12)))
       expect(typeof classes[0] === 'string' ? found.map((number) => classes[number]) : found).toEqual(answers)
-      expect(model.hasProbabilities).toBe(true)
+      expect(model.hasProbabilities).toBe(probabilities.every((share) => share >= 0 && share <= 1))
       const shares = await model.predictProba(x.slice(0, 12))
       expect(shares).toHaveLength(probabilities.length)
       for (const [i, share] of shares.entries()) expect(share).toBeCloseTo(probabilities[i]!, 4)

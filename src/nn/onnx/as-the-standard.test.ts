@@ -346,3 +346,34 @@ test.each<[string, File]>([
 ])('a file is rejected instead of being misread: %s', (message, given) => {
   expect(() => nn.importOnnx(file({ ...given, integers: { two: [2], first: [0, 0], column: [2, 1] } }))).toThrow(message)
 })
+
+test('Squeeze with empty axes removes all dimensions of size 1', () => {
+  const bytes = file({ inputs: { x: ['N', 1, 4] }, nodes: [['Squeeze', ['x', 'none'], ['y']]], integers: { none: [] } })
+  expect(nn.importOnnx(bytes).model.graph.outputs[0]!.shape).toEqual(['batch', 4])
+})
+
+test.each(['nearest', 'linear', 'cubic'])('a %s Resize that keeps the size copies its input', (mode) =>
+  expectSame({ nodes: [['Resize', ['x', '', 'by'], ['y'], { mode }]], weights: { by: [[4], [1, 1, 1.2, 1.1]] } }, [1, 3, 4]),
+)
+
+/** Adds 0.3, −2.5, 0.003 and 100000 to each row, after a cast. */
+const withCast = (to: number): File => ({
+  nodes: [
+    ['Cast', ['thousandths'], ['a'], { to: 1 }],
+    ['Cast', ['thousand'], ['b'], { to: 1 }],
+    ['Div', ['a', 'b'], ['exact']],
+    ['Cast', ['exact'], ['small'], { to }],
+    ['Cast', ['small'], ['rounded'], { to: 1 }],
+    ['Add', ['x', 'rounded'], ['y']],
+  ],
+  integers: { thousandths: [300, -2500, 3, 1e8], thousand: [1000] },
+  opset: 21,
+})
+
+test.each([17, 18, 19, 20])('a constant is rounded to the float8 type %i', (to) => expectSame(withCast(to), [4]))
+
+test('a constant is rounded to float4, and other rare types are refused', async () => {
+  expect((await read(file(withCast(23)))).slice(0, 4).map((sum, at) => sum - rows[at]!)).toEqual([0.5, -2, 0, 6])
+  expect(() => nn.importOnnx(file(withCast(22)))).toThrow('casts to the element type 22')
+  expect(() => nn.importOnnx(file({ nodes: [['Cast', ['x'], ['y'], { to: 17 }]] }))).toThrow('casts to float8e4m3fn')
+})

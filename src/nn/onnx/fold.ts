@@ -6,6 +6,7 @@ import { gatherings } from './gatherings.ts'
 import { axisOf, type Element, floatTypes, known, knownList, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
+import { requireIntegerType, roundedTo, smallFloats } from './small-floats.ts'
 
 /** Evaluates one node. Omitted inputs are undefined. */
 type Fold = (inputs: readonly (Static | undefined)[], attributes: Attributes, outputs: number) => Static | readonly Static[]
@@ -36,7 +37,7 @@ export const folds: Readonly<Record<string, Fold>> = {
   Not: ([x]) => mapped(need(x), 'bool', (element) => Number(element === 0)),
   Identity: ([x]) => need(x),
   Dropout: ([x]) => need(x),
-  Cast: ([x], attributes) => cast(need(x), attributes.int('to', 1)),
+  Cast: ([x], attributes) => cast(need(x), attributes.int('to', 1), attributes.int('saturate', 1) === 1),
   Shape: ([x], attributes) => {
     const { shape } = need(x)
     const [start, end] = rangeOf(attributes.int('start', 0), attributes.int('end', shape.length), shape.length)
@@ -178,9 +179,9 @@ export function unsqueezed<T>(shape: readonly T[], axes: readonly number[]): (T 
   return Array.from({ length: rank }, (_, d) => (added.has(d) ? 1 : (shape[next++] as T)))
 }
 
-/** Removes these axes, or all dimensions of size 1 if `axes` is undefined. */
+/** Removes these axes, or all dimensions of size 1 if there are no `axes`. */
 export function squeezed<T>(shape: readonly T[], axes: readonly number[] | undefined): T[] {
-  const dropped = axes && new Set(axes.map((axis) => axisOf(axis, shape.length)))
+  const dropped = axes?.length ? new Set(axes.map((axis) => axisOf(axis, shape.length))) : undefined
   return shape.filter((extent, d) => (dropped === undefined ? extent !== 1 : !dropped.has(d)))
 }
 
@@ -302,9 +303,12 @@ function places(extent: number, start: number, end: number, step: number): numbe
   return Array.from({ length: count }, (_, i) => first + i * step)
 }
 
-function cast(source: Static, to: number): Static {
+function cast(source: Static, to: number, saturates: boolean): Static {
+  const small = smallFloats[to]
+  if (small) return mapped(source, 'float32', (element) => roundedTo(small, numberOf(element), saturates))
   if (floatTypes.has(to)) return known('float32', source.shape, source.data)
   if (to === 9) return mapped(source, 'bool', (element) => Number(element !== 0))
+  requireIntegerType(to)
   if (source.dtype !== 'float32') return known('int64', source.shape, source.data)
   return mapped(source, 'int64', (element) => (typeof element === 'number' ? Math.trunc(element) : element))
 }

@@ -19,7 +19,12 @@ export function openEstimator(model: Member | OnnxModel, asked: Asked): Answerin
     ...answering(model, last, asked),
     name: last.constructor.name,
     table: preparation ? { preparation } : {},
-    input: { name: 'x', width: first!.nFeaturesIn_, dtype: first instanceof Transformer ? first.fitted.dtype : first!.exportsAs },
+    input: {
+      name: 'x',
+      width: first!.nFeaturesIn_,
+      dtype: first instanceof Transformer ? first.fitted.dtype : first!.exportsAs,
+      acceptsMissing: 'takes' in last && last.takes === 'codes and gaps',
+    },
   }
 }
 
@@ -29,7 +34,7 @@ function openConverted(model: OnnxModel, asked: Asked): Answering {
     name: model.name,
     table: model.takesColumns ? { preparation: selectColumns(model.columns, true) } : {},
     knowsWords: false,
-    input: { name: model.inputs[0]!.name, width: model.nFeaturesIn_, dtype: 'float64' },
+    input: { name: model.inputs[0]!.name, width: model.nFeaturesIn_, dtype: 'float64', acceptsMissing: model.acceptsMissing },
   }
 }
 

@@ -39,6 +39,8 @@ export interface InputWidth {
   readonly width: number
   /** The element type for reading rows (default: `float32`). */
   readonly dtype?: 'float32' | 'float64'
+  /** Whether an empty field is passed on as NaN (default: false). */
+  readonly acceptsMissing?: boolean
 }
 
 const textFile = /\.(csv|tsv|tab|data|txt|dat)(\.(gz|zst|zip))?$/i
@@ -64,7 +66,7 @@ export async function* rowBlocks(
   const { dtype = 'float32' } = input
   if (await isSeparatedText(path)) {
     const delimiter = options.delimiter ?? (/\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? '\t' : 'auto')
-    if (dtype === 'float64') {
+    if (dtype === 'float64' || input.acceptsMissing) {
       yield* exactBlocks(path, input, { ...options, delimiter, scale: scale ?? 1, shift: shift ?? 0 }, context)
       return
     }
@@ -94,18 +96,19 @@ export async function* rowBlocks(
   }
 }
 
-/** Reads separated text as float64, for numbers that float32 would round. */
+/** Reads separated text with missing values, or with numbers that float32 would round. */
 async function* exactBlocks(
   path: string,
   input: InputWidth,
   { scale = 1, shift = 0, target = 'none', ...options }: RowOptions,
   context: ReadContext,
 ): AsyncGenerator<Rows> {
-  const numbers = { ...options, target, categorical: [], dates: [], missing: 'error', dtype: 'float64' } as const
+  const { dtype = 'float32', acceptsMissing } = input
+  const numbers = { ...options, target, categorical: [], dates: [], missing: acceptsMissing ? 'nan' : 'error', dtype } as const
   try {
     for await (const { rows, features } of csvBlocks(path, numbers, context)) {
       requireWidth(path, features, input)
-      yield { count: rows, values: scaled(features.values, 'float64', scale, shift) }
+      yield { count: rows, values: scaled(features.values, dtype, scale, shift) }
     }
   } catch (error) {
     throw commandFault(error)

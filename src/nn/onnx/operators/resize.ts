@@ -11,6 +11,9 @@ export const resize: Reader = (step) => {
   const x = step.value(0)
   step.attributes.require('mode', 'nearest', step.node.op === 'Resize' ? ['nearest', 'linear', 'cubic'] : ['nearest'])
   const scales = factorsOf(step, x)
+  // ONNX Runtime copies a tensor that keeps its shape, even if the scales are not 1.
+  const keepsShape = x.shape.every((size, d) => (isBatchDim(size) ? scales[d] === 1 : resized(size, scales[d]!) === size))
+  if (keepsShape && step.attributes.string('coordinate_transformation_mode', '') !== 'tf_crop_and_resize') return x
   if (step.attributes.string('mode', 'nearest') !== 'nearest') return interpolated(step, x, scales)
   if (scales.slice(0, 2).some((factor) => factor !== 1) || scales.some((factor) => !Number.isInteger(factor) || factor < 1)) {
     throw step.fault('has unsupported scales', 'integer factors for the spatial dimensions', `[${scales.join(', ')}]`)
