@@ -67,7 +67,9 @@ const silentWaitSeconds = 5
 /** Reads `Retry-After`, in ms. Returns 0 without that header, and Infinity if the wait is too long. A long wait is announced. */
 export function retryAfterMs({ headers, url }: Response): number {
   const text = headers.get('retry-after') ?? ''
-  const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - Date.now()) / 1000)
+  // The clock of the server may differ from ours.
+  const now = Date.parse(headers.get('date') ?? '') || performance.timeOrigin + performance.now()
+  const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - now) / 1000)
   if (seconds > silentWaitSeconds) process.emitWarning(`download: ${new URL(url).host} asks to wait for ${seconds} s`, 'TuttiWarning')
   if (seconds > longestWaitSeconds) return Infinity
   return seconds > 0 ? 1000 * seconds : 0
