@@ -1,4 +1,6 @@
 /** Reads ONNX files without decoding their trees. A decoded tree takes about 2 kB per node, so a large forest would exhaust the memory. */
+import { inMemory } from '../base/files/checksum.ts'
+import { requireIntactOnnx } from '../base/files/onnx-checksum.ts'
 import { type messages, onnx } from '../base/files/onnx-proto.ts'
 
 export type OnnxMessage = InstanceType<typeof onnx.ModelProto>
@@ -17,9 +19,10 @@ export interface OnnxFile {
   toBytes(): Uint8Array
 }
 
-/** @throws {Error} if the bytes are not a protobuf message */
+/** @throws {Error} if the bytes are not a protobuf message; {DataError} if their checksum is wrong */
 export function readOnnx(bytes: Uint8Array): OnnxFile {
   const [graphs, others] = split(bytes, fields.graph)
+  requireIntactOnnx(inMemory(bytes))
   const model = onnx.ModelProto.decode(Buffer.concat(others))
   const operators = new Map<messages.INodeProto, Uint8Array>()
   if (graphs.length > 0) {

@@ -31,7 +31,7 @@ export function exportEstimator(
   }
   if ('values' in found) {
     named(found.values, 'value', found.columns)
-    return onnx.finish(title)
+    return onnx.finishFile(title)
   }
   const [kind, answers] = 'clusters' in found ? ['clusters', found.clusters] : Object.entries(found)[0]
   const [best] = onnx.node('ArgMax', [answers], { axis: 1, keepdims: 0 }, 1) as [string]
@@ -40,7 +40,7 @@ export function exportEstimator(
     onnx.node('Identity', [best], {}, [cluster])
     onnx.output(cluster, ['batch'], 'int64')
     if ('clusters' in found && found.memberships) named(found.memberships.tensor, 'probabilities', found.memberships.columns)
-    return onnx.finish(title)
+    return onnx.finishFile(title)
   }
   const labels = { keys_int64s: classes.map((_, number) => number), values_strings: classes.map(String) }
   const label = onnx.unique('class')
@@ -48,5 +48,5 @@ export function exportEstimator(
   onnx.output(label, ['batch'], 'string')
   if ('votes' in found) named(found.probabilities, 'probabilities', classes.length)
   else named(answers, kind, classes.length)
-  return onnx.finish(title)
+  return onnx.finishFile(title)
 }

@@ -7,7 +7,7 @@ import type { Recipe } from '../systems/shared/recipe.ts'
 import { streamModelKind } from '../nn/inference/is-estimator.ts'
 import { nearestName } from '../base/nearest-name.ts'
 import { kinds, requireOptions, shown } from '../base/option-checks.ts'
-import { decodeSafetensors } from '../base/files/safetensors.ts'
+import { buildFromSafetensors } from '../base/files/safetensors.ts'
 
 interface ModelClass {
   new (...given: never[]): object
@@ -88,7 +88,10 @@ export function build(recipe: Recipe): object {
 
 /** Restores a model from the result of its `toBytes`. @throws {CheckpointError} if the bytes contain no known model */
 export function restore(bytes: Uint8Array, path: string): object {
-  const { estimator, options = '{}' } = decodeSafetensors(bytes, path).metadata
+  return buildFromSafetensors(bytes, path, (metadata) => restoreWith(metadata, bytes, path))
+}
+
+function restoreWith({ estimator, options = '{}' }: Readonly<Record<string, string>>, bytes: Uint8Array, path: string): object {
   if (estimator === streamModelKind)
     throw new CheckpointError(
       `load: ${path} contains the model of a stream — expected an estimator (use tutti predict or StreamModel.load)`,

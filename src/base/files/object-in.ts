@@ -1,7 +1,9 @@
+import { parseJson } from './parse-json.ts'
+
 /** Parses JSON that should be an object or an array. Returns undefined for invalid JSON and other values. */
 export function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
-    const value: unknown = JSON.parse(text)
+    const value = parseJson(text)
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
   } catch {
     return undefined

@@ -3,6 +3,7 @@ import { ConfigError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'
 import { formatBytes } from '../text/format.ts'
 import { isBatchDim, type Shape } from '../memory/shape.ts'
+import { withChecksum } from './onnx-checksum.ts'
 import { OnnxList } from './onnx-list.ts'
 import { onnx } from './onnx-proto.ts'
 
@@ -158,7 +159,12 @@ export class OnnxBuilder {
 
   /** Encodes the file. @throws {ConfigError} if it is too large for ONNX */
   finish(name: string): Uint8Array {
-    return joinOnnx(name, this.encode(name))
+    return joinOnnx(name, this.encode(name).parts)
+  }
+
+  /** Like {@link finish}, with a checksum, for a model that may be saved. */
+  finishFile(name: string): Uint8Array {
+    return joinOnnx(name, withChecksum(this.encode(name).parts))
   }
 
   /**
@@ -196,7 +202,7 @@ export class OnnxBuilder {
 }
 
 /** The bytes of a file without external data. @throws {ConfigError} if it is too large for ONNX */
-export function joinOnnx(name: string, { parts }: EncodedOnnx): Uint8Array {
+export function joinOnnx(name: string, parts: readonly Uint8Array[]): Uint8Array {
   if (sizeOf(parts) <= maximumOnnxBytes) return Buffer.concat(parts)
   throw new ConfigError(
     `onnx: ${name} does not fit in an ONNX file — expected at most ${formatBytes(maximumOnnxBytes)}, got ${formatBytes(sizeOf(parts))} (use a smaller model, or save it as .safetensors)`,

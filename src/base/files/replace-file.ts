@@ -128,6 +128,11 @@ export class Replacement {
     })
   }
 
+  /** Replaces a few bytes that were already written. */
+  protected overwrite(part: Uint8Array, position: number): void {
+    this.#attempt(() => writeSync(this.#file as number, part, 0, part.length, position))
+  }
+
   /**
    * Replaces the target. By default the bytes are on the disk first, because after a power failure the new name must not refer to missing bytes.
    * @param isDurable - False for files that are replaced often and need to survive only the end of this process

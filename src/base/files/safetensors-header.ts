@@ -1,14 +1,13 @@
 /** Finds the tensors in a safetensors file, whatever their element type is. Checkpoints and pretrained models both use it. */
+import { constants } from 'node:buffer'
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { kinds } from '../option-checks.ts'
+import { changedBytes, type ChecksumMark, type ReadableBytes, stateOf } from './checksum.ts'
 import { objectIn } from './object-in.ts'
 import { mostAtOnce } from './replace-file.ts'
 
 /** The source of a file's bytes. */
-export interface ByteSource {
-  readonly size: number
-  /** Fills `into` with the bytes from offset `at`. */
-  copy(at: number, into: Uint8Array): void
+export interface ByteSource extends ReadableBytes {
   close(): void
 }
 
@@ -23,6 +22,16 @@ export interface TensorPlace {
 
 /** Makes the error for a damaged file. */
 type Damaged = (what: string) => Error
+
+const checksumKey = 'tutti.crc32'
+
+/** The checksum is the first entry of the metadata. Other writers put no space before a colon. */
+export const safetensorsMark: ChecksumMark = { at: 8, text: `{"__metadata__":{"${checksumKey}" :"` }
+
+/** Reads the whole file once, if it has a checksum. */
+export function requireIntact(source: ReadableBytes, damaged: Damaged): void {
+  if (stateOf(source, safetensorsMark) === 'changed') throw damaged(changedBytes)
+}
 
 /** Opens a file. The caller closes it. */
 export function fileSource(path: string, damaged: Damaged): ByteSource {
@@ -49,6 +58,7 @@ export function readHeader(
   const headLength = Number(new DataView(lengthWord.buffer).getBigUint64(0, true))
   const first = 8 + headLength
   if (first > size) throw damaged(`header of ${headLength} bytes is longer than the file`)
+  if (headLength > constants.MAX_STRING_LENGTH) throw damaged(`expected a header of at most 512 MiB, got ${headLength} bytes`)
   const head = new Uint8Array(headLength)
   source.copy(8, head)
   const header = objectIn(new TextDecoder().decode(head))
@@ -63,7 +73,9 @@ export function readHeader(
     if (end < start) throw damaged(`${name} goes from byte ${start} to ${end}`)
     places.set(name, { code: dtype, shape, at: first + start, sizeBytes: end - start })
   }
-  return { metadata: (metadata ?? {}) as Readonly<Record<string, string>>, places }
+  if (!kinds.object.fits(metadata ?? {})) throw damaged('its metadata is not an object')
+  const { [checksumKey]: _, ...notes } = (metadata ?? {}) as Readonly<Record<string, string>>
+  return { metadata: notes, places }
 }
 
 function areSizes(value: unknown): value is readonly number[] {

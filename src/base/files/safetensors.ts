@@ -2,10 +2,14 @@
  * The safetensors format: the header length as a little-endian u64, a JSON header `{name: {dtype, shape, data_offsets}}`, and the raw
  * bytes. All major frameworks can read it, and reading it never executes code.
  */
+import { whileDecoding } from './while-decoding.ts'
 import { CheckpointError } from '../errors.ts'
 import { bytesOf } from '../memory/bytes-of.ts'
 import { arrayConstructor, type DType, dtypeOf, type NumericArray } from '../memory/dtype.ts'
-import { type ByteSource, fileSource, readHeader, type TensorPlace } from './safetensors-header.ts'
+import { brief, shownText } from '../text/fault-text.ts'
+import { blankDigits, checksumOf, digitsAt, digitsOf, fillChecksum, inMemory } from './checksum.ts'
+import { Replacement } from './replace-file.ts'
+import { type ByteSource, fileSource, readHeader, requireIntact, safetensorsMark, type TensorPlace } from './safetensors-header.ts'
 
 const codes = { float32: 'F32', float64: 'F64', int32: 'I32', uint8: 'U8', bool: 'BOOL' } as const satisfies Record<DType, string>
 const dtypes = new Map<string, DType>(Object.entries(codes).map(([dtype, code]) => [code, dtype as DType]))
@@ -32,51 +36,92 @@ export interface TensorForm {
   readonly sizeBytes: number
 }
 
-/** Encodes the header for tensors that follow in the given order. */
-export function safetensorsHead(forms: Readonly<Record<string, TensorForm>>, metadata: Metadata = {}): Uint8Array {
-  const header: Record<string, unknown> = { __metadata__: metadata }
+/** Encodes the header for tensors that follow in the given order. Its checksum is blank. */
+function safetensorsHead(forms: Readonly<Record<string, TensorForm>>, metadata: Metadata = {}): Uint8Array {
+  const header: Record<string, unknown> = {}
   let offset = 0
   for (const [name, { dtype, shape, sizeBytes }] of Object.entries(forms)) {
     header[name] = { dtype: codes[dtype], shape, data_offsets: [offset, offset + sizeBytes] }
     offset += sizeBytes
   }
-  const text = new TextEncoder().encode(JSON.stringify(header))
+  const text = new TextEncoder().encode(`${safetensorsMark.text}${blankDigits}"${furtherEntries(metadata)}}${furtherEntries(header)}}`)
   const head = new Uint8Array(8 + Math.ceil(text.length / 8) * 8).fill(0x20)
   new DataView(head.buffer).setBigUint64(0, BigInt(head.length - 8), true)
   head.set(text, 8)
   return head
 }
 
-/** The header entries of existing tensors, for {@link safetensorsHead}. */
+/** The JSON that adds these entries to an open object. */
+function furtherEntries(entries: object): string {
+  const text = JSON.stringify(entries).slice(1, -1)
+  return text === '' ? '' : `,${text}`
+}
+
+/** Writes a file whose tensors are not in memory at once. The caller writes their bytes in the order of `forms`. */
+export class SafetensorsWriter extends Replacement {
+  #checksum = 0
+
+  constructor(path: string, forms: Readonly<Record<string, TensorForm>>, metadata: Metadata) {
+    super(path)
+    this.write(safetensorsHead(forms, metadata))
+  }
+
+  override write(part: Uint8Array): void {
+    // The bytes are copied first, because other workers may change shared parameters between the checksum and the write.
+    const copy = new Uint8Array(Math.min(part.length, 2 ** 20))
+    for (let at = 0; at < part.length; at += copy.length) {
+      const piece = copy.subarray(0, part.length - at)
+      piece.set(part.subarray(at, at + piece.length))
+      this.#checksum = checksumOf([piece], this.#checksum)
+      super.write(piece)
+    }
+  }
+
+  override finish(isDurable?: boolean): void {
+    this.overwrite(Buffer.from(digitsOf(this.#checksum)), digitsAt(safetensorsMark))
+    super.finish(isDurable)
+  }
+}
+
+/** The header entries of existing tensors. */
 export function formsOf(tensors: Tensors): Record<string, TensorForm> {
   const form = ({ shape, values }: NamedTensor): TensorForm => ({ dtype: dtypeOf(values), shape, sizeBytes: values.byteLength })
   return Object.fromEntries(Object.entries(tensors).map(([name, tensor]) => [name, form(tensor)]))
 }
 
-/**
- * The parts of a file in order: the header, then a view of each tensor. They are not joined, because a file may be larger than the largest
- * array.
- */
-export function safetensorsParts(tensors: Tensors, metadata: Metadata = {}): Uint8Array[] {
-  return [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
-}
-
 /** Encodes tensors and string metadata. */
 export function encodeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uint8Array {
-  const parts = safetensorsParts(tensors, metadata)
+  const parts = [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
   let at = 0
   for (const part of parts) {
     bytes.set(part, at)
     at += part.length
   }
+  fillChecksum([bytes], safetensorsMark)
   return bytes
 }
 
 /** Decodes the bytes of a file. @throws {CheckpointError} naming `path` if they are incomplete */
 export function decodeSafetensors(bytes: Uint8Array, path: string): Safetensors {
-  const copy = (at: number, into: Uint8Array): void => into.set(bytes.subarray(at, at + into.length))
-  return wholeOf(new SafetensorsReader({ size: bytes.length, copy, close() {} }, path))
+  return wholeOf(new SafetensorsReader({ ...inMemory(bytes), close() {} }, path))
+}
+
+/**
+ * Builds a model from the bytes of a file, starting with its metadata. `build` must decode the tensors, which tests the checksum.
+ * @throws {CheckpointError} if the file is damaged. Without a checksum, that shows only when `build` fails.
+ */
+export function buildFromSafetensors<Model>(bytes: Uint8Array, path: string, build: (metadata: Metadata) => Model): Model {
+  const file = new SafetensorsReader({ ...inMemory(bytes), close() {} }, path)
+  try {
+    return whileDecoding(
+      () => build(file.metadata),
+      (cause) => damaged(path, 'its content does not describe a model', cause),
+    )
+  } catch (error) {
+    file.verify()
+    throw error
+  }
 }
 
 /** Reads a file of any size, with a separate array for each tensor. @throws {CheckpointError} if it is incomplete */
@@ -86,6 +131,7 @@ export function readSafetensors(path: string): Safetensors {
 }
 
 function wholeOf(reader: SafetensorsReader): Safetensors {
+  reader.verify()
   return { tensors: Object.fromEntries(reader.names.map((name) => [name, reader.read(name) as NamedTensor])), metadata: reader.metadata }
 }
 
@@ -94,10 +140,13 @@ export class SafetensorsReader {
   readonly metadata: Metadata
   readonly #places = new Map<string, TensorPlace & { readonly dtype: DType; readonly length: number }>()
   readonly #source: ByteSource
+  readonly #path: string
+  #isVerified = false
 
   /** @throws {CheckpointError} if the file is incomplete */
   constructor(source: ByteSource, path: string) {
     this.#source = source
+    this.#path = path
     const { metadata, places } = readHeader(source, (what) => damaged(path, what))
     this.metadata = metadata
     for (const [name, place] of places) {
@@ -113,8 +162,15 @@ export class SafetensorsReader {
     return [...this.#places.keys()]
   }
 
+  /** Tests the checksum. Reading the first tensor does this too. @throws {CheckpointError} if bytes have changed */
+  verify(): void {
+    if (!this.#isVerified) requireIntact(this.#source, (what) => damaged(this.#path, what))
+    this.#isVerified = true
+  }
+
   /** Reads a tensor into a new array. Returns undefined if there is no tensor with this name. */
   read(name: string): NamedTensor | undefined {
+    this.verify()
     const place = this.#places.get(name)
     if (place === undefined) return undefined
     const values = new (arrayConstructor(place.dtype))(place.length)
@@ -124,6 +180,7 @@ export class SafetensorsReader {
 
   /** Reads a tensor into `into` if their lengths match. @returns the length of the tensor in the file */
   readInto(name: string, into: NumericArray): number {
+    this.verify()
     const { at, dtype, length } = this.#places.get(name) ?? { at: 0, dtype: undefined, length: 0 }
     if (length !== into.length || dtype === undefined) return length
     if (dtype === dtypeOf(into)) this.#source.copy(at, bytesOf(into))
@@ -147,6 +204,10 @@ export function openSafetensors(path: string): SafetensorsReader {
   }
 }
 
-function damaged(path: string, what: string): CheckpointError {
-  return new CheckpointError(`checkpoint: ${path} is damaged — ${what} (use a complete copy, or start a new run)`, { path })
+function damaged(path: string, what: string, cause?: unknown): CheckpointError {
+  return new CheckpointError(
+    `checkpoint: ${path} is damaged — ${shownText(brief(what))} (use a complete copy, or start a new run)`,
+    { path },
+    cause,
+  )
 }

@@ -1,4 +1,5 @@
 /** Parses delimited text into cells. This is the typed wrapper of assembly/cells.ts, with its own segment. */
+import { mostRowBytes } from '../files/limits.ts'
 import { Segment } from '../memory/segment.ts'
 import { CellBlock } from './cell-block.ts'
 import { kernelsIn, ReservedMemory } from './kernel-memory.ts'
@@ -20,8 +21,8 @@ export interface CellSyntax {
 /** How to read a column: as numbers if possible, always as text, or not at all. */
 export const cellKinds = { number: 0, text: 1, unwanted: 2 } as const
 
-/** Why a pass ended: all complete records are read, the block is full, a quoted text does not end, or there is no room. */
-export type PassEnd = 'needs-bytes' | 'full' | 'open-quote' | 'no-room'
+/** Why a pass ended: all complete records are read, the block is full, a quoted text does not end, there is no room, or a record is too long. */
+export type PassEnd = 'needs-bytes' | 'full' | 'open-quote' | 'no-room' | 'long-record'
 const passEnds: readonly PassEnd[] = ['needs-bytes', 'full', 'open-quote', 'no-room']
 
 /** Fields of `Pass` in assembly/cell-pass.ts, in their order. */
@@ -226,7 +227,7 @@ export class CellParser implements Disposable {
   }
 
   /**
-   * Adds input after `next` has returned 'needs-bytes'. Returns false if it does not fit, because a record is longer than 1 GiB.
+   * Adds input after `next` has returned 'needs-bytes'. Returns false if it does not fit.
    * @param isLast - Whether this is the end of the input
    */
   push(bytes: Uint8Array, isLast: boolean): boolean {
@@ -256,7 +257,9 @@ export class CellParser implements Disposable {
     }
     this.#numRecords = pass[field.numRecords]
     this.#line = pass[field.line]
-    this.#wantedBytes = end === 'needs-bytes' && pass[field.at] === this.#start ? 2 * (pass[field.end] - this.#start) : 0
+    const unread = pass[field.end] - pass[field.at]
+    if (end === 'needs-bytes' && unread > mostRowBytes) return 'long-record'
+    this.#wantedBytes = end === 'needs-bytes' && pass[field.at] === this.#start ? Math.min(2 * unread, mostRowBytes + 1) : 0
     if (end === 'full') this.#goAhead()
     return end
   }

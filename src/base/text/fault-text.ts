@@ -8,6 +8,11 @@ export function shownText(text: string): string {
   return text.replaceAll(commands, ' ')
 }
 
+/** Cuts the middle out of a very long text, because a name from a damaged file can have any length. */
+export function brief(text: string): string {
+  return text.length > 2000 ? `${text.slice(0, 200)}…${text.slice(-200)}` : text
+}
+
 /** Formats an error message about input: `area: what failed — expected …, got … (how to fix)`. */
 export function faultText(what: string, expected: Shown, got: Shown, fix: string): string {
   return shownText(`${what} — expected ${expected}, got ${got} (${fix})`)

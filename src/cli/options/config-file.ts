@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
+import { parseJson } from '../../base/files/parse-json.ts'
 import { requireLocalOptions } from '../files/command-paths.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -26,7 +27,7 @@ async function readJson(file: string): Promise<unknown> {
     throw new ConfigError(`config: ${file} cannot be read — expected a .json, .ts or .js file, got ${got}`)
   })
   try {
-    return JSON.parse(text)
+    return parseJson(text)
   } catch (error) {
     throw new ConfigError(`config: ${file} is not JSON — ${(error as Error).message.replace(/\s+/g, ' ')}`)
   }

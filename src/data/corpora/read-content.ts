@@ -1,3 +1,4 @@
+import { mostTextBytes } from '../files/whole-limit.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import type { ReadContext } from '../read-context.ts'
 import { textLines } from '../readers/text-lines.ts'
@@ -5,7 +6,8 @@ import { textLines } from '../readers/text-lines.ts'
 /** Reads all lines of a text file, which may be gzipped. */
 export async function readLines(path: string, context: ReadContext): Promise<string[]> {
   const all: string[] = []
-  for await (const { lines } of textLines(await openByteStream(path, context), path)) for (const line of lines) all.push(line)
+  for await (const { lines } of textLines(await openByteStream(path, context), path, mostTextBytes))
+    for (const line of lines) all.push(line)
   return all
 }
 

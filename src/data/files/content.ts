@@ -10,18 +10,22 @@ import { headerBytes, type ZipEntry } from './zip-entries.ts'
 export interface Content extends AsyncDisposable {
   /** Undefined for compressed content. In that case, reading backwards unpacks the content again from its beginning. */
   readonly sizeBytes: number | undefined
+  /** An upper bound of the size, which exposes a damaged header before any memory is reserved. */
+  readonly mostBytes: number
   /** Fills `into` with the bytes from position `byte` on. Returns the number of bytes read, which is smaller at the end of the content. */
   read(into: Uint8Array, byte: number): Promise<number>
 }
 
 const pieceBytes = 2 ** 18
+/** The best ratio of zstd. That of gzip is lower. */
+const mostExpansion = 2 ** 15
 
 /** @throws {DataError} if the file cannot be opened */
 export async function openContent(path: string, context: ReadContext = {}): Promise<Content> {
-  const { isPacked, close } = await openByteStream(path)
+  const { isPacked, fileBytes, close } = await openByteStream(path)
   await close()
   if (isPacked)
-    return streamed(async function* () {
+    return streamed(mostExpansion * fileBytes, async function* () {
       yield* await openByteStream(path, context)
     })
   const file = await openFileBytes(path)
@@ -42,7 +46,9 @@ export async function memberContent(file: FileBytes, entry: ZipEntry, path: stri
       yield piece.subarray(0, await stored.read(piece, at))
     }
   }
-  return streamed(() => unpacked(pieces(), path, { kind: 'zip', start, end }, () => done))
+  return streamed(Math.min(entry.sizeBytes, mostExpansion * (end - start)), () =>
+    unpacked(pieces(), path, { kind: 'zip', start, end }, () => done),
+  )
 }
 
 function section(file: FileBytes, start: number, end: number, path: string, { signal, onProgress }: ReadContext): Content {
@@ -50,6 +56,7 @@ function section(file: FileBytes, start: number, end: number, path: string, { si
   let done = start
   return {
     sizeBytes: end - start,
+    mostBytes: end - start,
     async read(into, byte) {
       throwIfAborted(signal, `data: reading ${name}`)
       const some = into.subarray(0, Math.max(0, end - start - byte))
@@ -62,13 +69,14 @@ function section(file: FileBytes, start: number, end: number, path: string, { si
   }
 }
 
-function streamed(open: () => AsyncGenerator<Uint8Array>): Content {
+function streamed(mostBytes: number, open: () => AsyncGenerator<Uint8Array>): Content {
   let pieces = open()
   let piece: Uint8Array = new Uint8Array(0)
   let pieceStart = 0
   const close = async (): Promise<void> => void (await pieces.return(undefined))
   return {
     sizeBytes: undefined,
+    mostBytes,
     async read(into, byte) {
       if (byte < pieceStart) {
         await close()

@@ -34,6 +34,7 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
     byteLength,
     read,
     async slice(start, end = byteLength) {
+      if (start < 0) throw new Error('a position before the start of the file')
       const bytes = new Uint8Array(Math.max(0, Math.min(end, byteLength) - start))
       await read(bytes, start)
       return bytes.buffer

@@ -1,8 +1,9 @@
 import { lstatSync } from 'node:fs'
+import { mostColumns, mostRowBytes } from '../../base/files/limits.ts'
 import { addressText } from '../../base/files/local-path.ts'
 import { isAddress, shownAddress } from '../../base/text/address.ts'
 import { DataError } from '../../base/errors.ts'
-import { shownText } from '../../base/text/fault-text.ts'
+import { brief, shownText } from '../../base/text/fault-text.ts'
 
 /** The parts of an error message about an invalid file. */
 export interface FileFault {
@@ -22,13 +23,29 @@ export interface FileFault {
   readonly unreadable?: readonly (string | number)[]
 }
 
+/** Matches the messages of JavaScript itself, which a decoder causes on damaged bytes. They mean nothing to the user. */
+const engineMessage = /^(Cannot (read|destructure|convert)|Invalid (typed )?array|Offset is outside)| is not (a function|iterable)/
+
 /** Builds the error `area: file line n: what — expected …, got … (how to fix)`. The message is always one line. */
 export function fileFault(fault: FileFault, cause?: unknown): DataError {
   const { area, path, line, byte, what, expected, got, mend } = fault
   if (isAddress(path)) return new DataError(addressText(area, path), { ...fault, path: shownAddress(path) })
   const where = line !== undefined ? ` line ${line}` : byte !== undefined ? ` byte ${byte}` : ''
-  const message = `${area}: ${path}${where}: ${what} — expected ${expected}, got ${got} (${mend})`
+  const found = cause !== undefined && engineMessage.test(got) ? 'damaged content' : brief(got)
+  const message = `${area}: ${path}${where}: ${brief(what)} — expected ${brief(expected)}, got ${found} (${brief(mend)})`
   return new DataError(shownText(message.replaceAll(/\s*[\r\n]+\s*/g, ' ')), { ...fault }, cause)
+}
+
+/** The error for a line, or a CSV record, that does not end. */
+export function rowTooLong(area: string, path: string, line: number, mostBytes = mostRowBytes): DataError {
+  const [expected, mend] = [`at most ${Math.round(mostBytes / 2 ** 20)} MiB`, 'write one row per line, and close every quote']
+  return fileFault({ area, path, line, what: 'the line is too long', expected, got: 'more', mend })
+}
+
+/** The error for a table above {@link mostColumns}. */
+export function tooManyColumns(area: string, path: string): DataError {
+  const expected = `at most ${mostColumns.toLocaleString('en')}`
+  return fileFault({ area, path, what: 'a row has too many columns', expected, got: 'more', mend: 'check that each row ends' })
 }
 
 /** The description and the fix for each system error code of a file that cannot be opened. */
@@ -52,6 +69,6 @@ export function openFault(path: string, error: unknown): unknown {
 
 /** Quotes text from a file for an error message: at most 40 characters, without control characters. */
 export function excerpt(text: string): string {
-  const clean = shownText(text)
+  const clean = shownText(text.slice(0, 1000))
   return `'${clean.length > 40 ? `${clean.slice(0, 37)}…` : clean}'`
 }

@@ -51,6 +51,7 @@ function decompressBlock(block: Uint8Array, output: Uint8Array, start: number): 
     const distance = block[at] | (block[at + 1] << 8)
     at += 2
     const end = into + longer(token & 15) + 4
+    if (end > output.length || distance > into) throw new RangeError('a damaged LZ4 block')
     for (; into < end; into++) output[into] = output[into - distance]
   }
   return into

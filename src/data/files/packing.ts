@@ -80,8 +80,11 @@ async function* unzstd(raw: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Arra
     return taken
   }
   for await (const bytes of raw) {
-    decoder.push(bytes)
-    yield* take()
+    // The decoder unpacks all that it gets at once, and zstd can expand 30,000 times.
+    for (let at = 0; at < bytes.length; at += firstPackedBytes) {
+      decoder.push(bytes.subarray(at, at + firstPackedBytes))
+      yield* take()
+    }
   }
   decoder.push(new Uint8Array(0), true)
   yield* take()

@@ -85,13 +85,13 @@ const foreign = /[\u0080-\u009F]|[À-ÿ]{3}|[^\0-\x7F]{4}/
 
 /** Decodes bytes as UTF-8, or as Windows-1252 if they are not valid UTF-8. All texts of a file must have the same encoding. */
 export class Letters {
-  readonly #path: string
+  readonly path: string
   readonly #isKnown: boolean
   #found: 'utf-8' | 'windows-1252' | undefined
 
   /** @param isKnown - Whether the caller named the encoding. If so, invalid UTF-8 is treated as a damaged character. */
   constructor(path: string, isKnown: boolean) {
-    this.#path = path
+    this.path = path
     this.#isKnown = isKnown
   }
 
@@ -113,7 +113,7 @@ export class Letters {
     }
     throw fileFault({
       area: 'csv',
-      path: this.#path,
+      path: this.path,
       what: 'the encoding cannot be detected',
       expected: 'UTF-8, UTF-16 or Windows-1252 throughout',
       got: `'${letters.slice(0, 40)}'`,

@@ -3,6 +3,7 @@
  * @see ECMA-376, Office Open XML File Formats, part 1, chapter 18
  */
 import { textOfDays } from '../dates/day-count.ts'
+import { mostTextBytes } from './whole-limit.ts'
 
 /** A sheet as CSV text, and the names of the other sheets. */
 export interface SheetText {
@@ -15,6 +16,11 @@ type Find = (name: string) => string | undefined
 /** How a cell format displays a number: as a date, as a time without a date, or as a percentage. */
 type Shown = 'date' | 'time' | 'percent' | undefined
 
+/** The size of a sheet in Excel. */
+const [mostRows, mostColumns] = [2 ** 20, 2 ** 14]
+/** Empty cells inside a table take memory, but no room in the file. */
+const mostCells = 2 ** 27
+
 const patterns = new Map<string, RegExp>()
 
 function pattern(source: string, flags: string): RegExp {
@@ -24,16 +30,26 @@ function pattern(source: string, flags: string): RegExp {
 }
 
 /** Finds all XML elements with this name and any namespace prefix. Each match has the attributes and the content. */
-const elements = (xml: string, name: string): RegExpExecArray[] => [
-  ...xml.matchAll(pattern(`<(?:\\w+:)?${name}\\b([^>]*?)(?:/>|>([\\s\\S]*?)</(?:\\w+:)?${name}>)`, 'g')),
-]
+function elements(xml: string, name: string): RegExpExecArray[] {
+  const found = [...xml.matchAll(pattern(`<(?:\\w+:)?${name}\\b([^<>]*?)(?:/>|>([\\s\\S]*?)(?:</(?:\\w+:)?${name}>|($)))`, 'g'))]
+  requireEnd(found.at(-1)?.[3])
+  return found
+}
+
+/** An element without an end tag matches up to the end of the text, because failing there for each element would take quadratic time. */
+function requireEnd(endOfText: string | undefined): void {
+  if (endOfText !== undefined) throw new Error('an XML element that does not end')
+}
 
 function attribute(attributes: string, name: string): string | undefined {
-  const found = pattern(`(?:^|\\s)${name}="([^"]*)"`, '').exec(attributes)?.[1]
+  const match = pattern(`(?:^|\\s)${name}=(?:"([^"]*)"|'([^']*)')`, '').exec(attributes)
+  const found = match?.[1] ?? match?.[2]
   return found === undefined ? undefined : plain(found)
 }
 
 const entities: Readonly<Record<string, string>> = { lt: '<', gt: '>', amp: '&', quot: '"', apos: "'" }
+
+const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 
 /** Decodes XML entities, and Excel's escapes for control characters. */
 function plain(text: string): string {
@@ -47,7 +63,7 @@ function plain(text: string): string {
 
 /** The text in an element, without the phonetic guides of Japanese words. */
 function textIn(xml: string): string {
-  const shown = xml.replaceAll(/<(\w+:)?rPh\b[\s\S]*?<\/(\w+:)?rPh>/g, '')
+  const shown = xml.replaceAll(/<(\w+:)?rPh\b[\s\S]*?(<\/(\w+:)?rPh>|$)/g, '')
   return elements(shown, 't')
     .map(([, , text = '']) => plain(text))
     .join('')
@@ -72,7 +88,10 @@ function formatsIn(styles = ''): readonly Shown[] {
     const code = codes.get(id)
     if (code === undefined) return builtIn(Number(id))
     // Removes texts, escapes and brackets, except for the hours, minutes and seconds of a duration.
-    const letters = code.replaceAll(/"[^"]*"|\\.|[_*].|\[(?!h+\]|m+\]|s+\])[^\]]*\]|general/gi, '').split(';')[0]
+    const letters = code
+      .slice(0, 1000)
+      .replaceAll(/"[^"]*"|\\.|[_*].|\[(?!h+\]|m+\]|s+\])[^\]]*\]|general/gi, '')
+      .split(';')[0]
     if (/[dy]/i.test(letters) || (/m/i.test(letters) && !/[hs]/i.test(letters))) return 'date'
     if (/[hs]/i.test(letters)) return 'time'
     return letters.includes('%') ? 'percent' : undefined
@@ -82,10 +101,11 @@ function formatsIn(styles = ''): readonly Shown[] {
 
 /**
  * Returns the first visible sheet that has at least two columns and two rows.
- * @param find - Returns a file of the archive by its name
+ * @param read - Returns a file of the archive by its name
  * @throws {Error} if there is no such sheet, or if its formulas have no stored results
  */
-export function sheetText(find: Find): SheetText {
+export function sheetText(read: Find): SheetText {
+  const find: Find = (name) => read(name)?.replaceAll(/<!\[CDATA\[([\s\S]*?)(?:\]\]>|$)/g, (_, text: string) => escaped(text))
   const workbook = find('xl/workbook.xml') ?? ''
   const targets = new Map(
     elements(find('xl/_rels/workbook.xml.rels') ?? '', 'Relationship').map(([, attributes = '']) => [
@@ -115,12 +135,15 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   const rows: string[][] = []
   let row: string[] = []
   let [least, most, filled, last] = [Number.POSITIVE_INFINITY, 0, 0, 0]
-  const parts = /<(?:\w+:)?(?:(row)\b(?=([^>]*))|c\b([^>]*?)(?:\/>|>([\s\S]*?)<\/(?:\w+:)?c>))/g
+  let length = 0
+  const parts = /<(?:\w+:)?(?:(row)\b(?=([^<>]*))|c\b([^<>]*?)(?:\/>|>([\s\S]*?)(?:<\/(?:\w+:)?c>|($))))/g
   for (let part = parts.exec(xml); part; part = parts.exec(xml)) {
-    const [, isRow, ofRow = '', attributes = '', content = ''] = part
+    const [, isRow, ofRow = '', attributes = '', content = '', endOfText] = part
+    requireEnd(endOfText)
     if (isRow) {
       // Empty rows are kept, so that line numbers equal the row numbers of the sheet.
       const number = Number(attribute(ofRow, 'r') ?? rows.length + 1)
+      if (!(number >= 1 && number <= Math.max(mostRows, rows.length + 1))) throw new Error(`the row number ${number}`)
       while (rows.length < number) rows.push([])
       row = rows.at(-1)!
       continue
@@ -128,7 +151,9 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
     const column = columnOf(attribute(attributes, 'r')) ?? row.length
     const text = cellText(attributes, content, texts, formats, is1904)
     if (text === '') continue
-    while (row.length < column) row.push('')
+    if (column > Math.max(mostColumns, row.length)) throw new Error(`the column number ${column + 1}`)
+    length += text.length
+    if (length > mostTextBytes) throw new Error('more than 512 MiB of text')
     row[column] = text
     least = Math.min(least, column)
     most = Math.max(most, column)
@@ -138,7 +163,7 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   const present = rows.slice(0, last)
   if (most <= least || present.filter((cells) => cells.length > 0).length < 2) return undefined
   const width = most + 1 - least
-  if (last * width > 1000 * filled) throw new Error('a few cells that are very far apart')
+  if (last * width > Math.min(1000 * filled, mostCells)) throw new Error('a few cells that are very far apart')
   // The table may start in any column, so empty columns on the left are dropped.
   return present
     .map((cells) => (cells.length === 0 ? '' : Array.from({ length: width }, (_, i) => cells[least + i] ?? '').join(',')))
@@ -159,11 +184,12 @@ function cellText(attributes: string, content: string, texts: readonly string[],
     if (!/<(\w+:)?f\b/.test(content)) return ''
     throw new Error(`a formula without its result in ${attribute(attributes, 'r')}`)
   }
-  if (type === 'e') return ''
+  if (type === 'e' || (value === '' && type !== 'inlineStr')) return ''
   if (type === 'b') return value === '1' ? 'true' : 'false'
+  if (type === 's' && texts[Number(value)] === undefined) throw new Error(`a text that is missing in ${attribute(attributes, 'r')}`)
   if (type !== 'n') return quoted(type === 's' ? texts[Number(value)] : type === 'inlineStr' ? textIn(content) : plain(value))
   const shown = formats[Number(attribute(attributes, 's') ?? 0)]
-  if (!shown || value === '') return value
+  if (!shown) return value
   if (shown === 'percent') return percents.format(Number(value))
   // Excel wrongly treats 1900 as a leap year.
   const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) < 60 ? 25_568 : 25_569]

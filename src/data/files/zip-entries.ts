@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises'
-import { inflateRawSync } from 'node:zlib'
+import { crc32, inflateRawSync } from 'node:zlib'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
@@ -9,6 +9,8 @@ export interface ZipEntry {
   readonly isStored: boolean
   readonly packedBytes: number
   readonly sizeBytes: number
+  /** CRC-32 of the content, or 0 if the writer has left it out. */
+  readonly checksum: number
   /** Offset of the local header in the archive. */
   readonly header: number
 }
@@ -27,12 +29,16 @@ export function zipEntries(archive: U8, limit: WholeLimit, isWanted: (name: stri
   const directory = directoryOf(archive, 0)
   if (!directory) return undefined
   const entries = new Map<string, U8>()
-  for (const { name, isStored, packedBytes, sizeBytes, header } of directory) {
+  const allBytes = directory.reduce((sum, { name, sizeBytes }) => sum + (isWanted(name) ? sizeBytes : 0), 0)
+  requireWhole('the content of the archive', allBytes, { mend: limit.mend })
+  for (const { name, isStored, packedBytes, sizeBytes, checksum, header } of directory) {
     if (!isWanted(name)) continue
     const from = header + headerBytes(archive.subarray(header))
     const packed = archive.subarray(from, from + packedBytes)
     requireWhole(`${name} of the archive`, sizeBytes, limit)
-    entries.set(name, isStored ? packed : new Uint8Array(inflateRawSync(packed, { maxOutputLength: Math.max(1, sizeBytes) })))
+    const content = isStored ? packed : new Uint8Array(inflateRawSync(packed, { maxOutputLength: Math.max(1, sizeBytes) }))
+    if (checksum !== 0 && checksum !== crc32(content)) throw new Error(`a wrong checksum of ${name}`)
+    entries.set(name, content)
   }
   return entries
 }
@@ -43,7 +49,7 @@ export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(
   await file.read(tail, 0, tail.length, fileBytes - tail.length)
   const members = readable(() => directoryOf(tail, fileBytes - tail.length))?.filter(({ name }) => !/\/$|^__MACOSX\//.test(name))
   const [member] = members ?? []
-  if (member === undefined || members!.length > 1) return undefined
+  if (member === undefined || members!.length > 1 || member.header >= fileBytes) return undefined
   const header = new Uint8Array(30)
   await file.read(header, 0, header.length, member.header)
   return { ...member, start: member.header + headerBytes(header) }
@@ -88,6 +94,7 @@ export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[]
     entries.push({
       name: Buffer.from(tail.subarray(at + 46, at + 46 + nameBytes)).toString(),
       isStored: view.getUint16(at + 10, true) === 0,
+      checksum: view.getUint32(at + 16, true),
       sizeBytes: numberAt(24),
       packedBytes: numberAt(20),
       header: numberAt(42),

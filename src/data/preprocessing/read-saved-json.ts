@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { parseJson } from '../../base/files/parse-json.ts'
 import { DataError } from '../../base/errors.ts'
 import { kinds, requireKind } from '../../base/option-checks.ts'
 
@@ -6,7 +7,7 @@ import { kinds, requireKind } from '../../base/option-checks.ts'
 export function readSavedJson(path: string): unknown {
   requireKind('load', 'path', kinds.text, path)
   try {
-    return JSON.parse(readFileSync(path, 'utf8'))
+    return parseJson(readFileSync(path, 'utf8'))
   } catch (cause) {
     throw new DataError(`load: cannot read ${path} — expected a file that save has written`, { path }, cause)
   }

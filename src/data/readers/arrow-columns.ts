@@ -4,7 +4,7 @@ import { dayColumn, type TimeUnit as Unit } from '../dates/day-count.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
 
 /** The options of `tableFromIPC` that {@link arrowColumn} needs. They keep 64-bit integers exact. */
-export const extraction = { useBigInt: true, useBigIntTimestamp: true } as const
+export const extraction = { useBigInt: true, useBigIntTimestamp: true, useDecimalInt: true } as const
 
 const units: Readonly<Record<number, Unit>> = {
   [TimeUnit.SECOND]: 's',
@@ -30,10 +30,29 @@ export function dayUnit(columnType: DataType): { readonly order: DateOrder; read
 
 /** Converts a column to values that tables accept: numbers and texts. Dates and times become days. */
 export function arrowColumn(column: Column<unknown>): ArrayLike<unknown> {
+  requireValues(column)
   const values: ArrayLike<unknown> = column.toArray()
   const days = dayUnit(column.type)
   if (days) return dayColumn(values, days.unit)
-  return binary.includes(valueType(column.type).typeId) ? Array.from(values, textOfBytes) : values
+  const type = valueType(column.type)
+  if (type.typeId === Type.Decimal) return decimalColumn(values as ArrayLike<bigint | number | null>, type.scale)
+  return binary.includes(type.typeId) ? Array.from(values, textOfBytes) : values
+}
+
+/** The decoder trusts the number of rows in a file, so a damaged number could fill the memory. Each row needs at least one bit. */
+function requireValues({ data }: Column<unknown>): void {
+  for (const { length, offsets, values } of data) {
+    const stored = offsets ?? values
+    if (stored && length > 8 * stored.length) throw new Error('a column with too few values')
+  }
+}
+
+/** Decimals without a fraction stay exact, because databases export their ids in this way. */
+function decimalColumn(counts: ArrayLike<bigint | number | null>, scale: number): ArrayLike<unknown> {
+  if (scale === 0) return counts
+  const unit = 10n ** BigInt(Math.min(scale, 400))
+  const scaled = (count: bigint): number => Number(count / unit) + Number(count % unit) / Number(unit)
+  return Array.from(counts, (count) => (count === null ? null : typeof count === 'number' ? count / 10 ** scale : scaled(count)))
 }
 
 /** Finds the date and time columns among the schema fields at `places`. The keys are indices into `places`. */

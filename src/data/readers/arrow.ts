@@ -1,3 +1,4 @@
+import { checkedArrow } from './arrow-metadata.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
 import { TuttiError } from '../../base/errors.ts'
@@ -41,7 +42,7 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
   setCompressionCodec(CompressionType.LZ4_FRAME, { decode: decompressLz4Frame, encode })
   setCompressionCodec(CompressionType.ZSTD, { decode: (packed: Uint8Array) => decompress(packed).slice(), encode })
   try {
-    const table = tableFromIPC(dictionariesFirst(content), extraction)
+    const table = tableFromIPC(dictionariesFirst(checkedArrow(content)), extraction)
     const index = indexNames(table.schema.metadata?.get('pandas'), options)
     // Columns are selected by position, because several may have the same name.
     const places = table.names.flatMap((name, place) => (index.includes(name) ? [] : [place]))
@@ -90,6 +91,7 @@ function dictionariesFirst(content: U8): U8 {
   if (dictionaries.starts.every((start) => start < firstRows)) return content
   const sizes = dictionaries.places.map((place) => view.getInt32(place + 8, true) + Number(view.getBigInt64(place + 16, true)))
   const shift = 8 + sizes.reduce((sum, size) => sum + Math.ceil(size / 8) * 8, 0)
+  if (shift > content.length) throw new Error('a damaged footer')
   const ordered = new Uint8Array(shift + content.length)
   ordered.set(content.subarray(0, 8))
   ordered.set(content, shift)

@@ -115,7 +115,7 @@ testReader({
   truncated: { files: { 'x.npz': npz.subarray(0, 300) }, message: /there are no rows — expected a \.npy array or an \.npz archive/ },
   malformed: {
     files: { 'x.npy': Buffer.from('\x93NUMPY\x01\x00\x10\x00 no array at all ', 'latin1') },
-    message: /the elements cannot be read/,
+    message: /the header is damaged/,
   },
   badLabel: { files: { 'x.npz': unlabelledNpz }, message: /label 2 cannot be used — expected a value, got 'nan'/ },
   unknownLabel: {

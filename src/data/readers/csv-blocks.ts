@@ -3,6 +3,7 @@ import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { csvRecords } from './csv-records.ts'
 import type { CsvOptions } from './csv-options.ts'
+import { copyNote } from './repeated-header.ts'
 import { Table } from './table.ts'
 
 /**
@@ -11,10 +12,13 @@ import { Table } from './table.ts'
  */
 export async function* csvBlocks(path: string, options: CsvOptions, context: ReadContext = {}): AsyncGenerator<Dataset> {
   let assumed: readonly Assumption[] | undefined
-  for await (const { path: file, layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, {
+  let notedLine: number | undefined
+  for await (const { path: file, layout, columns, parser, texts, first, end, at, copyLine } of csvRecords(path, options, context, {
     keepsEmpty: true,
   })) {
     assumed ??= layout.assumed
+    if (copyLine !== notedLine) assumed = [...assumed, copyNote(copyLine!)]
+    notedLine = copyLine
     const roles = columns.roles.map((role) => (role === 'label' ? 'ignored' : role))
     const table = new Table({ ...columns, roles, path: file }, options, (number) => texts.at(number))
     table.add(parser.block, at, layout.width, end - first, (r) => parser.records[2 * (first + r) + 1])

@@ -1,3 +1,5 @@
+import { rowTooLong, tooManyColumns } from '../files/file-fault.ts'
+import { mostColumns } from '../../base/files/limits.ts'
 import { CellParser, type CellSyntax } from '../../base/kernels/cells.ts'
 import type { Letters } from '../files/text-bytes.ts'
 import type { TextRecord } from './detected.ts'
@@ -61,10 +63,13 @@ export class TextHead {
     const found: TextRecord[] = []
     for (let end = parser.next(); ; end = parser.next()) {
       for (let r = 0, at = 0; r < parser.numRecords && found.length < limit; r++) {
+        if (parser.records[2 * r] - at > mostColumns) throw tooManyColumns('csv', this.#letters.path)
         const fields: string[] = []
         for (const last = parser.records[2 * r]; at < last; at++) fields.push(texts.at(parser.block.words[2 * at]))
         found.push({ fields, line: parser.records[2 * r + 1] })
       }
+      if (end === 'long-record') throw rowTooLong('csv', this.#letters.path, parser.line)
+      if (end === 'no-room') throw tooManyColumns('csv', this.#letters.path)
       if (end !== 'full' || found.length >= limit) return found
     }
   }

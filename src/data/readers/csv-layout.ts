@@ -5,6 +5,7 @@ import type { TextHead } from './csv-cells.ts'
 import { findHeader } from './csv-header.ts'
 import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, numberOf } from './number-text.ts'
+import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const
@@ -38,12 +39,24 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
     })
   const body = records.slice(titles)
   const { point, notes } = settlePoint(body, delimiter, options)
-  const header = findHeader(body, width, point, options)
+  const others = withoutCopies(body[0].fields, body.slice(1))
+  let header = findHeader([body[0], ...others], width, point, options)
+  if (header.assumed !== undefined && isUsualRow(body.length - others.length, others)) header = findHeader(body, width, point, options)
   if (header.assumed !== undefined) assumed.push({ kind: 'header', text: header.assumed })
-  const sample = header.isThere ? body.slice(1) : body
+  const sample = header.isThere ? others : body
+  const ambiguous = header.isThere && areValues(body[0].fields, others) && { areNamesValues: true as const }
   const skip = titles + (header.isThere ? 1 : 0)
   const above = { skip, skipLines: records[skip - 1]?.line ?? 0, header: header.isThere ? body[0].fields : undefined }
-  return { ...syntax, ...above, point, width, names: options.columns ?? header.names, sample, assumed: [...assumed, ...notes] }
+  return {
+    ...syntax,
+    ...above,
+    ...ambiguous,
+    point,
+    width,
+    names: options.columns ?? header.names,
+    sample,
+    assumed: [...assumed, ...notes],
+  }
 }
 
 /** The number of rows from which the column types are detected. */
@@ -52,7 +65,8 @@ export function sampledRows({ width, skip }: Pick<CsvLayout, 'width' | 'skip'>):
 }
 
 /** Replaces the sample of a layout with a longer one, which may reveal a different decimal separator. */
-export function withSample(layout: CsvLayout, sample: readonly TextRecord[], options: CsvOptions): CsvLayout {
+export function withSample(layout: CsvLayout, records: readonly TextRecord[], options: CsvOptions): CsvLayout {
+  const sample = withoutCopies(layout.header ?? [], records)
   const { point, notes } = settlePoint(sample, layout.delimiter, options)
   return { ...layout, point, sample, assumed: [...layout.assumed.filter(({ kind }) => kind !== 'numbers'), ...notes] }
 }

@@ -1,4 +1,5 @@
 /** Reads the beginnings of the files that form one CSV table, to detect the layout and the first row of each file. */
+import { mostRowBytes } from '../../base/files/limits.ts'
 import { CellParser } from '../../base/kernels/cells.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import type { ByteStream } from '../files/byte-stream.ts'
@@ -114,9 +115,9 @@ export class CsvHeads {
   async #ownLayout(file: TextFile): Promise<CsvLayout | undefined> {
     for (;;) {
       const layout = findLayout(new TextHead(file.head, file.isWhole, this.#letters), this.#options)
-      if (file.isWhole || (layout?.sample.length ?? 0) >= leastRows) return layout
-      // The head is doubled, because a single record may be longer than the head.
-      await file.takeHead(2 * file.head.length, Number.POSITIVE_INFINITY)
+      if (file.isWhole || file.head.length > mostRowBytes || (layout?.sample.length ?? 0) >= leastRows) return layout
+      // The head grows, because a single record may be longer than the head.
+      await file.takeHead(Math.min(4 * file.head.length, mostRowBytes) + 1, Number.POSITIVE_INFINITY)
     }
   }
 }

@@ -1,6 +1,6 @@
 import { CellParser, cellKinds } from '../../base/kernels/cells.ts'
 import { memoryStream, openByteStream } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { fileFault, rowTooLong } from '../files/file-fault.ts'
 import { partFiles, totalBytes } from '../files/part-files.ts'
 import { Letters } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -9,6 +9,7 @@ import type { CsvLayout } from './detected.ts'
 import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts, withProgress } from './parts.ts'
+import { HeaderCopies } from './repeated-header.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
@@ -25,6 +26,8 @@ export interface RecordBlock {
   readonly end: number
   /** Index of the first cell of record `first`. */
   readonly at: number
+  /** The first line so far that repeats the header. Such lines are not among the records. */
+  readonly copyLine: number | undefined
   /** The fraction of all files that has been read so far, 0 to 1. */
   readonly share: number
   /** Makes the parser read a column as numbers in the rest of this file. */
@@ -80,6 +83,7 @@ export async function* csvRecords(
     if (refusesNumbers(columns, column)) return cellKinds.text
     return role === 'numeric' || (role === 'label' && options.task === 'regression') ? cellKinds.number : cellKinds.text
   })
+  const copies = new HeaderCopies(layout, kinds)
   const isAlone = files.length === 1 && !settled
   let parser: CellParser | undefined
   try {
@@ -98,7 +102,8 @@ export async function* csvRecords(
       const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
       const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
       for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start)) {
-        yield { ...same, ...block, share: Math.min(1, (before + doneBytes) / allBytes) }
+        const end = copies.remove({ ...same, ...block })
+        yield { ...same, ...block, end, copyLine: copies.line, share: Math.min(1, (before + doneBytes) / allBytes) }
         if (!forgetsTexts) continue
         parser.forgetTexts()
         same.texts = new Texts(parser, letters)
@@ -132,6 +137,7 @@ async function* recordsOf(
     const end = parser.next()
     const { numRecords, line } = parser
     if (end === 'open-quote') fault = openQuote(path, line)
+    if (end === 'long-record') fault = rowTooLong('csv', path, line)
     if (end === 'no-room') fault = tooLong(path, line)
     isDone = end === 'needs-bytes' && isWhole
     if (end === 'needs-bytes' && !isWhole) {
@@ -202,7 +208,7 @@ function openQuote(path: string, line: number): Error {
 }
 
 function tooLong(path: string, line: number): Error {
-  const got = 'more than 1 GiB of text, in total or in one record'
+  const got = 'more than 1 GiB of distinct texts, or a line with far too many fields'
   return fileFault({
     area: 'csv',
     path,

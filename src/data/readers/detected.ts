@@ -21,6 +21,8 @@ export interface CsvLayout extends CellSyntax {
   readonly skipLines: number
   /** The fields of the header, as they are written. */
   readonly header: readonly string[] | undefined
+  /** Set if the names also occur as values, so that a row that equals the header is kept. */
+  readonly areNamesValues?: true
   /** Number of fields in a row. */
   readonly width: number
   /** The column names. Undefined if neither a header nor an option gives them. */

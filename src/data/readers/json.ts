@@ -1,5 +1,7 @@
 import { basename } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
+import { parseRows } from '../../base/files/parse-json.ts'
+import { mostRowBytes } from '../../base/files/limits.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
 import { listed } from '../../base/text/fault-text.ts'
@@ -22,6 +24,7 @@ type Fields = Readonly<Record<string, unknown>>
  */
 type Keys = Map<string, unknown[]>
 const judgedValues = 1000
+const [mostKeys, mostBlockCells] = [250_000, 2 ** 27]
 
 /** Consecutive records, and the line of the first one. */
 interface Records {
@@ -88,11 +91,12 @@ async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: num
     areLists ??= Array.isArray(records[0])
     for (const [i, record] of records.entries()) {
       const isRecord = typeof record === 'object' && record !== null && Array.isArray(record) === areLists
+      if (Array.isArray(record)) requireFewKeys(path, line + i, record.length, 1)
       const own = isRecord ? Object.keys(record) : []
       const extra = isKnown ? undefined : own.find((key) => !keys.has(key))
       // The columns of lists are identified by position, so an extra element is an error.
       if (!isRecord || (areLists && extra !== undefined && keys.size > 0)) {
-        const got = isRecord ? `'${extra}'` : excerpt(JSON.stringify(record))
+        const got = isRecord ? `'${extra}'` : excerptOf(record)
         const expected = `records with ${listed([...keys.keys()])}`
         const what = 'a record differs from the first ones'
         throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'fix the record' })
@@ -100,6 +104,7 @@ async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: num
       if (extra !== undefined && last !== undefined) isLate = true
       if (!isKnown && (seen < judgedValues || isLate)) addValues(keys, record as Fields, own)
     }
+    requireFewKeys(path, line, keys.size, records.length)
     if (!isKnown) {
       last ??= usualLast([...keys.keys()], records.slice(0, judgedValues) as Fields[])
       putLast(keys, last)
@@ -114,10 +119,19 @@ async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: num
   if (isLate) throw lateKey
 }
 
+/** Every key takes memory in every row of a block, so keys that are really values, such as ids, would fill the heap. */
+function requireFewKeys(path: string, line: number, keys: number, rows: number): void {
+  const most = Math.min(mostKeys, Math.floor(mostBlockCells / rows))
+  if (keys <= most) return
+  const [expected, got] = [`at most ${most.toLocaleString('en')}`, keys.toLocaleString('en')]
+  const mend = 'use the same keys in all records, or save sparse rows as LIBSVM text'
+  throw fileFault({ area: 'json', path, line, what: 'the records have too many keys', expected, got, mend })
+}
+
 /** A part may lack keys and add keys, as any record may. @throws {DataError} if it has none in common with the parts before it */
 function requireSomeKey(path: string, records: readonly unknown[], keys: Keys): void {
   if (records.some((record) => Object.keys(record ?? {}).some((key) => keys.has(key)))) return
-  throw partFault('json', path, `records with ${listed([...keys.keys()])}`, excerpt(JSON.stringify(records[0])))
+  throw partFault('json', path, `records with ${listed([...keys.keys()])}`, excerptOf(records[0]))
 }
 
 async function* recordsOfAll(files: readonly string[], all: ReadContext): AsyncGenerator<Records> {
@@ -155,13 +169,13 @@ async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Re
   const limit = { mostBytes, copies: 8, mend: "save it as JSON Lines, in pandas with to_json(orient='records', lines=True)" }
   const stream = isLines ? await openByteStream(path, context) : memoryStream(path, await readAll(path, limit, context))
   const bytes = textBytes(stream, path, 'json')
-  for await (const { first, lines } of textLines(bytes, path)) {
+  for await (const { first, lines } of textLines(bytes, path, isLines ? mostRowBytes : mostTextBytes)) {
     if (!isLines) {
       whole.push(lines.join('\n'))
       continue
     }
     if (records.length === 0) line = first
-    for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text, path, first + i))
+    for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text.trim(), path, first + i))
     if (records.length < 1000) continue
     yield { path, records, line }
     records = []
@@ -172,9 +186,14 @@ async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Re
 
 /** Whether a file is JSON Lines. */
 export async function startsWithRecord(path: string): Promise<boolean> {
-  const head = await readHead(path, 2 ** 20)
+  let head = await readHead(path, 2 ** 20)
+  if (head[0] === '{'.charCodeAt(0) && !head.includes(10) && /\.(jsonl|ndjson)(\.\w+)?$/i.test(path)) {
+    head = await readHead(path, mostRowBytes)
+    // The reader of lines then reports that the line is too long.
+    if (head.length === mostRowBytes && !head.includes(10)) return true
+  }
   const encoding = markedEncoding(head) ?? 'utf-8'
-  const [first = '', second] = new TextDecoder(encoding).decode(head).split('\n')
+  const [first = '', second] = new TextDecoder(encoding).decode(head).trimStart().split('\n', 2)
   try {
     const record = parsed(first, path, 1)
     return (
@@ -188,15 +207,15 @@ export async function startsWithRecord(path: string): Promise<boolean> {
   }
 }
 
-const others: Readonly<Record<string, string>> = { NaN: 'null', Infinity: '1e999' }
+/** The beginning of a value, for an error message. */
+function excerptOf(value: unknown): string {
+  return excerpt(JSON.stringify(value ?? null, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part)))
+}
 
 function parsed(text: string, path: string, line: number): unknown {
   try {
-    return JSON.parse(text)
+    return parseRows(text)
   } catch (error) {
-    // Python writes NaN and Infinity, which are not valid JSON.
-    const valid = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word])
-    if (valid !== text) return parsed(valid, path, line)
     const got = error instanceof Error ? error.message : excerpt(text)
     const mend = 'fix the line, or check whether the file is complete'
     throw fileFault({ area: 'json', path, line, what: 'the JSON cannot be read', expected: 'a record', got, mend }, error)
@@ -213,16 +232,18 @@ function areRowsByNumber(fields: Fields): boolean {
   return isCounted(fields) && !Object.values(fields).some((row) => Array.isArray(row) || isCounted(row))
 }
 
+const objectOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {})
+
 /** The records of a document: a list, the only list in an object, or columns by name. */
 function recordsIn(document: unknown, path: string): readonly unknown[] {
   if (Array.isArray(document)) return document
-  const fields = (document ?? {}) as Fields
+  const fields = objectOf(document)
   const { columns: names, data, schema } = fields
-  if (Array.isArray(names) && Array.isArray(data))
+  if (Array.isArray(names) && Array.isArray(data) && data.every(Array.isArray))
     return data.map((row: readonly unknown[]) => Object.fromEntries(names.map((name, i) => [String(name), row[i]])))
   const { primaryKey } = (schema ?? {}) as { readonly primaryKey?: readonly string[] }
-  if (Array.isArray(primaryKey) && Array.isArray(data)) return data.map((record: Fields) => withoutIndex(record, primaryKey))
-  const columns = Object.entries(fields).map(([name, column]) => [name, Object.values(column ?? {})] as const)
+  if (Array.isArray(primaryKey) && Array.isArray(data)) return data.map((record: Fields) => record && withoutIndex(record, primaryKey))
+  const columns = Object.entries(fields).map(([name, column]) => [name, Object.values(objectOf(column))] as const)
   const length = columns[0]?.[1].length ?? 0
   const lists = columns.filter(([, values]) => values.length > 0 && values.every((value) => typeof value === 'object' && value !== null))
   if (lists.length === 1) return lists[0][1]
@@ -231,6 +252,6 @@ function recordsIn(document: unknown, path: string): readonly unknown[] {
       ? Object.values(fields)
       : Array.from({ length }, (_, r) => Object.fromEntries(columns.map(([name, values]) => [name, values[r]])))
   const expected = 'a list of records, or named columns of equal length'
-  const got = excerpt(JSON.stringify(document))
+  const got = excerptOf(document)
   throw fileFault({ area: 'json', path, line: 1, what: 'the JSON has no table', expected, got, mend: 'save the records as a list' })
 }

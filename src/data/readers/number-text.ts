@@ -10,6 +10,8 @@ const spaced = /^[+-]?[1-9]\d{0,2}(?:[ '’\u00A0\u202F]\d{3})+(?:[.,]\d*)?$/
 /** After one of these currency signs, a comma separates thousands: $1,200. */
 const priced = /^[-+(\s]*[$£¥₹]\s*[-+]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d*)?\s*\)?$/
 const amount = /^[-+(]*\s*\p{Sc}?\s*[-+]?[.,]?\d[\d.,'’\s]*[\p{Sc}%]?\s*\)?$/u
+/** Longer texts are not tested, because the patterns for amounts are slow on long runs of spaces. */
+const mostAmountLength = 200
 
 /** Parses a number, with or without thousands separators. Returns NaN if the text is not a finite number. */
 export function numberOf(text: string, point: DecimalPoint = '.'): number {
@@ -26,7 +28,7 @@ export function numberOf(text: string, point: DecimalPoint = '.'): number {
 
 /** Whether a text is a number with a currency or percent sign: `$1,200`, `30%`, `(12 €)`. */
 export function isAmount(text: string): boolean {
-  return /[\p{Sc}%]/u.test(text) && amount.test(text.trim())
+  return text.length <= mostAmountLength && /[\p{Sc}%]/u.test(text) && amount.test(text.trim())
 }
 
 function withoutSigns(text: string): string {
@@ -52,7 +54,7 @@ export function findPoint(
   let example: string | undefined
   let pointed: string | undefined
   for (const written of texts) {
-    if (!/\d/.test(written) || !/[.,]/.test(written)) continue
+    if (written.length > mostAmountLength || !/\d/.test(written) || !/[.,]/.test(written)) continue
     if (priced.test(written)) {
       points++
       continue

@@ -1,8 +1,10 @@
 import { basename } from 'node:path'
+import { objectIn } from '../../base/files/object-in.ts'
+import { kinds } from '../../base/option-checks.ts'
 import type { F32, F64, U8 } from '../../base/memory/dtype.ts'
 import { cutRange } from '../disk/lazy-tensor.ts'
 import type { Content } from '../files/content.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { excerpt, fileFault } from '../files/file-fault.ts'
 import { requireWhole } from '../files/whole-limit.ts'
 import { type NumpyElement, numpyElement } from './numpy-element.ts'
 
@@ -38,6 +40,8 @@ const blockBytes = 2 ** 19
 /** A block of an array in Fortran order takes one read for each column, so it is larger. */
 const mostBlockBytes = 2 ** 25
 const mostHeaderBytes = 2 ** 24
+/** The limit of NumPy itself. */
+const mostDimensions = 64
 
 /**
  * Reads the header of a `.npy` file.
@@ -53,7 +57,9 @@ export async function openArray(content: Content, path: string): Promise<StoredA
   if (firstBytes < start) throw fault(0, 'the file ends too early', 'a header', `${firstBytes} bytes`)
   const text = Buffer.alloc(Math.min(mostHeaderBytes, start === 10 ? first.readUInt16LE(8) : first.readUInt32LE(8)))
   const from = start + (await content.read(text, start))
-  const { descr, fortran_order: isByColumns, shape } = headerIn(text.toString())
+  const header = headerIn(text.toString())
+  if (!header) throw fault(start, 'the header is damaged', 'the type and the shape of an array', excerpt(text.toString()))
+  const { descr, fortran_order: isByColumns, shape } = header
   const fields = (Array.isArray(descr) ? descr : [['', descr]]) as [
     name: string | [title: string, name: string],
     type: unknown,
@@ -75,7 +81,8 @@ export async function openArray(content: Content, path: string): Promise<StoredA
   const rowBytes = width * step
   const tooShort = (end: number): Error =>
     fault(end, 'the file ends too early', `${rows * width} elements`, `${Math.floor((end - from) / step)}`)
-  if (content.sizeBytes !== undefined && content.sizeBytes < from + rows * width * Math.max(1, step)) throw tooShort(content.sizeBytes)
+  if (rowBytes === 0 && rows > 0) throw fault(start, 'the rows are empty', 'at least one value in a row', `the shape ${shape.join(' × ')}`)
+  if (content.mostBytes < from + rows * rowBytes) throw tooShort(content.mostBytes)
 
   const fill = async (into: Uint8Array, byte: number): Promise<void> => {
     const count = await content.read(into, from + byte)
@@ -93,8 +100,9 @@ export async function openArray(content: Content, path: string): Promise<StoredA
     let at = 0
     const columns = elements.map((element) => {
       const values = valuesOf(bytes, at, step, count * width, element)
+      const exact = names ? withLongIntegers(values, new DataView(bytes.buffer, Math.min(at, bytes.length)), step, element) : values
       at += element.sizeBytes
-      return isByColumns ? byRows(values, own) : values
+      return isByColumns ? byRows(exact, own) : exact
     })
     return names ? { shape: own, values: [], fields: columns } : { shape: own, values: columns[0] }
   }
@@ -135,21 +143,30 @@ function valuesOf(
   return values
 }
 
+/** Converts a field to digits if float64 has rounded its integers, which may be ids. */
+function withLongIntegers(values: NumpyArray['values'], view: DataView, step: number, { readExact }: NumpyElement): NumpyArray['values'] {
+  if (!readExact || (values as F64).every(Number.isSafeInteger)) return values
+  return Array.from({ length: values.length }, (_, i) => String(readExact(view, i * step)))
+}
+
 /** Parses the Python literal in a header: a dict of strings, booleans, tuples and lists. */
-function headerIn(text: string): Header {
+function headerIn(text: string): Header | undefined {
   const words: Readonly<Record<string, string>> = { '(': '[', ')': ']', True: 'true', False: 'false' }
   const json = text.replaceAll(
-    /'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|[()]|True|False|, *(?=[)\]}])/g,
+    /'((?:[^'\\]|\\.){0,9999})'?|"((?:[^"\\]|\\.){0,9999})"?|[()]|True|False|, *(?=[)\]}])/g,
     (all: string, single?: string, double?: string) =>
       single === undefined && double === undefined
         ? (words[all] ?? '')
         : JSON.stringify((single ?? double)!.replaceAll(/\\(['"\\])/g, '$1')),
   )
-  try {
-    return JSON.parse(json) as Header
-  } catch {
-    return { descr: 'no header', fortran_order: false, shape: [] }
-  }
+  const { descr, fortran_order: order, shape } = objectIn(json) ?? {}
+  const hasType = typeof descr === 'string' || (Array.isArray(descr) && descr.length > 0 && descr.every(isField))
+  const hasShape = Array.isArray(shape) && shape.length <= mostDimensions && shape.every(kinds.wholeNumber.fits)
+  return hasType && hasShape ? { descr, fortran_order: Boolean(order), shape } : undefined
+}
+
+function isField(field: unknown): boolean {
+  return Array.isArray(field) && typeof (Array.isArray(field[0]) ? field[0][1] : field[0]) === 'string'
 }
 
 /** Converts column-major order to row-major order. */

@@ -5,6 +5,8 @@ import { daysIn, type TimeUnit } from '../dates/day-count.ts'
 export interface NumpyElement {
   readonly sizeBytes: number
   readonly read: (view: DataView, at: number) => number | string
+  /** Set for 64-bit integers, which `read` may round. */
+  readonly readExact?: (view: DataView, at: number) => bigint
   readonly isByte?: boolean
   /** Whether a `Float32Array` or `Float64Array` can use the bytes as they are. */
   readonly isNativeFloat?: boolean
@@ -49,7 +51,7 @@ const noTime = -(2n ** 63n)
 
 /** Parses a type such as `<f8`, `|S3` or `<M8[ns]`. Returns undefined for types that only Python can read. */
 export function numpyElement(descr: string): NumpyElement | undefined {
-  const [, order, kind, digits, many = '1', time] = /^([<>|=])([a-zA-Z])(\d+)(?:\[(\d*)([a-zA-Z]+)\])?$/.exec(descr) ?? []
+  const [, order, kind, digits, many = '1', time] = /^([<>|=])([a-zA-Z])(\d{1,9})(?:\[(\d{0,9})([a-zA-Z]+)\])?$/.exec(descr) ?? []
   if (order === undefined) return undefined
   const isLittle = order !== '>'
   const size = Number(digits)
@@ -57,6 +59,11 @@ export function numpyElement(descr: string): NumpyElement | undefined {
   if (kind === 'S') return { sizeBytes: size, isText: true, read: (view, at) => plainText(view, at, size) }
   if (kind === 'M' || kind === 'm') return timeElement(kind, isLittle, Number(many || 1), time)
   const read = numbers[`${kind}${digits}`]
+  if (read && size === 8 && kind !== 'f') {
+    const readExact = (view: DataView, at: number): bigint =>
+      kind === 'u' ? view.getBigUint64(at, isLittle) : view.getBigInt64(at, isLittle)
+    return { sizeBytes: size, readExact, read: (view, at) => read(view, at, isLittle) }
+  }
   const isNativeFloat = kind === 'f' && size >= 4 && isLittle
   return read && { sizeBytes: size, isNativeFloat, isByte: kind === 'u' && size === 1, read: (view, at) => read(view, at, isLittle) }
 }
@@ -91,7 +98,7 @@ function unicode(view: DataView, at: number, letters: number, isLittle: boolean)
 function plainText(view: DataView, at: number, size: number): string {
   return Buffer.from(view.buffer, view.byteOffset + at, size)
     .toString()
-    .replace(/\0+$/, '')
+    .replace(/(?<!\0)\0+$/, '')
 }
 
 function half(bits: number): number {

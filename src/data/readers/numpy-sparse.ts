@@ -1,3 +1,4 @@
+import { kinds } from '../../base/option-checks.ts'
 import { narrowed } from '../numbers.ts'
 import type { SparseRows } from '../sparse.ts'
 import type { NumpyArray } from './numpy-array.ts'
@@ -7,6 +8,9 @@ export interface SparseMatrix {
   readonly width: number
   readonly rows: SparseRows
 }
+
+/** Except in CSR, an empty row takes memory, but no room in the file. */
+const mostEmptyRows = 2 ** 25
 
 /** Calls `take` for every stored value with its row and column. */
 type Visit = (take: (row: number, column: number, value: number) => void) => void
@@ -64,6 +68,8 @@ export const sparseFormats: readonly string[] = Object.keys(formats)
  */
 export function sparseMatrix(format: string, find: (name: string) => NumpyArray): SparseMatrix {
   const [numRows = 0, width = 0] = find('shape').values as Float64Array
+  const mostRows = mostEmptyRows + (format === 'csr' ? find('indptr') : find('data')).values.length
+  if (![numRows, width].every(kinds.wholeNumber.fits) || numRows > mostRows) throw new RangeError(`the shape ${numRows} × ${width}`)
   const visit = formats[format]((name) => find(name).values as Float64Array, numRows, find('data'))
   const starts = new Int32Array(numRows + 1)
   visit((row, column) => {

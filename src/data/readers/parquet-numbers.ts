@@ -5,6 +5,7 @@ import type { U8 } from '../../base/memory/dtype.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
 import { pageCodecs } from '../files/page-codecs.ts'
+import { requirePage, startOf } from './parquet-pages.ts'
 
 const knownEncodings = ['PLAIN', 'RLE', 'PLAIN_DICTIONARY', 'RLE_DICTIONARY']
 /** Padding, because vector instructions may read and write beyond the end of the data. */
@@ -74,7 +75,7 @@ export class ParquetNumbers {
   load(file: FileBytes, chunk: ColumnMetaData): void {
     this.#file = file
     this.#codec = chunk.codec
-    this.#next = Number(chunk.dictionary_page_offset || chunk.data_page_offset)
+    this.#next = startOf(chunk)
     this.#end = this.#next + Number(chunk.total_compressed_size)
     this.#reader.offset = this.#reader.view.byteLength
     this.#left = 0
@@ -84,8 +85,9 @@ export class ParquetNumbers {
   async read(cells: Float64Array, at: number, count: number): Promise<void> {
     for (let done = 0; done < count; ) {
       while (this.#left === 0) await this.#nextPage()
+      requirePage(this.#left > 0)
       const part = Math.min(count - done, this.#left)
-      require(this.#pages.read(cells, at + done, part))
+      requirePage(this.#pages.read(cells, at + done, part))
       this.#left -= part
       done += part
     }
@@ -107,20 +109,20 @@ export class ParquetNumbers {
 
   async #nextPage(): Promise<void> {
     await this.#need(headerBytes)
-    require(this.#reader.offset < this.#reader.view.byteLength)
+    requirePage(this.#reader.offset < this.#reader.view.byteLength)
     const header = parquetHeader(this.#reader)
     const { uncompressed_page_size: size, compressed_page_size: packedSize, data_page_header: first, data_page_header_v2: second } = header
-    require(packedSize >= 0)
+    requirePage(packedSize >= 0)
     await this.#need(packedSize)
     const reader = this.#reader
-    require(reader.offset + packedSize <= reader.view.byteLength)
+    requirePage(reader.offset + packedSize <= reader.view.byteLength)
     const from = reader.view.byteOffset - this.#packed.byteOffset + reader.offset
     const packed = this.#packed.subarray(from, from + packedSize)
     reader.offset += packedSize
     if (header.type === 'DICTIONARY_PAGE') {
       const { num_values: count } = header.dictionary_page_header!
       const values = this.#unpack(packed, size, this.#dictionary)
-      require(count * this.#valueBytes <= values.length)
+      requirePage(count >= 0 && count * this.#valueBytes <= values.length)
       // An uncompressed dictionary is copied, because the next read overwrites the buffer.
       if (values === packed) this.#dictionary.set(packed)
       this.#pages.takeDictionary(this.#dictionary, count)
@@ -128,13 +130,13 @@ export class ParquetNumbers {
       const page = this.#unpack(packed, size)
       const levelBytes = this.#isOptional ? new DataView(page.buffer, page.byteOffset).getUint32(0, true) : 0
       const start = this.#isOptional ? 4 + levelBytes : 0
-      require(start <= page.length)
+      requirePage(start <= page.length)
       const levels = this.#isOptional ? page.subarray(4, start) : undefined
       this.#pages.takePage(levels, page.subarray(start), first.encoding !== 'PLAIN', first.num_values)
       this.#left = first.num_values
     } else if (second) {
       const start = second.repetition_levels_byte_length + second.definition_levels_byte_length
-      require(start <= packedSize)
+      requirePage(start <= packedSize)
       const levels = this.#isOptional ? packed.subarray(second.repetition_levels_byte_length, start) : undefined
       const rest = packed.subarray(start)
       const page = second.is_compressed === false || size === start ? rest : this.#unpack(rest, size - start)
@@ -146,9 +148,9 @@ export class ParquetNumbers {
   #unpack(packed: Uint8Array, size: number, into = this.#unpacked): Uint8Array {
     const codec = this.#codec
     if (codec === 'UNCOMPRESSED') return packed
-    require(size >= 0 && size <= into.length - slackBytes)
+    requirePage(size >= 0 && size <= into.length - slackBytes)
     const page = into.subarray(0, size)
-    if (codec === 'SNAPPY') require(this.#pages.unpackSnappy(packed, page))
+    if (codec === 'SNAPPY') requirePage(this.#pages.unpackSnappy(packed, page))
     else {
       const unpack = pageCodecs[codec]
       if (!unpack) throw new Error(`the unsupported compression ${codec}`)
@@ -156,10 +158,6 @@ export class ParquetNumbers {
     }
     return page
   }
-}
-
-function require(isRight: boolean): void {
-  if (!isRight) throw new Error('a damaged page')
 }
 
 function largest(chunks: readonly ColumnMetaData[], factor: number): { readonly packed: number; readonly unpacked: number } {

@@ -9,14 +9,16 @@ import {
 import { parquetReadAsync } from 'hyparquet/src/read.js'
 import { assembleAsync } from 'hyparquet/src/rowgroup.js'
 import { flatten } from 'hyparquet/src/utils.js'
+import { checkedArrow } from './arrow-metadata.ts'
+import { kinds } from '../../base/option-checks.ts'
 import { CellBlock } from '../../base/kernels/cell-block.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { dayColumn, daysIn, type TimeUnit } from '../dates/day-count.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
-import { pageCodecs } from '../files/page-codecs.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
 import type { ColumnBlock, Wanted } from './column-table.ts'
 import { numberType, ParquetNumbers } from './parquet-numbers.ts'
+import { checkedPages, startOf } from './parquet-pages.ts'
 
 /** Number of values to read at once, per column and in total. Blocks are large, because the values of a column share a dictionary. */
 const columnValues = 2 ** 14
@@ -31,6 +33,8 @@ interface Column {
   readonly element: SchemaElement
   /** Whether the column has one value per row. */
   readonly isFlat: boolean
+  /** Whether the column has decimals without a fraction that float64 may round. Databases export their ids in this way. */
+  readonly isLongInteger: boolean
   /** The unit of a time of day or a duration. */
   readonly timeUnit: TimeUnit | undefined
   /** One chunk per row group. */
@@ -74,13 +78,15 @@ export class ParquetTable {
   readonly #columns: readonly Column[]
 
   private constructor(file: FileBytes, metadata: FileMetaData, durations: ReadonlyMap<string, TimeUnit>) {
-    this.rows = Number(metadata.num_rows)
+    // Some writers leave the total in the footer at 0.
+    this.rows = metadata.row_groups.reduce((sum, group) => sum + Number(group.num_rows), 0)
     this.#file = file
     this.#metadata = metadata
     this.#columns = parquetSchema(metadata).children.map(({ element, children }) => ({
       name: element.name,
       element,
       isFlat: children.length === 0,
+      isLongInteger: element.converted_type === 'DECIMAL' && !element.scale && (element.precision ?? 0) > 15,
       timeUnit: timeUnit(element) ?? durations.get(element.name),
       chunks: metadata.row_groups.map(({ columns }) => {
         const chunk = columns.find(({ meta_data: each }) => each?.path_in_schema[0] === element.name)?.meta_data
@@ -88,11 +94,18 @@ export class ParquetTable {
         return chunk
       }),
     }))
+    // hyparquet converts decimals to float64, but leaves the values of a column without a type as they are.
+    for (const { element } of this.#columns.filter(({ isLongInteger }) => isLongInteger)) {
+      delete element.converted_type
+      delete element.logical_type
+    }
   }
 
   static async open(file: FileBytes): Promise<ParquetTable> {
     const metadata = await parquetMetadataAsync(file, { geoparquet: false })
     const names = parquetSchema(metadata).children.map(({ element }) => element.name)
+    const counts = metadata.row_groups.map(({ num_rows: rows }) => Number(rows))
+    if (!counts.every(kinds.wholeNumber.fits) || !names.every(kinds.text.fits)) throw new Error('a damaged footer')
     const twice = names.find((name, place) => names.indexOf(name) !== place)
     if (twice !== undefined) throw new Error(`several columns with the name ${twice}`)
     return new ParquetTable(file, metadata, await durationsIn(metadata))
@@ -142,7 +155,7 @@ export class ParquetTable {
         end = Math.min(rows, start + (wanted.ignored ? valueRows : blockRows))
         const values = await Promise.all(
           columns.map(async (column, c) =>
-            wanted.ignored?.has(c) ? [] : numbers[c] ? undefined : await this.#values(column, first + start, first + end),
+            wanted.ignored?.has(c) ? [] : numbers[c] ? undefined : await this.#values(column, g, first + start, first + end),
           ),
         )
         for (let from = 0; from < end - start; from += blockRows) {
@@ -158,30 +171,42 @@ export class ParquetTable {
 
   /** Decodes rows of one row group to values that tables accept: numbers and texts. Dates and times become days. */
   async #values(
-    { name, element, timeUnit: unit }: Column,
+    { name, element, timeUnit: unit, isLongInteger }: Column,
+    groupNumber: number,
     rowStart: number,
     rowEnd: number,
   ): Promise<ArrayLike<unknown> & { slice(from: number, to: number): ArrayLike<unknown> }> {
+    const schema = parquetSchema(this.#metadata)
+    const chunks = this.#metadata.row_groups[groupNumber].columns.flatMap(({ meta_data: chunk }) =>
+      chunk?.path_in_schema[0] === name ? [chunk] : [],
+    )
     const [group] = parquetReadAsync({
-      file: this.#file,
+      ...checkedPages(this.#file, chunks, schema),
       metadata: this.#metadata,
       columns: [name],
       rowStart,
       rowEnd,
-      compressors: pageCodecs,
       // Impala, Hive and old versions of Spark store text as unmarked bytes.
       utf8: false,
       parsers,
     })
-    const { data, skipped } = await assembleAsync(group, parquetSchema(this.#metadata), parsers).asyncColumns[0].data
+    const { data, skipped } = await assembleAsync(group, schema, parsers).asyncColumns[0].data
     // Whole pages are decoded, so they may begin before the first row.
     const first = group.groupStart + skipped
     const values = flatten(data).slice(rowStart - first, rowEnd - first)
+    if (values.length !== rowEnd - rowStart) throw new Error(`too few values in the column ${name}`)
+    if (isLongInteger) return Array.from(values, integerOfBytes)
     if (unit) return dayColumn(values, unit)
     const { type = '', converted_type: converted, logical_type: logical } = element
     const isMarked = (converted ?? logical?.type ?? 'ENUM') !== 'ENUM'
     return !isMarked && type.endsWith('BYTE_ARRAY') ? Array.from(values, textOfBytes) : values
   }
+}
+
+/** Decodes a big-endian integer with a sign. Other values are unchanged. */
+function integerOfBytes(value: unknown): unknown {
+  if (!(value instanceof Uint8Array)) return value
+  return BigInt.asIntN(8 * value.length, BigInt(`0x0${Buffer.from(value).toString('hex')}`))
 }
 
 const parsers: Partial<ParquetParsers> = {
@@ -205,12 +230,12 @@ async function durationsIn({ key_value_metadata: notes, schema }: FileMetaData):
   const note = notes?.find(({ key }) => key === 'ARROW:schema')?.value
   if (note === undefined || !schema.some(({ type, logical_type: logical }) => type === 'INT64' && !logical)) return new Map()
   const [{ tableFromIPC, Type }, { dayUnit }] = await Promise.all([import('@uwdata/flechette'), import('./arrow-columns.ts')])
-  const { fields } = tableFromIPC(Buffer.from(note, 'base64')).schema
+  const { fields } = tableFromIPC(checkedArrow(Buffer.from(note, 'base64'))).schema
   return new Map(fields.flatMap(({ name, type }) => (type.typeId === Type.Duration ? [[name, dayUnit(type)!.unit]] : [])))
 }
 
 function isWithin(chunk: ColumnMetaData, fileBytes: number): boolean {
-  const start = Number(chunk.dictionary_page_offset || chunk.data_page_offset)
+  const start = startOf(chunk)
   const bytes = Number(chunk.total_compressed_size)
   return start >= 0 && bytes >= 0 && start + bytes <= fileBytes && chunk.total_uncompressed_size >= 0
 }

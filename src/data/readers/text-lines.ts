@@ -1,5 +1,5 @@
-import { excerpt, fileFault } from '../files/file-fault.ts'
-import { mostTextBytes } from '../files/whole-limit.ts'
+import { mostRowBytes } from '../../base/files/limits.ts'
+import { excerpt, fileFault, rowTooLong } from '../files/file-fault.ts'
 
 /** Consecutive lines, without their line ends. */
 export interface LineBlock {
@@ -11,9 +11,9 @@ export interface LineBlock {
 /**
  * Yields the lines of a UTF-8 text in blocks, one per piece of bytes, because one object per line would cost more than parsing it. Lines
  * may end with LF or CR LF. A byte-order mark is dropped.
- * @throws {DataError} if the bytes are not UTF-8
+ * @throws {DataError} if the bytes are not UTF-8, or a line is too long
  */
-export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string): AsyncGenerator<LineBlock> {
+export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string, mostBytes = mostRowBytes): AsyncGenerator<LineBlock> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   const decode = (piece?: Uint8Array): string => {
     try {
@@ -30,10 +30,7 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string)
   let first = 1
   for await (const piece of bytes) {
     const lines = decode(piece).split('\n')
-    if (rest.length + lines[0].length > mostTextBytes) {
-      const [what, mend] = ['the line is too long', 'write one row per line']
-      throw fileFault({ area: 'data', path, line: first, what, expected: 'at most 512 MiB', got: 'more', mend })
-    }
+    if (rest.length + lines[0].length > mostBytes) throw rowTooLong('data', path, first, mostBytes)
     lines[0] = rest + lines[0]
     rest = lines.pop()!
     if (lines.length === 0) continue

@@ -1,39 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { deflateRawSync } from 'node:zlib'
 import { expect, it } from 'vitest'
+import { zip } from '../../../tests/fuzz/writers.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { readFile } from './read-file.ts'
 
 const folder = tempFolder('xlsx')
-
-/** Builds a zip archive without checksums, which the reader ignores. */
-function zip(files: Readonly<Record<string, string>>): Buffer {
-  const [bodies, entries]: [Buffer[], Buffer[]] = [[], []]
-  let at = 0
-  for (const [name, text] of Object.entries(files)) {
-    const packed = deflateRawSync(text)
-    const sizes = Buffer.alloc(20)
-    sizes.writeUInt16LE(8, 4)
-    sizes.writeUInt32LE(packed.length, 14)
-    const fields = Buffer.concat([sizes.subarray(0, 18), uint32(Buffer.byteLength(text)), uint32(name.length)])
-    bodies.push(Buffer.from('PK\x03\x04'), fields, Buffer.from(name), packed)
-    entries.push(Buffer.from('PK\x01\x02\0\0'), fields, Buffer.alloc(10), uint32(at), Buffer.from(name))
-    at += 4 + fields.length + name.length + packed.length
-  }
-  const list = Buffer.concat(entries)
-  const end = Buffer.alloc(18)
-  end.writeUInt16LE(Object.keys(files).length, 6)
-  end.writeUInt32LE(list.length, 8)
-  end.writeUInt32LE(at, 12)
-  return Buffer.concat([...bodies, list, Buffer.from('PK\x05\x06'), end])
-}
-
-function uint32(value: number): Buffer {
-  const bytes = Buffer.alloc(4)
-  bytes.writeUInt32LE(value)
-  return bytes
-}
 
 const sheet = (cells: string): string => `<worksheet><sheetData>${cells}</sheetData></worksheet>`
 const table = sheet(

@@ -32,17 +32,21 @@ export const xlsx: Reader<XlsxOptions> = {
 
 const limit = { mostBytes: mostTextBytes, copies: 4, mend: 'save the sheet as CSV' }
 
+/** Excel ignores the case of the names in a workbook, and accepts backslashes. */
+const usualName = (name: string): string => name.toLowerCase().replaceAll('\\', '/')
+
 async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   const archive = await readAll(path, limit, context)
   let sheet: SheetText
   let [expected, mend] = ['a complete Excel file (.xlsx)', 'fetch or write the file again, or save the sheet as CSV']
   try {
-    const files = zipEntries(archive, limit, (name) => /^xl\/.*\.(xml|rels)$/.test(name))
-    if (!files) throw new Error('a file that is truncated or has a different format')
+    const entries = zipEntries(archive, limit, (name) => /^xl\/.*\.(xml|rels)$/.test(usualName(name)))
+    if (!entries) throw new Error('a file that is truncated or has a different format')
+    const files = new Map(Array.from(entries, ([name, content]) => [usualName(name), content]))
     if (!files.has('xl/workbook.xml')) throw new Error('an archive without xl/workbook.xml')
     ;[expected, mend] = ['a sheet with a table', 'save it again, or save the sheet as CSV']
     sheet = sheetText((name) => {
-      const content = files.get(name)
+      const content = files.get(usualName(name))
       return content && new TextDecoder().decode(content)
     })
   } catch (error) {

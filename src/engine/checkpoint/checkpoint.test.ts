@@ -59,6 +59,16 @@ describe('checkpoint', () => {
     expect(readTensors(dir, readManifest(dir), 0).w?.values[0]).toBe(10)
   })
 
+  it('notices changed bytes in the tensors and in the manifest', () => {
+    writeTensors(dir, 10, undefined, { w: tensor(10) })
+    publishCheckpoint(dir, { ...common, step: 10, perRank: false })
+    const [tensors, manifest] = [join(dir, 'step-10.safetensors'), join(dir, 'latest.json')]
+    writeFileSync(tensors, readFileSync(tensors).with(-1, 0))
+    expect(() => readTensors(dir, readManifest(dir), 0)).toThrow('step-10.safetensors is damaged — its checksum')
+    writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('"step": 10', '"step": 11'))
+    expect(() => readManifest(dir)).toThrow('latest.json is damaged — its checksum')
+  })
+
   it('writes one file per rank', () => {
     for (const rank of [0, 1]) writeTensors(dir, 5, rank, { w: tensor(rank) })
     publishCheckpoint(dir, { ...common, step: 5, perRank: true })

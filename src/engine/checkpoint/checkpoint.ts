@@ -5,16 +5,18 @@
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { changedBytes, checksumOf, digitsOf } from '../../base/files/checksum.ts'
 import { CheckpointError } from '../../base/errors.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { replaceFile, Replacement } from '../../base/files/replace-file.ts'
+import { replaceFile, type Replacement } from '../../base/files/replace-file.ts'
 import {
+  formsOf,
   type NamedTensor,
   openSafetensors,
   readSafetensors,
-  safetensorsHead,
-  safetensorsParts,
+  SafetensorsWriter,
   type SafetensorsReader,
   type TensorForm,
 } from '../../base/files/safetensors.ts'
@@ -46,24 +48,23 @@ const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'
   state: kinds.object,
 }
 
+/** Manifests of older versions have no checksum. */
+const manifestChecksum = (content: object): string => digitsOf(checksumOf([Buffer.from(JSON.stringify(content))]))
+
 function fileName(step: number, rank: number | undefined): string {
   return rank === undefined ? `step-${step}.safetensors` : `step-${step}.rank-${rank}.safetensors`
 }
 
 /** Atomically writes the tensors of one rank, or the replicated state if `rank` is undefined. */
 export function writeTensors(dir: string, step: number, rank: number | undefined, tensors: Readonly<Record<string, NamedTensor>>): void {
-  replaceFile(join(dir, fileName(step, rank)), safetensorsParts(tensors, { step: String(step) }))
+  using file = new SafetensorsWriter(join(dir, fileName(step, rank)), formsOf(tensors), { step: String(step) })
+  for (const { values } of Object.values(tensors)) file.write(bytesOf(values))
+  file.finish()
 }
 
 /** Starts the file of the replicated state. The caller then writes the bytes of its tensors in order. */
 export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>): Replacement {
-  return begin(join(dir, fileName(step, undefined)), forms, { step: String(step) })
-}
-
-function begin(path: string, forms: Readonly<Record<string, TensorForm>>, metadata: Readonly<Record<string, string>>): Replacement {
-  const file = new Replacement(path)
-  file.write(safetensorsHead(forms, metadata))
-  return file
+  return new SafetensorsWriter(join(dir, fileName(step, undefined)), forms, { step: String(step) })
 }
 
 /** The best score so far, and the step that reached it. */
@@ -80,7 +81,7 @@ const bestFile = 'best.safetensors'
 
 /** Starts the file of the best parameters, like {@link beginTensors}. */
 export function beginBest(dir: string, { step, metric }: BestScore, forms: Readonly<Record<string, TensorForm>>): Replacement {
-  return begin(join(dir, bestFile), forms, { step: String(step), metric: String(metric) })
+  return new SafetensorsWriter(join(dir, bestFile), forms, { step: String(step), metric: String(metric) })
 }
 
 /** The best parameters that a run has written; undefined if there are none. */
@@ -106,7 +107,8 @@ export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest
   const files = ranks.map((rank) => fileName(manifest.step, rank))
   const isWhole = files.every((name) => existsSync(join(dir, name)))
   const full: CheckpointManifest = { ...manifest, version: checkpointVersion, files }
-  if (isWhole) replaceFile(join(dir, 'latest.json'), new TextEncoder().encode(`${JSON.stringify(full, undefined, 2)}\n`))
+  const text = JSON.stringify({ ...full, crc32: manifestChecksum(full) }, undefined, 2)
+  if (isWhole) replaceFile(join(dir, 'latest.json'), new TextEncoder().encode(`${text}\n`))
   removeOthers(dir, isWhole ? files : undefined)
   return isWhole
 }
@@ -144,7 +146,9 @@ export function readManifest(dir: string): CheckpointManifest {
   }
   for (const [name, { expected, fits }] of Object.entries(manifestParts))
     if (!fits(manifest[name])) throw damaged(`expected ${expected} as ${name}`)
-  return manifest as unknown as CheckpointManifest
+  const { crc32, ...content } = manifest
+  if (crc32 !== undefined && crc32 !== manifestChecksum(content)) throw damaged(changedBytes)
+  return content as unknown as CheckpointManifest
 }
 
 /**

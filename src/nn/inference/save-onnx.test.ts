@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as ort from 'onnxruntime-node'
 import { expect, test } from 'vitest'
@@ -33,8 +33,8 @@ test('above the limit of ONNX, the weights go to a second file, which tutti and 
   const { output } = await session.run({ x: new ort.Tensor('float32', x, [1, 30]) })
   await session.release()
   for (const [i, value] of (await loaded.predict(x)).values.entries()) expect(output!.data[i]).toBeCloseTo(value, 4)
-  truncateSync(`${path}.data`, 5000)
-  expect(() => loadModel(path)).toThrow('large.onnx.data is too short')
+  writeFileSync(`${path}.data`, 'other', { flag: 'r+' })
+  expect(() => loadModel(path)).toThrow('the file with the weights is damaged')
   rmSync(`${path}.data`)
   expect(() => loadModel(path)).toThrow(/cannot read .*large.onnx.data/)
 })

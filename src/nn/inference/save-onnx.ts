@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { withChecksum } from '../../base/files/onnx-checksum.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { maximumOnnxBytes } from '../../base/files/onnx.ts'
 import type { Model } from '../model.ts'
@@ -20,6 +21,7 @@ export function saveOnnx(
   const whole = encodeOnnx(model, values, options)
   const { parts, external } = sizeOf(whole.parts) <= mostBytes ? whole : encodeOnnx(model, values, options, `${basename(path)}.data`)
   if (external.length > 0) replaceFile(`${path}.data`, external)
-  replaceFile(path, parts)
-  return sizeOf(parts) + sizeOf(external)
+  const file = withChecksum(parts, external)
+  replaceFile(path, file)
+  return sizeOf(file) + sizeOf(external)
 }

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
+import { whileDecoding } from '../../base/files/while-decoding.ts'
 import { moveSignal } from '../../base/abort.ts'
 import { ConfigError, DataError, errorFromJSON, TuttiError } from '../../base/errors.ts'
 import { adapt, type AdaptOptions, merge } from '../adapt.ts'
@@ -209,9 +210,11 @@ export function networkFromBytes(bytes: Uint8Array, options: ImportOptions = {})
   return networkOf(importOnnx(bytes, options))
 }
 
-function networkOf({ model, values, table: { preparation, ...known } = {} }: ImportedModel): TrainedModel {
-  const table = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
-  return new TrainedModel(model, values, table)
+function networkOf({ model, values, table = {} }: ImportedModel): TrainedModel {
+  return whileDecoding(() => {
+    const { preparation, ...known } = table
+    return new TrainedModel(model, values, preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known)
+  })
 }
 
 /** @throws {DataError} if the file contains an estimator; the message names the call that loads it */

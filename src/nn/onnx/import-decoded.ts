@@ -1,3 +1,5 @@
+import { whileDecoding } from '../../base/files/while-decoding.ts'
+import { parseJson } from '../../base/files/parse-json.ts'
 import { DataError } from '../../base/errors.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { type Model, modelFromJSON, type ModelJSON } from '../model.ts'
@@ -12,12 +14,16 @@ import { bytesOf, floatsIn, readTensor } from './tensor.ts'
 
 /** `importOnnx` for a decoded file. It has its own module, because the public types must not need those of protobuf. */
 export function importDecoded(file: ModelProto, options: ImportOptions): ImportedModel {
+  return whileDecoding(() => importModel(file, options))
+}
+
+function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
   const metadata = new Map((file.metadataProps ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
   const { external, ...foreign } = options
   const json = metadata.get(metadataKeys.model)
   if (json === undefined) return importForeign(readGraph(file, external), foreign)
-  const model = modelFromJSON(JSON.parse(json) as ModelJSON)
-  const table = metadata.has(metadataKeys.table) ? (JSON.parse(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
+  const model = modelFromJSON(parseJson(json) as ModelJSON)
+  const table = metadata.has(metadataKeys.table) ? (parseJson(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
   // Files from the first release have no fingerprint.
   const written = metadata.get(metadataKeys.graph)
   const names = new Set(model.parameters.map(({ name }) => name))

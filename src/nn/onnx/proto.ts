@@ -1,4 +1,6 @@
 /** Converts the protobuf messages of an ONNX file to the plain data that the importer needs. */
+import { inMemory } from '../../base/files/checksum.ts'
+import { requireIntactOnnx } from '../../base/files/onnx-checksum.ts'
 import { DataError } from '../../base/errors.ts'
 import { type messages, onnx } from '../../base/files/onnx-proto.ts'
 import { readTensor } from './tensor.ts'
@@ -45,6 +47,7 @@ export interface FileGraph {
 
 /** @throws {DataError} DATA if the bytes are not an ONNX file */
 export function decodeModel(bytes: Uint8Array): ModelProto {
+  requireIntactOnnx(inMemory(bytes))
   try {
     return onnx.ModelProto.decode(bytes)
   } catch (cause) {

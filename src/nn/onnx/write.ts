@@ -1,3 +1,4 @@
+import { withChecksum } from '../../base/files/onnx-checksum.ts'
 import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { outputNamed, parameterPrefix } from '../graph/graph.ts'
 import { lowerPreparation } from '../../data/preprocessing/lower.ts'
@@ -28,7 +29,7 @@ export interface ExportOptions extends Omit<TableJSON, 'preparation'> {
  * @throws {ShapeError} SHAPE if an array has the wrong length
  */
 export function exportOnnx(model: Model, values: Readonly<Record<string, Float32Array>>, options: ExportOptions = {}): Uint8Array {
-  return joinOnnx(model.name, encodeOnnx(model, values, options))
+  return joinOnnx(model.name, withChecksum(encodeOnnx(model, values, options).parts))
 }
 
 /** The file of {@link exportOnnx} in parts. @param location - The name of an external data file for the weights */

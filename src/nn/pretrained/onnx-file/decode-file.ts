@@ -2,7 +2,9 @@
  * Decodes an ONNX file without holding it in memory. The bytes of each stored tensor are read straight into a separate buffer, which
  * then becomes the array of a parameter. So the weights are never copied.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { requireIntactOnnx } from '../../../base/files/onnx-checksum.ts'
 import { onnx } from '../../../base/files/onnx-proto.ts'
 import { type ModelProto, notOnnx } from '../../onnx/proto.ts'
 
@@ -25,12 +27,17 @@ export class RangeFile implements Disposable {
   /** Reads a range into a new buffer. @throws {RangeError} if the file ends before */
   read([start, end]: Range): Uint8Array {
     const bytes = new Uint8Array(end - start)
+    this.copy(start, bytes)
+    return bytes
+  }
+
+  /** Like {@link read}, into an existing buffer. */
+  copy(start: number, bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
       const count = readSync(this.#file, bytes, at, Math.min(bytes.length - at, 2 ** 30), start + at)
       if (count === 0) throw new RangeError('the file ends early')
       at += count
     }
-    return bytes
   }
 
   [Symbol.dispose](): void {
@@ -39,11 +46,26 @@ export class RangeFile implements Disposable {
 }
 
 /**
- * @param part - `'head'` skips the graph
+ * @param part - `'head'` skips the graph and the checksum
  * @throws {DataError} DATA if the file is not an ONNX file; the error of the operating system if it cannot be read
  */
 export function decodeFile(path: string, part: 'head' | 'all' = 'all'): ModelProto {
   using file = new RangeFile(path)
+  const model = decodeMessage(file, part)
+  if (part === 'head') return model
+  using external = model.producerName === 'tutti' ? openExternal(path, model) : undefined
+  requireIntactOnnx(file, external)
+  return model
+}
+
+/** tutti writes at most one external data file, beside the model. If it is missing, the import reports that later. */
+function openExternal(path: string, { graph }: ModelProto): RangeFile | undefined {
+  const location = graph?.initializer?.flatMap(({ externalData }) => externalData ?? []).find(({ key }) => key === 'location')?.value
+  const beside = location && join(dirname(path), basename(location))
+  return beside && existsSync(beside) ? new RangeFile(beside) : undefined
+}
+
+function decodeMessage(file: RangeFile, part: 'head' | 'all'): ModelProto {
   try {
     const { chosen, rest } = split(file, [0, file.size], graphField)
     const model = onnx.ModelProto.decode(rest)

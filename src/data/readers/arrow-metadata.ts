@@ -1,0 +1,90 @@
+/**
+ * Checks the lists in the metadata of Arrow before flechette decodes it. It trusts their lengths, so one changed byte could fill the heap.
+ * @see Apache Arrow, format/File.fbs, Message.fbs and Schema.fbs
+ */
+
+/** Walks over the parts of a FlatBuffer. Every read beyond the bytes throws a `RangeError`. */
+class Metadata {
+  readonly #view: DataView
+  /** Each element of a list takes at least four bytes, so more elements mean a wrong length or a cycle. */
+  #freeElements: number
+
+  constructor(bytes: Uint8Array) {
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    this.#freeElements = bytes.length / 4
+  }
+
+  checkFile(): void {
+    const end = this.#view.byteLength - 10
+    const footer = end - this.#integer(end)
+    this.#checkSchema(this.#field(footer, 1))
+    this.#list(footer, 4)
+    for (const block of [...this.#list(footer, 2, 24), ...this.#list(footer, 3, 24)]) this.#checkMessage(this.#long(block))
+  }
+
+  checkStream(): void {
+    for (let at = 0; at + 8 <= this.#view.byteLength; ) at = this.#checkMessage(at)
+  }
+
+  /** Returns the offset of the next message. */
+  #checkMessage(start: number): number {
+    const message = start + (this.#integer(start) === -1 ? 8 : 4)
+    const length = this.#integer(message - 4)
+    if (length === 0) return Number.POSITIVE_INFINITY
+    const [kind, content, body] = [1, 2, 3].map((number) => this.#field(message, number))
+    const bodyBytes = body && this.#long(body)
+    if (length < 0 || bodyBytes < 0) throw new RangeError('a message with a negative length')
+    const name = ['none', 'schema', 'dictionary', 'rows'][this.#view.getUint8(kind)]
+    if (name === 'schema') this.#checkSchema(content)
+    else for (const number of [1, 2, 4]) this.#list(name === 'dictionary' ? this.#field(content, 1) : content, number)
+    this.#list(message, 4)
+    return message + length + bodyBytes
+  }
+
+  #checkSchema(schema: number): void {
+    this.#list(schema, 2)
+    for (const column of this.#list(schema, 1)) this.#checkColumn(column)
+  }
+
+  #checkColumn(column: number): void {
+    const isUnion = this.#view.getUint8(this.#field(column, 2)) === 14
+    if (isUnion) this.#list(this.#field(column, 3), 1)
+    this.#list(column, 6)
+    for (const child of this.#list(column, 5)) this.#checkColumn(child)
+  }
+
+  /** The offset of a field of the table that `pointer` leads to, or 0 if it is absent. */
+  #field(pointer: number, number: number): number {
+    const table = pointer + this.#integer(pointer)
+    const places = table - this.#integer(table)
+    const place = 4 + 2 * number < this.#view.getInt16(places, true) ? this.#view.getInt16(places + 4 + 2 * number, true) : 0
+    return place && table + place
+  }
+
+  /** The offsets of the elements in a field that is a list. */
+  #list(pointer: number, number: number, elementBytes = 4): number[] {
+    const field = this.#field(pointer, number)
+    if (field === 0) return []
+    const start = field + this.#integer(field)
+    const length = this.#view.getUint32(start, true)
+    this.#freeElements -= length
+    if (this.#freeElements < 0) throw new RangeError('a list that is longer than the file')
+    return Array.from({ length }, (_, i) => start + 4 + i * elementBytes)
+  }
+
+  #integer(at: number): number {
+    return this.#view.getInt32(at, true)
+  }
+
+  #long(at: number): number {
+    return Number(this.#view.getBigInt64(at, true))
+  }
+}
+
+/** Returns the bytes of an Arrow file or stream. @throws {RangeError} if its metadata is damaged */
+export function checkedArrow<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
+  const metadata = new Metadata(bytes)
+  if (Buffer.from(bytes.subarray(0, 6)).toString('latin1') === 'ARROW1') metadata.checkFile()
+  else metadata.checkStream()
+  return bytes
+}
