@@ -11,7 +11,7 @@ export interface FileFault {
   readonly area: string
   readonly path: string
   /** 1-based line of a text file. */
-  readonly line?: number
+  readonly line?: number | undefined
   /** 0-based byte of the (uncompressed) content of a binary file. */
   readonly byte?: number
   readonly what: string
@@ -37,7 +37,7 @@ export function fileFault(fault: FileFault, cause?: unknown): DataError {
 }
 
 /** The error for a line, or a CSV record, that does not end. */
-export function rowTooLong(area: string, path: string, line: number, mostBytes = mostRowBytes): DataError {
+export function rowTooLong(area: string, path: string, line?: number, mostBytes = mostRowBytes): DataError {
   const [expected, mend] = [`at most ${Math.round(mostBytes / 2 ** 20)} MiB`, 'write one row per line, and close every quote']
   return fileFault({ area, path, line, what: 'the line is too long', expected, got: 'more', mend })
 }
