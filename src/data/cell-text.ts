@@ -43,6 +43,3 @@ export class CsvCells {
     return `'${text}`
   }
 }
-
-/** Formats one protected cell. */
-export const cellText = new CsvCells().text

@@ -1,4 +1,4 @@
-/** Estimators, pipelines, ONNX models and networks treat bad rows as the table in docs/predictions.md says. */
+/** Estimators, pipelines, ONNX models, streams and networks treat bad rows as the table in docs/predictions.md says. */
 import { once } from 'node:events'
 import { beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -10,6 +10,7 @@ import {
   Pipeline,
   type Prediction,
   RandomForestClassifier,
+  stream,
   train,
 } from '../../dist/index.js'
 
@@ -34,6 +35,7 @@ describe.each<[string, boolean, () => Promise<Model>]>([
   ['a forest', true, () => new RandomForestClassifier({ nEstimators: 3 }).fit(table, how)],
   ['a pipeline', true, pipeline],
   ['a pipeline as ONNX', true, async () => OnnxModel.fromBytes((await pipeline()).toOnnx(), 'stays.onnx')],
+  ['the model of a stream', true, async () => (await stream({ source: records, ...how })).model],
   ['a network', false, () => network({})],
   ['a network with preprocessing', true, () => network({ prepare: 'auto' })],
 ])('%s', (_, takesMissing, make) => {
@@ -75,7 +77,7 @@ describe.each<[string, boolean, () => Promise<Model>]>([
   it('ignores other keys, and predicts nothing for no rows', async () => {
     expect(await predict({ ...good, tags: ['a'], big: Infinity })).toEqual(await predict([[23, 2]]))
     const none = (await model.predict([] as never)) as { values: unknown }
-    expect(ArrayBuffer.isView(none) ? none : none.values).toHaveLength(0)
+    expect(ArrayBuffer.isView(none) || Array.isArray(none) ? none : none.values).toHaveLength(0)
   })
 })
 

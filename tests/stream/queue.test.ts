@@ -1,8 +1,10 @@
 /** `stream` on a queue of a real RabbitMQ. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { stream } from '../../dist/index.js'
+import { stream, type StreamPrediction } from '../../dist/index.js'
+import { rng } from '../../src/base/rng.ts'
 import { MessageBroker } from '../../src/fabric/broker/message-broker.ts'
 import { type RabbitMq, skipsRabbitMq, startRabbitMq } from '../rabbitmq.ts'
 import { slow } from '../slow.ts'
@@ -24,8 +26,10 @@ describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
     await rabbit?.stop()
   })
 
-  async function publish(queue: string, messages: readonly string[]): Promise<void> {
-    await broker.declare(queue)
+  async function publish(queue: string, messages: readonly string[], type = 'classic'): Promise<void> {
+    const connection = await connect(rabbit.url)
+    await (await connection.createChannel()).assertQueue(queue, { arguments: { 'x-queue-type': type } })
+    await connection.close()
     await Promise.all(messages.map((message) => broker.publish(queue, Buffer.from(message))))
   }
 
@@ -45,6 +49,37 @@ describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
     const onPrediction = (): Promise<never> => Promise.reject(new Error('the database is down'))
     await expect(stream({ ...on, out: join(folder, 'failing'), onPrediction })).rejects.toThrow('the database is down')
     expect(await stream(on)).toMatchObject({ rows: 300, badRows: 0 })
+  })
+
+  const numbered = rows.map((row, id) => JSON.stringify({ id, ...row }))
+  const how = { target: 'y', task: 'classes', keep: ['id'], fabric: 'virtual' } as const
+
+  it.each([
+    ['a limit of rows', 1],
+    ['a limit within a message', 7],
+    ['a failed callback', 1],
+    ['a signal', 1],
+  ])('loses no row of a quorum queue in many runs that end by %s', async (queue, size) => {
+    const messages = Array.from({ length: Math.ceil(300 / size) }, (_, at) => numbered.slice(at * size, (at + 1) * size).join('\n'))
+    await publish(queue, messages, 'quorum')
+    const [random, out] = [rng(3, size), join(folder, queue)]
+    const ids: number[] = []
+    for (let run = 0; ids.length < 300; run++) {
+      const count = run < 23 ? 3 + random.integer(5) : 300 - ids.length
+      const [end, stop] = [ids.length + count, new AbortController()]
+      const onPrediction = ({ kept }: StreamPrediction): void => {
+        if (queue === 'a failed callback' && ids.length === end) throw new Error('down')
+        if (ids.push(Number(kept?.['id'])) === 300 || (queue === 'a signal' && ids.length === end)) stop.abort()
+      }
+      const spec = { ...how, ...(queue.includes('limit') && { rows: count }), ...(run > 0 && { resume: out }), out, onPrediction }
+      await stream({ source: rabbit.url, queue, ...spec, signal: stop.signal }).catch((error: Error) => expect(error.message).toBe('down'))
+    }
+    expect(ids.sort((a, b) => a - b)).toEqual([...rows.keys()])
+  })
+
+  it('reads on if the first messages have no rows', async () => {
+    await publish('late rows', ['', '', header, ...rows.map((row) => linesOf([row]))])
+    expect(await stream({ source: rabbit.url, queue: 'late rows', rows: 2, fabric: 'virtual' })).toMatchObject({ rows: 2, badRows: 0 })
   })
 
   it('reports a queue that does not exist', async () => {

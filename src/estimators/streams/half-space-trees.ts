@@ -71,8 +71,11 @@ function detectorOf(forest: HalfSpaceForest, categories: I32): Detector {
 }
 
 /** Scales rows from 0 to 1, in place. */
-function scale({ preparation }: Detector, rows: F64, learns: boolean): void {
-  if (preparation) for (let at = 0; at < rows.length; at += preparation.width) preparation.convert(rows, at, rows, at, learns)
+function scale({ preparation, forest }: Detector, rows: F64, learns: boolean): void {
+  if (!preparation) return
+  for (let at = 0, row = forest.rows; at < rows.length; at += preparation.width, row++)
+    if (learns) preparation.learnInPlace(rows, at, row)
+    else preparation.convert(rows, at, rows, at, false)
 }
 
 /**

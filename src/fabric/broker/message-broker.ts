@@ -1,5 +1,5 @@
 /** A connection to a message broker that speaks AMQP 0-9-1, such as RabbitMQ. Errors never contain the password of its URL. */
-import type { ChannelModel, ConfirmChannel } from 'amqplib'
+import type { ChannelModel, ConfirmChannel, ConsumeMessage } from 'amqplib'
 import { AbortError, TransportError, type TuttiError } from '../../base/errors.ts'
 import { loadAmqplib } from '../../base/memory/optional-packages.ts'
 import { brokerAddress } from './broker-url.ts'
@@ -24,10 +24,14 @@ export interface WaitLimits {
 export class MessageBroker {
   /** The URL without its user and password. */
   readonly address: string
+  /** The number of messages that have arrived so far. */
+  numReceived = 0
   readonly #connection: ChannelModel
   readonly #channel: ConfirmChannel
   readonly #arrived: Delivery[] = []
   readonly #consumerTags: string[] = []
+  /** A queue of the type `stream` does not remember the position of a consumer, so the next consumer must state it. */
+  readonly #positions = new Map<string, { readonly 'x-stream-offset': number }>()
   #wake: (() => void) | undefined
   #failure: TuttiError | undefined
   #closing: Promise<void> | undefined
@@ -88,17 +92,19 @@ export class MessageBroker {
   /** Subscribes to an existing queue. @param prefetch - The maximum number of its messages that await `ack`, 1 to 65535 */
   async consume(queue: string, { prefetch }: { readonly prefetch: number }): Promise<void> {
     await this.#request(() => this.#channel.prefetch(prefetch))
-    const { consumerTag } = await this.#request(() =>
-      this.#channel.consume(queue, (message) => {
-        if (message === null) return this.#fail(`deleted the queue ${JSON.stringify(queue)} (create it again)`)
-        const ack: Delivery['ack'] = ({ andEarlier = false } = {}) => {
-          if (this.#failure) throw this.#failure
-          this.#channel.ack(message, andEarlier)
-        }
-        this.#arrived.push({ queue, body: message.content, isRedelivered: message.fields.redelivered, ack })
-        this.#wake?.()
-      }),
-    )
+    const onMessage = (message: ConsumeMessage | null): void => {
+      if (message === null) return this.#fail(`deleted the queue ${JSON.stringify(queue)} (create it again)`)
+      const ack: Delivery['ack'] = ({ andEarlier = false } = {}) => {
+        if (this.#failure) throw this.#failure
+        this.#channel.ack(message, andEarlier)
+      }
+      const offset: unknown = message.properties.headers?.['x-stream-offset']
+      if (typeof offset === 'number') this.#positions.set(queue, { 'x-stream-offset': offset + 1 })
+      this.numReceived++
+      this.#arrived.push({ queue, body: message.content, isRedelivered: message.fields.redelivered, ack })
+      this.#wake?.()
+    }
+    const { consumerTag } = await this.#request(() => this.#channel.consume(queue, onMessage, { arguments: this.#positions.get(queue) }))
     this.#consumerTags.push(consumerTag)
   }
 

@@ -5,6 +5,7 @@ import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { bookmarkName } from '../../systems/streams/parts/live-rows.ts'
 import { openTensors, readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import type { Undelivered } from './outbox.ts'
 import type { TextPlace } from './rows/piece-reader.ts'
 import type { StreamTable } from './rows/stream-table.ts'
 import { readingNames, type StreamSpec } from './stream-spec.ts'
@@ -19,6 +20,13 @@ export interface Bookmark {
   readonly drifts: number
   /** The length of the file of predictions. */
   readonly outputBytes: number
+  /** Predictions that their receivers had not taken. A resumed run delivers them first. */
+  readonly undelivered?: readonly Undelivered[]
+  /**
+   * The last line of a file, if it had no line end. It may still grow, so the checkpoint ends before it, and a resumed run reads it again.
+   * `predicted` lists its rows, which must not get a second prediction.
+   */
+  readonly openLine?: { readonly base64: string; readonly predicted: readonly number[] } | undefined
 }
 
 /** The options that decide the columns and the model, so a resumed run cannot change them. */

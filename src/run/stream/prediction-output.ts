@@ -1,10 +1,10 @@
 import { appendFileSync, closeSync, fstatSync, ftruncateSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { makeFolder, writeError } from '../../base/files/replace-file.ts'
-import { csvHeader, csvLines, type Predicted, streamPredictions } from './predictions.ts'
-import type { LabelledRows } from './rows/row-batch.ts'
+import { csvHeader, csvLines, type PredictedRows, streamPredictions } from './predictions.ts'
+import { CsvCells } from '../../data/cell-text.ts'
 import type { StreamTable } from './rows/stream-table.ts'
-import type { TextStream } from './stream-spec.ts'
+import type { StreamSpec, TextStream } from './stream-spec.ts'
 
 /** Whether an existing file is replaced, continued, or continued after this many bytes. */
 export type EarlierOutput = 'replace' | 'append' | number
@@ -13,6 +13,8 @@ export type EarlierOutput = 'replace' | 'append' | number
 export class PredictionOutput {
   /** The length of the file; 0 for a stream. */
   bytes = 0
+  readonly isFile: boolean
+  readonly cells: CsvCells
   readonly #target: string | TextStream
   readonly #isJson: boolean
   readonly #earlier: EarlierOutput
@@ -20,7 +22,9 @@ export class PredictionOutput {
   #hasBegun = false
 
   /** The file is opened only by the first write, so that a run that cannot start changes nothing. */
-  constructor(target: string | TextStream, format: 'csv' | 'jsonl' | undefined, earlier: EarlierOutput) {
+  constructor(target: string | TextStream, { format, exact }: StreamSpec, earlier: EarlierOutput) {
+    this.isFile = typeof target === 'string'
+    this.cells = new CsvCells({ exact, isPrinted: (target as { fd?: unknown }).fd === 1 })
     this.#target = target
     this.#isJson = format === undefined ? typeof target === 'string' && /\.(jsonl|ndjson)$/i.test(target) : format === 'jsonl'
     this.#earlier = earlier
@@ -32,16 +36,16 @@ export class PredictionOutput {
    * A file has the lines when this returns. For a stream, the promise resolves when it has taken them.
    * @throws {StorageError} at once if the disk is full
    */
-  write(table: StreamTable, rows: LabelledRows, predicted: Predicted): Promise<void> | undefined {
+  write(table: StreamTable, rows: PredictedRows): Promise<void> | undefined {
     const target = this.#target
     if (typeof target === 'string' && !this.#hasBegun) this.#open(target)
-    const header = this.#hasBegun || this.bytes > 0 || this.#isJson ? '' : csvHeader(table)
+    const header = this.#hasBegun || this.bytes > 0 || this.#isJson ? '' : csvHeader(table, this.cells)
     this.#hasBegun = true
     const lines = this.#isJson
-      ? streamPredictions(table, rows, predicted)
+      ? streamPredictions(table, rows)
           .map((each) => `${JSON.stringify({ type: 'prediction', ...each })}\n`)
           .join('')
-      : csvLines(table, rows, predicted)
+      : csvLines(table, rows, this.cells)
     if (typeof target !== 'string')
       return new Promise((resolve, reject) => target.write(header + lines, (error) => (error ? reject(error) : resolve())))
     const bytes = Buffer.from(header + lines)

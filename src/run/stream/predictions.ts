@@ -1,5 +1,5 @@
 /** The predictions of a stream, as objects and as text. */
-import { cellText } from '../../data/cell-text.ts'
+import type { CsvCells } from '../../data/cell-text.ts'
 import type { StreamTask } from '../../systems/streams/parts/block.ts'
 import type { LabelledRows } from './rows/row-batch.ts'
 import type { StreamTable } from './rows/stream-table.ts'
@@ -28,8 +28,18 @@ export interface StreamPrediction extends RowPrediction {
 
 /** The numbers that the workers predicted for some rows. */
 export interface Predicted {
-  readonly predictions: Float64Array
-  readonly details: Float64Array
+  readonly predictions: ArrayLike<number>
+  readonly details: ArrayLike<number>
+}
+
+/** Predictions with the numbers and the kept fields of their rows. */
+export interface PredictedRows extends Predicted, Pick<LabelledRows, 'numbers' | 'kept'> {}
+
+/** Leaves out the rows with these numbers. */
+export function withoutRows(rows: PredictedRows, numbers: readonly number[]): PredictedRows {
+  if (!numbers.some((number) => number >= rows.numbers[0]!)) return rows
+  const rest = <T>(values: ArrayLike<T>): T[] => Array.from(values).filter((_, at) => !numbers.includes(rows.numbers[at]!))
+  return { numbers: rest(rows.numbers), kept: rest(rows.kept), predictions: rest(rows.predictions), details: rest(rows.details) }
 }
 
 /** The names of the prediction and of its detail. */
@@ -48,7 +58,8 @@ export function predictionAt({ task, target }: StreamTable, { predictions, detai
   return task === 'regression' ? { value: prediction } : { anomaly: prediction }
 }
 
-export function streamPredictions(table: StreamTable, { numbers, kept }: LabelledRows, predicted: Predicted): StreamPrediction[] {
+export function streamPredictions(table: StreamTable, predicted: PredictedRows): StreamPrediction[] {
+  const { numbers, kept } = predicted
   const keptAt = (row: number) => Object.fromEntries(table.kept.map((field, at) => [table.names[field]!, kept[row]![at]!]))
   return numbers.map((number, row) => ({
     row: number,
@@ -58,20 +69,22 @@ export function streamPredictions(table: StreamTable, { numbers, kept }: Labelle
 }
 
 /** The first line of the predictions as CSV. */
-export function csvHeader({ task, kept, names }: StreamTable): string {
-  return `${['row', ...kept.map((field) => cellText(names[field]!)), ...fieldsOf[task]].join(',')}\n`
+export function csvHeader({ task, kept, names }: StreamTable, cells: CsvCells): string {
+  return `${['row', ...kept.map((field) => cells.text(names[field]!)), ...fieldsOf[task]].join(',')}\n`
 }
 
 /** One line of CSV for each row. */
-export function csvLines({ task, target }: StreamTable, { numbers, kept }: LabelledRows, { predictions, details }: Predicted): string {
-  const classes = target?.words?.map(cellText) ?? []
+export function csvLines({ task, target }: StreamTable, { numbers, kept, predictions, details }: PredictedRows, cells: CsvCells): string {
+  const words = target?.words ?? []
+  // Other classes pass through `cells` in each row, so that their changes are counted.
+  const plain = words.map((word) => (/^[\p{L}\p{N}<>][^\p{Cc}",]*$/u.test(word) ? word : undefined))
   const hasDetail = fieldsOf[task].length > 1
   let text = ''
   for (let row = 0; row < numbers.length; row++) {
     const prediction = predictions[row]!
-    text += kept.length === 0 ? `${numbers[row]},` : `${numbers[row]},${kept[row]!.map(cellText).join(',')},`
+    text += kept.length === 0 ? `${numbers[row]},` : `${numbers[row]},${kept[row]!.map(cells.text).join(',')},`
     if (Number.isNaN(prediction)) text += hasDetail ? ',\n' : '\n'
-    else if (task === 'classification') text += `${classes[prediction]},${shareText(details[row]!)}\n`
+    else if (task === 'classification') text += `${plain[prediction] ?? cells.text(words[prediction]!)},${shareText(details[row]!)}\n`
     else if (task === 'clustering') text += `${prediction},${Number(details[row]!.toPrecision(6))}\n`
     else text += `${task === 'anomalies' ? shareText(prediction) : Number(prediction.toPrecision(9))}\n`
   }

@@ -5,14 +5,10 @@ import type { Piece, Source } from './sources/source.ts'
 
 /** The feed stops reading when this many rows or values wait for the workers. */
 const [mostRows, mostValues] = [4096, 2 ** 17]
+/** Each step has a cost for each column, so even very wide rows are collected up to this number. */
+const leastRows = 32
 /** How long the first rows are collected from a source that cannot say when it is idle, in ms. */
 const samplingMs = 100
-
-/** The number of messages that a queue has delivered, and the function that acknowledges all of them. */
-export interface Messages {
-  readonly count: number
-  readonly ack?: () => void
-}
 
 /** Creates the reader from the first rows, or returns undefined to wait for more. It must throw if `isLast` and there are none. */
 export type OpenReader = (first: FirstRows, isWhole: boolean, isLast: boolean) => PieceReader | undefined
@@ -27,6 +23,9 @@ export class RowFeed {
   hasEnded = false
   /** Whether pieces were read since the last {@link taken}. */
   hasNews = false
+  /** Whether a file has ended without a line end. The reader still has that line. */
+  hasOpenLine = false
+  readonly #source: Source
   readonly #open: OpenReader
   readonly #first = new FirstRows()
   readonly #onPiece: (piece: Piece) => void
@@ -35,15 +34,17 @@ export class RowFeed {
   #sampling: NodeJS.Timeout | undefined
   #wakeTaker: (() => void) | undefined
   #wakeReader: (() => void) | undefined
-  #messages: Messages = { count: 0 }
+  #isClosed = false
 
   /** @param reader - The reader of a resumed run, which needs no first rows */
   constructor(source: Source, reader: PieceReader | undefined, open: OpenReader, onPiece: (piece: Piece) => void) {
+    this.#source = source
     this.#open = open
     this.#onPiece = onPiece
     this.#reader = reader
+    this.hasNews = reader !== undefined && reader.batch.rows > 0
     this.opened = reader ? Promise.resolve(reader) : new Promise((resolve) => (this.#resolveOpened = resolve))
-    this.#pump(source).catch((error: unknown) => this.#fail(error))
+    this.#pump().catch((error: unknown) => this.interrupt(error))
   }
 
   /** Stops reading. Rows that were read are still delivered. */
@@ -55,6 +56,22 @@ export class RowFeed {
     this.#resolveOpened(this.#reader)
     this.#wakeTaker?.()
     this.#wakeReader?.()
+  }
+
+  /** Like {@link stop}, but the first rows are delivered too, even if they are only a few. */
+  interrupt(error?: unknown): void {
+    try {
+      if (!this.#reader && !this.hasEnded) this.#tryToOpen(false, false)
+    } catch {
+      // The interruption is the cause.
+    }
+    this.error ??= error
+    this.stop(this.error)
+  }
+
+  /** Call it when the workers take no more rows. */
+  close(): void {
+    this.#isClosed = true
   }
 
   /** Waits until there are news, the feed has ended, or the time is up. */
@@ -71,23 +88,24 @@ export class RowFeed {
     await setImmediate()
   }
 
-  /** Call it after taking the rows of the batch. Returns the messages up to these rows. */
-  taken(): Messages {
+  /** Call it after taking the rows of the batch. */
+  taken(): void {
     this.hasNews = false
     this.#wakeReader?.()
-    return this.#messages
   }
 
-  async #pump({ pieces, saysIdle }: Source): Promise<void> {
+  async #pump(): Promise<void> {
+    const { pieces } = this.#source
     for (let count = 1; !this.hasEnded; count++) {
       const { done, value: piece } = await pieces.next()
-      if (this.hasEnded) return
+      // A piece that arrives after a stop is still read, because an iterator cannot take it back.
+      if (this.#isClosed || (this.hasEnded && !this.#reader)) return
       if (done) break
       this.#onPiece(piece)
       if (this.#reader) this.#read(this.#reader, piece)
-      else this.#sample(piece, saysIdle)
+      else this.#sample(piece)
       const batch = this.#reader?.batch
-      if (batch && !this.hasEnded && (batch.rows >= mostRows || batch.rows * batch.table.features.length >= mostValues))
+      if (batch && !this.hasEnded && batch.rows >= Math.max(leastRows, Math.min(mostRows, mostValues / batch.table.features.length)))
         await new Promise<void>((resolve) => (this.#wakeReader = resolve))
       // An iterable that never waits, and has only bad rows, must not block signals and timers.
       else if (count % (2 * mostRows) === 0) await setImmediate()
@@ -95,29 +113,21 @@ export class RowFeed {
     if (this.hasEnded) return
     if (!this.#reader) this.#tryToOpen(true, true)
     const rows = this.#reader?.batch.counts.rows
-    this.#reader?.end()
+    this.hasOpenLine = this.#reader?.place.file !== undefined && this.#reader.isWithinLine
+    if (!this.hasOpenLine) this.#reader?.end()
     this.hasNews ||= this.#reader?.batch.counts.rows !== rows
     this.stop()
   }
 
-  /** The rows before an error are still learned, even if they are only a few. */
-  #fail(error: unknown): void {
-    try {
-      if (!this.#reader && !this.hasEnded) this.#tryToOpen(false, false)
-    } catch {
-      // The first error is the cause.
-    }
-    this.error ??= error
-    this.stop(this.error)
-  }
-
-  #sample(piece: Piece, saysIdle: boolean): void {
+  #sample(piece: Piece): void {
+    const { saysIdle, mostRows: wanted = Number.POSITIVE_INFINITY, queue } = this.#source
     this.#first.add(piece)
-    if (this.#first.isFull || piece.kind === 'idle') this.#tryToOpen(false, this.#first.isFull)
-    else if (!saysIdle)
+    if (this.#first.isFull || piece.kind === 'idle' || this.#first.lines >= wanted) this.#tryToOpen(false, this.#first.isFull)
+    if (!this.#reader && !saysIdle)
       this.#sampling ??= setTimeout(() => {
         try {
           this.#tryToOpen(false, false)
+          if (!this.#reader) queue?.takeMore().catch((error: unknown) => this.stop(error))
         } catch (error) {
           this.stop(error)
         }
@@ -135,9 +145,15 @@ export class RowFeed {
   }
 
   #read(reader: PieceReader, piece: Piece): void {
-    if (piece.kind === 'idle') return
+    if (piece.kind === 'idle' || reader.batch.isComplete) return
     this.hasNews = true
-    if (reader.read(piece) && piece.kind === 'message' && piece.ack) this.#messages = { count: this.#messages.count + 1, ack: piece.ack }
+    const { batch } = reader
+    if (piece.kind === 'message' && piece.onRead) {
+      // A queue cannot take back a part of a message.
+      const before = batch.counts.rows
+      batch.withoutLimit(() => reader.read(piece))
+      piece.onRead(batch.counts.rows - before, batch.counts.rows)
+    } else reader.read(piece)
     if (reader.batch.isComplete) this.stop()
     else this.#wakeTaker?.()
   }

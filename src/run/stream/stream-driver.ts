@@ -6,36 +6,43 @@ import type { Question, Results, StepRows } from '../../systems/streams/parts/li
 import type { State } from '../../engine/roles/role.ts'
 import type { Bookmark } from './bookmark.ts'
 import type { PredictionOutput } from './prediction-output.ts'
-import { streamPredictions } from './predictions.ts'
-import type { Messages, RowFeed } from './row-feed.ts'
+import { Outbox } from './outbox.ts'
+import { withoutRows } from './predictions.ts'
+import type { RowFeed } from './row-feed.ts'
 import type { PieceReader } from './rows/piece-reader.ts'
 import type { LabelledRows } from './rows/row-batch.ts'
-import { prefetch } from './sources/queue-source.ts'
+import type { Source } from './sources/source.ts'
+import { within } from '../../fabric/within.ts'
+import { extremeText } from '../../systems/streams/parts/extreme-values.ts'
 import { modelFile, StreamModel } from './stream-model.ts'
 import type { StreamProgress, StreamSpec } from './stream-spec.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
 
 /** The time between two progress events, in ms. */
 const progressMs = 1000
-/** After a stop, a reader that takes no more predictions delays the end by at most this long, in ms. */
-const graceMs = 2000
+/** The workers wait for each other meanwhile, so a step waits only this long for the receivers of its predictions, in ms. */
+const deliveryMs = 100
+/** RabbitMQ waits 30 minutes for an acknowledgement, so a queue gets a checkpoint at least this often, in seconds. */
+const queueSaveSeconds = 300
 
 /** The parts of a run that the driver connects. */
 export interface DriverParts {
   readonly spec: StreamSpec
   readonly system: StreamSystem
   readonly systemOptions: Readonly<Record<string, unknown>>
+  readonly source: Source
   readonly feed: RowFeed
   readonly reader: PieceReader
   readonly output: PredictionOutput | undefined
-  readonly start: Pick<Bookmark, 'spec' | 'rows' | 'badRows' | 'drifts'>
+  readonly start: Pick<Bookmark, 'spec' | 'rows' | 'badRows' | 'drifts' | 'undelivered' | 'openLine'>
+  /** Reports something that the user must not miss. */
+  readonly warn: (message: string) => void
 }
 
 /** The rows of the current step, and the state of the reader after them. */
 interface Step extends Pick<Bookmark, 'place' | 'rows' | 'badRows'> {
   readonly number: number
   readonly batch: LabelledRows
-  readonly messages: Messages
 }
 
 /**
@@ -45,31 +52,31 @@ interface Step extends Pick<Bookmark, 'place' | 'rows' | 'badRows'> {
 export class StreamDriver {
   /** Asks the workers to record their end as an interruption. */
   readonly interruption = new AbortController()
-  /** The first error of the output or of `onPrediction`. */
-  outputError: unknown
-  /** Whether the reader of the output has closed its pipe. */
-  isOutputClosed = false
+  readonly outbox: Outbox
   readonly #parts: DriverParts
   #asked: { readonly step: number; readonly delivery: Promise<StepRows> } | undefined
   #current: Step | undefined
   /** The last step whose predictions have arrived. */
   #finished: Step | undefined
   #counts: Pick<Bookmark, 'rows' | 'badRows' | 'drifts'>
-  /** Resolves when all predictions so far have been handed out, or have failed. */
-  #handedOut: Promise<void> = Promise.resolve()
-  #isHandingOut = false
-  /** Whether the time of grace after a stop has passed. */
-  #hasGivenUp = false
-  /** The messages that need not be delivered again, because a checkpoint contains their rows. */
-  #safe: Messages = { count: 0 }
-  #acknowledged = 0
+  /** The part of the bookmark that stays before a last line without a line end. */
+  #beforeOpenLine: Partial<Bookmark> | undefined
+  /** The first undelivered row at the time of the last bookmark. */
+  #bookmarkedWaitingRow: number
+  /** The rows of the last checkpoint of this run, and those among them that were confirmed. */
+  #savedRows = -1
+  #confirmedRows = -1
+  #acknowledged: Promise<void> | undefined
   #saveAtMs = 0
   #isUnsaved = false
   #shown: { readonly ms: number; readonly rows: number }
 
   constructor(parts: DriverParts) {
     this.#parts = parts
-    this.#counts = parts.start
+    const { rows, badRows, drifts, undelivered } = parts.start
+    this.outbox = new Outbox(parts.spec, parts.reader.batch.table, parts.output)
+    this.#counts = { rows, badRows, drifts }
+    this.#bookmarkedWaitingRow = undelivered?.length ? 0 : Number.POSITIVE_INFINITY
     this.#shown = { ms: performance.now(), rows: parts.start.rows }
   }
 
@@ -82,21 +89,17 @@ export class StreamDriver {
   /** Call it when the workers have written a checkpoint. */
   saved(step: number): void {
     if (this.#finished?.number !== step) return
-    this.#safe = this.#finished.messages
-    this.#parts.spec.onEvent?.({ type: 'checkpoint', rows: this.#finished.rows })
+    this.#savedRows = this.#finished.rows
+    this.#confirm()
   }
 
-  /** Waits until the predictions are handed out, and acknowledges what is safe. */
+  /** Waits until the predictions are delivered, and acknowledges what is safe. */
   async settle(): Promise<void> {
-    if (this.#isHandingOut && !this.#hasGivenUp) await withGrace(this.#handedOut, this.#parts.spec.signal)
-    this.#hasGivenUp ||= this.#isHandingOut
-    if (this.#isHandingOut || this.outputError !== undefined || this.#safe.count === this.#acknowledged) return
-    try {
-      this.#safe.ack?.()
-    } catch (error) {
-      this.#parts.feed.stop(error)
-    }
-    this.#acknowledged = this.#safe.count
+    const timer = this.#parts.source.queue && setInterval(() => this.#confirm(), progressMs)
+    await this.outbox.settle()
+    clearInterval(timer)
+    this.#confirm()
+    await this.#acknowledged
   }
 
   progress({ score, windowScore, kappa }: Partial<StreamScores>): StreamProgress {
@@ -110,32 +113,65 @@ export class StreamDriver {
     return new StreamModel(system, withoutLogins(systemOptions), reader.batch.table, state)
   }
 
+  /** Reports and acknowledges the rows that are both saved and delivered. */
+  #confirm(): void {
+    const { spec, feed, source } = this.#parts
+    if (this.outbox.failure) feed.stop()
+    const rows = Math.min(this.#savedRows, this.outbox.firstWaitingRow - 1)
+    if (rows > this.#confirmedRows && spec.out !== undefined) spec.onEvent?.({ type: 'checkpoint', rows })
+    this.#confirmedRows = rows
+    this.#acknowledged = source.queue?.acknowledge(rows, feed.hasEnded).catch((error: unknown) => feed.stop(error))
+  }
+
   async #deliver(number: number): Promise<StepRows> {
-    const { spec, feed, reader } = this.#parts
+    const { spec, feed, reader, source, start } = this.#parts
+    if (this.#current === undefined) this.outbox.restore(start.undelivered ?? [])
     await this.settle()
-    await feed.wait(this.#isUnsaved ? Math.max(0, this.#saveAtMs - performance.now()) : undefined)
-    if (feed.hasEnded && !feed.hasNews) {
-      if (spec.signal?.aborted || feed.error !== undefined || this.outputError !== undefined) this.interruption.abort()
+    // A step without rows removes the predictions from the checkpoint that were delivered since.
+    const isOutdated = spec.out !== undefined && this.#bookmarkedWaitingRow !== this.outbox.firstWaitingRow
+    await feed.wait(this.#isUnsaved || isOutdated ? Math.max(0, this.#saveAtMs - performance.now()) : undefined)
+    if (feed.hasOpenLine && !feed.hasNews) this.#readOpenLine()
+    if (feed.hasEnded && !feed.hasNews && !isOutdated) {
+      feed.close()
+      if (spec.signal?.aborted || feed.error !== undefined || this.outbox.failure) this.interruption.abort()
       return undefined
     }
     const isIdle = !feed.hasNews
     const batch = reader.batch.take()
-    const messages = feed.taken()
-    this.#current = { number, batch, messages, place: { ...reader.place }, ...reader.batch.counts }
-    const saves =
-      spec.out !== undefined && (isIdle || performance.now() >= this.#saveAtMs || messages.count - this.#safe.count >= prefetch / 2)
-    if (saves) this.#saveAtMs = performance.now() + 1000 * (spec.checkpointEverySeconds ?? 10)
+    feed.taken()
+    this.#current = { number, batch, place: { ...reader.place }, ...reader.batch.counts }
+    const saves = spec.out !== undefined && (isIdle || performance.now() >= this.#saveAtMs || source.queue?.needsAcknowledgement === true)
+    const seconds = spec.checkpointEverySeconds ?? 10
+    if (saves) this.#saveAtMs = performance.now() + 1000 * (source.queue ? Math.min(seconds, queueSaveSeconds) : seconds)
     this.#isUnsaved = spec.out !== undefined && !saves
-    return { rows: batch.rows, features: batch.features, targets: batch.targets, saves }
+    return { rows: batch.rows, features: batch.features, targets: batch.targets, saves, isTentative: this.#beforeOpenLine !== undefined }
+  }
+
+  #readOpenLine(): void {
+    const { spec, feed, reader, source, warn } = this.#parts
+    const { batch, place } = reader
+    const before = { ...structuredClone({ table: batch.table, place }), ...this.#counts }
+    const base64 = reader.rest.toString('base64')
+    feed.hasOpenLine = false
+    if (!reader.end(spec.out !== undefined))
+      return warn(
+        `line ${before.place.line} of ${source.name} looks half written, so it is left to the next run (if it is complete, add a line end)`,
+      )
+    feed.hasNews = true
+    this.#beforeOpenLine = { ...before, openLine: { base64, predicted: [...batch.numbers] } }
   }
 
   /** Returns the bookmark. */
-  #finish(results: Results): string {
-    const { spec, systemOptions, reader, output, start } = this.#parts
+  async #finish(results: Results): Promise<string> {
+    const { spec, systemOptions, reader, output, source, start, warn } = this.#parts
+    const { table } = reader.batch
     const step = this.#current as Step
     const { batch, place, rows, badRows } = step
-    this.#handOut(batch, results)
+    const predicted = { numbers: batch.numbers, kept: batch.kept, predictions: results.predictions, details: results.details }
+    this.outbox.send(withoutRows(predicted, start.openLine?.predicted ?? []))
     this.#finished = step
+    for (const extreme of results.extremes)
+      warn(extremeText(extreme, (table.features[extreme.column] ?? table.target)!.name, this.#numberOf(extreme.row, batch)))
     this.#counts = { rows, badRows, drifts: this.#counts.drifts + results.drifts.length }
     const action = systemOptions['onDrift'] as 'report' | 'reset'
     for (const row of results.drifts) spec.onEvent?.({ type: 'drift', row: batch.numbers[row]!, action })
@@ -149,56 +185,25 @@ export class StreamDriver {
       this.#shown = { ms, rows }
     }
     const { model } = results
-    if (spec.out === undefined) this.#safe = step.messages
+    if (spec.out === undefined) {
+      this.#savedRows = rows
+      return ''
+    }
     // A full disk also fails the checkpoint, which reports it.
     if (model) writeFailure(() => this.modelOf(model).save(join(spec.out as string, modelFile)))
-    const outputBytes = output?.bytes ?? 0
-    return JSON.stringify({ spec: start.spec, table: reader.batch.table, place, ...this.#counts, outputBytes } satisfies Bookmark)
+    await within(deliveryMs, this.outbox.sent)
+    this.#bookmarkedWaitingRow = this.outbox.firstWaitingRow
+    return JSON.stringify({
+      ...{ spec: start.spec, table, place, ...this.#counts, outputBytes: output?.bytes ?? 0 },
+      // A queue sends the rows of these predictions again.
+      undelivered: source.queue ? [] : this.outbox.undelivered,
+      openLine: rows === start.rows ? start.openLine : undefined,
+      ...this.#beforeOpenLine,
+    } satisfies Bookmark)
   }
 
-  #handOut(batch: LabelledRows, results: Results): void {
-    const { spec, feed, reader, output } = this.#parts
-    const { table } = reader.batch
-    const { onPrediction } = spec
-    if (this.outputError !== undefined) return
-    const written = output?.write(table, batch, results)?.catch((error: NodeJS.ErrnoException) => {
-      this.isOutputClosed = error.code === 'EPIPE'
-      throw error
-    })
-    if (written === undefined && onPrediction === undefined) return
-    const call = async (): Promise<void> => {
-      for (const prediction of onPrediction ? streamPredictions(table, batch, results) : []) {
-        const waited = onPrediction?.(prediction)
-        if (waited instanceof Promise) await waited
-      }
-    }
-    this.#isHandingOut = true
-    const handedOut = Promise.all([written, this.#handedOut.then(call)])
-      .catch((error: unknown) => {
-        this.outputError ??= error
-        feed.stop()
-      })
-      .then(() => {
-        if (this.#handedOut === handedOut) this.#isHandingOut = false
-      })
-    this.#handedOut = handedOut
+  /** The number in the stream of a row of the batch. A negative position lies before the batch. */
+  #numberOf(position: number, { numbers }: LabelledRows): number {
+    return numbers[position] ?? this.#counts.rows + 1 + position
   }
-}
-
-/** Waits for `work`, but only for {@link graceMs} once the signal is aborted. */
-function withGrace(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    let timer: NodeJS.Timeout | undefined
-    const end = (): void => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', startTimer)
-      resolve()
-    }
-    const startTimer = (): void => {
-      timer = setTimeout(end, graceMs)
-    }
-    if (signal?.aborted) startTimer()
-    else signal?.addEventListener('abort', startTimer)
-    void work.then(end)
-  })
 }

@@ -1,4 +1,6 @@
 import { isDataset } from '../../data/dataset.ts'
+import { checkedRows } from '../../data/preprocessing/checked-rows.ts'
+import { requireNumbers } from '../../data/require-numbers.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { streamModelKind } from '../../nn/inference/is-estimator.ts'
@@ -18,7 +20,7 @@ import { categoriesOf, type StreamTable } from './rows/stream-table.ts'
 /** The name of the model in a run folder. */
 export const modelFile = 'model.safetensors'
 
-const blockRows = 256
+const mostBlockRows = 256
 
 /** The model that a stream has learned, with its columns, categories and preprocessing. It predicts without learning. */
 export class StreamModel {
@@ -60,12 +62,15 @@ export class StreamModel {
     return this.table.task === 'classification' ? (this.table.target?.words ?? []) : []
   }
 
-  /** Predicts a dataset or a list of rows. Columns are matched by name, or else by position. @throws {DataError} if one is missing */
+  /** Predicts a dataset or a list of rows. Columns are matched by name, or else by position. @throws {DataError} for a bad row */
   predict(rows: TableRows): RowPrediction[] {
     const { table, state } = this
     const { stream } = this.system
+    if (Array.isArray(rows) && rows.length === 0) return []
     const given = this.#matched(rows)
     const width = table.features.length
+    const blockRows = Math.max(1, Math.min(mostBlockRows, given.rows))
+    const names = table.features.map(({ name }) => name)
     const block = new PreparedBlock({ task: table.task, categories: categoriesOf(table) }, stream.takes, this.#options, blockRows)
     block.preparation.state.set(state['stream:preparation']!.values as Float64Array)
     block.classes = state['stream:classes']!.values[0]!
@@ -76,6 +81,10 @@ export class StreamModel {
         for (const [row, value] of given.read(j, start, end).entries())
           raw.features[row * width + j] = words && value >= words.length ? table.maxCategories - 1 : value
       block.fill(raw, 0, end - start, false)
+      // Large numbers are valid if the stream had such numbers too.
+      const values = raw.features.subarray(0, block.rows * width)
+      const checked = values.map((value, at) => (block.preparation.extremes.isNear(at % width, value) ? 0 : value))
+      requireNumbers('predict: the rows cannot be used', checked, width, { missing: true, names }, { row: start })
       stream.predict(state, block, block.shape)
       block.restoreUnits()
       for (let row = 0; row < block.rows; row++) found.push(predictionAt(table, block, row))
@@ -112,12 +121,11 @@ export class StreamModel {
   /** A list of values may have all fields of a row of the stream. An object may lack keys, as in the stream. */
   #matched(rows: TableRows): Table {
     const { features: columns, names, isNamed } = this.table
-    const picked = (row: unknown): unknown => {
-      if (Array.isArray(row)) return row.length === names.length ? columns.map(({ field }) => row[field] as unknown) : row
-      const isKnown = kinds.object.fits(row) && columns.some(({ name }) => Object.hasOwn(row as object, name))
-      return isKnown ? { ...Object.fromEntries(columns.map(({ name }) => [name, null])), ...(row as object) } : row
-    }
-    return matchColumns(tableOf(isDataset(rows) || !Array.isArray(rows) ? rows : (rows.map(picked) as TableRows)), { columns, isNamed })
+    const picked = (row: unknown): unknown =>
+      Array.isArray(row) && row.length === names.length ? columns.map(({ field }) => row[field] as unknown) : row
+    const like = { columns, isNamed }
+    const own = isDataset(rows) || !Array.isArray(rows) ? rows : (rows.map(picked) as TableRows)
+    return matchColumns(tableOf(checkedRows(own, like)), like)
   }
 }
 

@@ -56,7 +56,7 @@ export interface StreamSpec extends Omit<SpreadOptions, 'memory' | 'passes'>, Pi
   readonly keep?: readonly (string | number)[]
   /** The number of codes for a text column, 2 to 256. The first texts get their own, and all later ones share the last (default: 50). */
   readonly maxCategories?: number
-  /** Stop after this many more rows. */
+  /** Stop after this many more rows. The last message of a queue is always read to its end. */
   readonly rows?: number
   /** After drift, `report` keeps the model, and `reset` starts a new one (default: `report`). */
   readonly onDrift?: 'report' | 'reset'
@@ -66,9 +66,11 @@ export interface StreamSpec extends Omit<SpreadOptions, 'memory' | 'passes'>, Pi
   readonly output?: string | TextStream
   /** The format of `output` (default: `jsonl` for a file that ends in .jsonl, and otherwise `csv`). */
   readonly format?: 'csv' | 'jsonl'
+  /** Write text cells of CSV unchanged, even if a spreadsheet would run them as formulas (default: false). */
+  readonly exact?: boolean
   /** Time between checkpoints, in seconds (default: 10). */
   readonly checkpointEverySeconds?: number
-  /** Called for each row, in order. If it returns a promise, the stream waits for it. */
+  /** Called for each row, in order. If it returns a promise or another object with `then`, the stream waits for it. */
   readonly onPrediction?: (prediction: StreamPrediction) => unknown
   readonly onEvent?: (event: StreamEvent) => void
   /** Stops reading. The run learns the rows that it has read, saves, and resolves with `endedBy: 'signal'`. Prefer the second argument of `stream`. */
@@ -99,13 +101,13 @@ export type StreamEvent =
       readonly target: string | null
       readonly features: readonly string[]
     }
-  /** An assumption about the rows, a change of the file, or a checkpoint that could not be written. */
+  /** An assumption about the rows, an extreme value, a change of the file, or a checkpoint that could not be written. */
   | { readonly type: 'note'; readonly message: string }
   | { readonly type: 'badRow'; readonly row: number; readonly line?: number; readonly message: string }
   | { readonly type: 'drift'; readonly row: number; readonly action: 'report' | 'reset' }
   /** At most one per second. */
   | ({ readonly type: 'progress'; readonly rowsPerSecond: number } & StreamProgress)
-  /** The rows up to this number are saved. */
+  /** The rows up to this number are saved, and their predictions are delivered. */
   | { readonly type: 'checkpoint'; readonly rows: number }
 
 /** The result of `stream`: its record, its last state and its model. */
@@ -141,6 +143,7 @@ export const streamChecks: KnownOptions = {
   window: kinds.count,
   output: { expected: 'a path or a writable stream', fits: (value) => typeof value === 'string' || hasMember(value, 'write') },
   format: oneOf('csv', 'jsonl'),
+  exact: kinds.flag,
   checkpointEverySeconds: kinds.notNegative,
   onPrediction: callback,
   onEvent: callback,

@@ -2,11 +2,13 @@
  * Learns from a source that may never end.
  *
  *     source ─ pieces ─▶ RowFeed ─ PieceReader ─▶ RowBatch ─▶ StreamDriver ◀─▶ workers
- *                                                               └─▶ PredictionOutput, onPrediction, onEvent
+ *                                                               └─▶ Outbox ─▶ PredictionOutput, onPrediction
  */
-import { statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { moveSignal, type Stoppable } from '../../base/abort.ts'
+import { Listeners } from '../../base/callbacks.ts'
+import { isSameFile } from '../../base/files/local-path.ts'
+import { excerpt } from '../../data/files/file-fault.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { AbortError, asMidRun, ConfigError, DataError } from '../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../systems/streams/parts/block.ts'
@@ -48,6 +50,18 @@ export async function stream(asked: StreamSpec, options: Stoppable = {}): Promis
   requireOptions('stream', asked, streamChecks)
   requireOptions('stream', options, { signal: kinds.signal })
   const [, given] = moveSignal('stream', options, asked)
+  // An error of `onEvent` stops the run as a signal does, so the rows that were read are still delivered and saved.
+  const failed = new AbortController()
+  const listeners = new Listeners(() => queueMicrotask(() => failed.abort()))
+  const signal = given.signal ? AbortSignal.any([given.signal, failed.signal]) : failed.signal
+  try {
+    return await openAndLearn({ ...given, signal, ...(given.onEvent && { onEvent: listeners.watch(given.onEvent) }) })
+  } finally {
+    await listeners.settle(given.signal)
+  }
+}
+
+async function openAndLearn(given: StreamSpec): Promise<StreamRun> {
   const saved = given.resume === undefined ? undefined : readBookmark(given.resume)
   const spec = saved ? resumedSpec(given, saved) : given
   const { signal, onEvent, onDrift, window } = spec
@@ -57,6 +71,12 @@ export async function stream(asked: StreamSpec, options: Stoppable = {}): Promis
   if (spec.source === undefined)
     throw new ConfigError(`stream: the source is missing — expected a file, a URL or rows${saved ? ' (a run remembers only files)' : ''}`)
   checkOutput(spec)
+  for (const [option, needed] of [
+    ['format', 'output'],
+    ['exact', 'output'],
+    ['checkpointEverySeconds', 'out'],
+  ] as const)
+    if (given[option] !== undefined && spec[needed] === undefined) warn(spec, `${option} has no effect without ${needed}`)
   if (signal?.aborted) throw new AbortError('stream: aborted before the start, so nothing was learned')
 
   const closing = new AbortController()
@@ -64,17 +84,11 @@ export async function stream(asked: StreamSpec, options: Stoppable = {}): Promis
   await using source = await openSource({ ...spec, source: spec.source }, from, closing.signal)
   const note = (message: string): void => onEvent?.({ type: 'note', message: shownText(message) })
   if (from && !source.continues) note(`${source.name} is not the file that was read before, so it is read from its beginning`)
-  const place = saved && (source.continues ? saved.place : { ...saved.place, ...startOfText() })
-  const feed = new RowFeed(
-    source,
-    saved && place && readerOf(spec, saved.table, place, saved),
-    opener(spec, source, tasks, note),
-    ({ kind }) => {
-      if (kind === 'restart') note(`${source.name} was truncated or replaced, so it is read from its beginning`)
-    },
-  )
+  const feed = new RowFeed(source, saved && resumedReader(spec, source, saved), opener(spec, source, tasks, note), ({ kind }) => {
+    if (kind === 'restart') note(`${source.name} was truncated or replaced, so it is read from its beginning`)
+  })
   const stop = (): void => {
-    feed.stop()
+    feed.interrupt()
     closing.abort()
   }
   signal?.addEventListener('abort', stop)
@@ -82,19 +96,20 @@ export async function stream(asked: StreamSpec, options: Stoppable = {}): Promis
     if (signal?.aborted) stop()
     const reader = await feed.opened
     if (reader === undefined) throw feed.error ?? new AbortError('stream: interrupted before the first row, so nothing was learned')
-    using output =
-      spec.output === undefined ? undefined : new PredictionOutput(spec.output, spec.format, earlierOutput(spec, source, saved))
+    using output = spec.output === undefined ? undefined : new PredictionOutput(spec.output, spec, earlierOutput(spec, source, saved))
     const start = { rows: 0, badRows: 0, drifts: 0, ...saved, spec: rememberedOf(spec, system.id) }
-    return await learn({ spec, system, systemOptions, feed, reader, output, start }, source.name)
+    return await learn({ spec, system, systemOptions, source, feed, reader, output, start, warn: (text) => warn(spec, text) })
   } finally {
     signal?.removeEventListener('abort', stop)
+    feed.close()
     stop()
   }
 }
 
 /** Starts the workers, and answers them until the feed ends. */
-async function learn(parts: DriverParts, name: string): Promise<StreamRun> {
+async function learn(parts: DriverParts): Promise<StreamRun> {
   const { spec, system, systemOptions, feed, reader } = parts
+  const { name } = parts.source
   const { table } = reader.batch
   const { task } = table
   const metric = streamMetrics[task]
@@ -123,21 +138,31 @@ async function learn(parts: DriverParts, name: string): Promise<StreamRun> {
   const driver = new StreamDriver(parts)
   const onEvent = (event: RunEvent): void => {
     if (event.type === 'checkpoint') driver.saved(event.step)
-    else if (event.type === 'unsaved') spec.onEvent?.({ type: 'note', message: unsavedText(event) })
+    else if (event.type === 'unsaved') warn(spec, unsavedText(event))
   }
   const options = { onEvent, signal: driver.interruption.signal, answerRank: (question: unknown) => driver.answer(question as Question) }
   const modelsOf = ([first]: readonly (RankResult | undefined)[]) => ({ [modelFile]: first?.state && driver.modelOf(first.state) })
-  const { record, results } = await runJob(job, described, how, options, modelsOf)
-  await driver.settle()
+  const { record, results } = await runJob(job, described, how, options, modelsOf).finally(() => {
+    feed.stop()
+    return driver.settle()
+  })
 
-  const isClosed = driver.isOutputClosed
-  const error = feed.error ?? (isClosed ? undefined : driver.outputError)
-  if (error !== undefined) throw asMidRun(error)
+  const { failure, firstWaitingRow } = driver.outbox
+  const isClosed = failure?.isClosed === true
+  if (feed.error !== undefined || (failure && !isClosed)) throw asMidRun(feed.error ?? failure?.error)
+  if (!isClosed) parts.output?.cells.report((text) => warn(spec, text.replace('--exact', 'exact: true')))
+  if (!isClosed && Number.isFinite(firstWaitingRow)) {
+    const advice = spec.out === undefined && !parts.source.queue ? 'set out to keep them' : 'they follow when the stream continues'
+    warn(spec, `the predictions from row ${firstWaitingRow} on were not delivered before the stop (${advice})`)
+  }
   const state = results[0]?.state ?? {}
   const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
   const endedBy = isClosed ? 'output' : driver.interruption.signal.aborted ? 'signal' : reader.batch.isComplete ? 'rows' : 'source'
   const progress = driver.progress({ score: score!, windowScore: windowScore!, kappa: kappa! })
-  const [rows, badRows] = [progress.rows - parts.start.rows, progress.badRows - parts.start.badRows]
+  const [rows, badRows] = [
+    progress.rows - parts.start.rows - (parts.start.openLine?.predicted.length ?? 0),
+    progress.badRows - parts.start.badRows,
+  ]
   if (endedBy === 'source' && rows > 0 && badRows === rows)
     throw new DataError(
       shownText(`stream: every row of ${name} is bad — expected the columns ${features.join(', ')} (the model is unchanged)`),
@@ -157,14 +182,40 @@ function opener(spec: StreamSpec, { name }: Source, tasks: readonly StreamTask[]
       )
     const { table, notes } = findTable(name, sample, { ...reading, tasks, keep: spec.keep ?? [], maxCategories: spec.maxCategories ?? 50 })
     for (const text of notes) note(text)
+    const unused = sample.csv ? [] : (['delimiter', 'header', 'decimal'] as const).filter((option) => spec[option] !== undefined)
+    for (const option of unused) warn(spec, `${option} has no effect, because the rows are not CSV`)
+    if (spec.columns && sample.names !== spec.columns) warn(spec, 'columns has no effect, because the rows have keys')
     return readerOf(spec, table, startOfText(sample.skipLines), { rows: 0, badRows: 0 })
   }
+}
+
+/** Reports a note, or a warning if the run has no listener. */
+function warn({ onEvent }: StreamSpec, text: string): void {
+  const message = shownText(text)
+  if (onEvent) onEvent({ type: 'note', message })
+  else process.emitWarning(`stream: ${message}`, 'TuttiWarning')
+}
+
+function resumedReader(spec: StreamSpec, source: Source, saved: Bookmark): PieceReader {
+  const { table, place, openLine } = saved
+  const repeated = openLine?.predicted.length ?? 0
+  const reader = readerOf({ ...spec, ...(spec.rows && { rows: spec.rows + repeated }) }, table, place, saved)
+  if (source.continues) return reader
+  if (openLine) reader.read({ kind: 'message', bytes: Buffer.from(openLine.base64, 'base64') })
+  Object.assign(place, startOfText())
+  return reader
 }
 
 function readerOf(spec: StreamSpec, table: StreamTable, place: TextPlace, { rows, badRows }: RowBatch['counts']): PieceReader {
   const onBadRow = (row: number, line: number | undefined, message: string): void =>
     spec.onEvent?.({ type: 'badRow', row, ...(line !== undefined && { line }), message: shownText(message) })
-  return new PieceReader(new RowBatch(table, { rows, badRows }, rows + (spec.rows ?? Number.POSITIVE_INFINITY), onBadRow), place)
+  const batch = new RowBatch(table, { rows, badRows }, rows + (spec.rows ?? Number.POSITIVE_INFINITY), onBadRow)
+  batch.onNewColumn = (name, row) =>
+    warn(
+      spec,
+      `column ${excerpt(name)} first appears in row ${row}, so it is ignored (to use it, start a new stream that has it in its first rows)`,
+    )
+  return new PieceReader(batch, place)
 }
 
 /** @throws {ConfigError} if the predictions cannot be written, or would overwrite the source */
@@ -173,8 +224,9 @@ function checkOutput({ source, output }: StreamSpec): void {
   if (/\.(parquet|arrow|feather|xlsx|np[yz]|gz|zst|zip)$/i.test(output))
     throw new ConfigError(shownText(`stream: predictions are written as text — expected a .csv or .jsonl file, got ${output}`))
   requireWritable(output)
-  const [read, written] = [source, output].map((path) => (typeof path === 'string' ? statSync(path, { throwIfNoEntry: false }) : undefined))
-  if (read?.isFile() && read.ino === written?.ino && read.dev === written.dev)
+  const { path, fd } = source as { readonly path?: unknown; readonly fd?: unknown }
+  const read = source === '-' ? 0 : typeof source === 'string' ? source : (path ?? fd)
+  if ((typeof read === 'string' || typeof read === 'number') && isSameFile(read, output))
     throw new ConfigError(`stream: ${output} is the file that is read — expected another one as output, got the same`)
 }
 

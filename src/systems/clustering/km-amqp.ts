@@ -1,4 +1,5 @@
 import { blockRange } from '../../base/block-range.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { joined } from '../../data/rows/row-numbers.ts'
 import { knownCentres, layOutLocalMeans, LocalMeans, type LocalMeansMemory } from './parts/local-means.ts'
 import { packLabels, unpackLabels } from './parts/packed-labels.ts'
@@ -6,7 +7,7 @@ import { add } from './parts/peer-means.ts'
 import { seedCentres } from './parts/seed-centres.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import type { Site } from '../../engine/roles/role.ts'
-import { type AnswerTask, serveTasks, TaskQueue } from './parts/task-queue.ts'
+import { type AnswerInSlices, serveTasks, TaskQueue } from './parts/task-queue.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { meansOptions } from './parts/means-options.ts'
 
@@ -114,12 +115,23 @@ const urlOf = ({ options }: MeansSite): string | undefined => (options.broker ==
 
 const chunksOf = ({ options, rows }: MeansSite): number => Math.min(options.chunks, rows)
 
-function sumsOfChunk(site: MeansSite): AnswerTask {
+/** A worker pauses for heartbeats after about this many multiplications, which take a small fraction of a second. */
+const sliceWork = 2 ** 28
+
+function sumsOfChunk(site: MeansSite): AnswerInSlices {
   const means = new LocalMeans(site, site.memory, site.options.k)
-  return (bytes) => {
+  const sliceRows = Math.ceil(sliceWork / means.centres.length)
+  return function* (bytes) {
     const { chunk, wantsLabels, centres } = task.decode(bytes)
     means.centres.set(centres)
-    const sums = means.assign(blockRange(site.rows, chunksOf(site), chunk))
-    return reply.encode({ sums, labels: wantsLabels ? packLabels(means.labels, means.k) : new Uint8Array() })
+    const range = blockRange(site.rows, chunksOf(site), chunk)
+    const sums = new Float64Array(means.k * (site.width + 1) + 1)
+    const labels = new Int32Array(wantsLabels ? range.end - range.start : 0)
+    for (const slice of cutRange(range, sliceRows)) {
+      if (slice.start > range.start) yield
+      add(sums, means.assign(slice))
+      if (wantsLabels) labels.set(means.labels, slice.start - range.start)
+    }
+    return reply.encode({ sums, labels: packLabels(labels, means.k) })
   }
 }

@@ -18,7 +18,7 @@ import { StreamDisplay, withStreamFlags } from './stream-display.ts'
 /** The flags that are library options of the same name. */
 const sameNames = [
   ...(['follow', 'queue', 'target', 'task', 'onDrift', 'window', 'rows', 'seed', 'decimal', 'dates', 'delimiter', 'columns'] as const),
-  ...(['maxCategories', 'checkpointEverySeconds', 'resume'] as const),
+  ...(['maxCategories', 'checkpointEverySeconds', 'resume', 'exact'] as const),
 ]
 
 /** The parsed flags of `tutti stream`. */
@@ -87,7 +87,7 @@ async function specOf(flags: StreamFlags): Promise<StreamSpec> {
 
 /** Standard output as a stream that waits for its reader. @param isCsv - Whether control characters are still to be removed for a terminal */
 function writableOf(sink: TextSink, isCsv: boolean): Writable {
-  return new Writable({
+  const writable = new Writable({
     decodeStrings: false,
     write(text: string, _, done) {
       const shown = isCsv && sink.isTTY === true ? shownLines(text) : text
@@ -96,4 +96,5 @@ function writableOf(sink: TextSink, isCsv: boolean): Writable {
       done()
     },
   })
+  return Object.assign(writable, { fd: 1 })
 }

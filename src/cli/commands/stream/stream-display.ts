@@ -9,6 +9,9 @@ import { createProgress, type Progress } from '../../terminal/progress.ts'
 export function withStreamFlags(text: string): string {
   return withTableFlags(text)
     .replaceAll("task: 'values'", '--task values')
+    .replace('exact: true', '--exact')
+    .replace("onDrift: 'reset'", '--on-drift reset')
+    .replace('the system option clip: false', '--set clip=false')
     .replace('header: false', '--no-header')
     .replace(/(?<=\bas |\bno |leave out )(queue|task|target|output|follow)\b(?=[,)]|$)/g, '--$1')
     .replace('stream: queue needs', 'stream: --queue needs')

@@ -1,3 +1,4 @@
+import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import {
@@ -68,6 +69,7 @@ export const addStream: AddCommand = (program, context) => {
     .optionsGroup('Record and output:')
     .option('-o, --output <file>', 'write the predictions to this file: CSV, or JSON Lines if it ends in .jsonl')
     .option('--keep <a,b>', 'columns to copy in front of the predictions, such as an id; may be repeated', repeatable(parseCells))
+    .option(...exactFlag)
     .option('--resume <dir>', 'resume the stream in this folder, with its original options')
     .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)')
     .option('--checkpoint-every-seconds <x>', 'time between checkpoints (default: 10)', argument(parseNotNegative))

@@ -113,15 +113,18 @@ export class CsvLines {
       delete this.#place.fields
       return true
     }
-    const fields = own.map((name) => (name === '' ? -1 : names.indexOf(name)))
+    const positions = new Map(names.map((name, field) => [name, field]))
+    const fields = own.map((name) => (name === '' ? -1 : (positions.get(name) ?? -1)))
     if (2 * fields.filter((field) => field >= 0).length <= Math.min(own.length, names.length)) return false
-    const absent = features.filter(({ field }) => !fields.includes(field)).map(({ name }) => name)
+    const present = new Set(fields)
+    const absent = features.filter(({ field }) => !present.has(field)).map(({ name }) => name)
     if (absent.length > 0 && !this.#place.isAtStart) return false
     if (absent.length > 0)
       throw new DataError(
         `stream: the new header lacks columns of the model — expected ${listed(absent)} too (use the same names as before)`,
       )
     this.#place.fields = fields
+    this.#batch.noteColumns(own)
     return true
   }
 

@@ -65,9 +65,9 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
     (role === 'numeric' || role === 'categorical') && !kept.includes(field) ? [columnOf(field, role === 'categorical')] : [],
   )
   const named = [...(options.numeric ?? []), ...(Array.isArray(options.categorical) ? options.categorical : [])]
-  const wanted = named.map((column: string | number) => columnIndex('stream', column, width, names))
-  const ids = columns.length > 1 ? columns.filter((column) => !wanted.includes(column.field) && isId(column)) : []
-  const used = ids.length < columns.length ? columns.filter((column) => !ids.includes(column)) : columns
+  const wanted = new Set(named.map((column: string | number) => columnIndex('stream', column, width, names)))
+  const ids = new Set(columns.length > 1 ? columns.filter((column) => !wanted.has(column.field) && isId(column)) : [])
+  const used = ids.size < columns.length ? columns.filter((column) => !ids.has(column)) : columns
   if (used.length < columns.length)
     for (const { field } of ids) notes.push(`${nameOfColumn(names, field)} is different in every row, like an id: it is left out`)
   for (const { field } of used.filter((column) => !column.words && presentIn(column.field).length === 0))

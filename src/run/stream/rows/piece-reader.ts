@@ -47,27 +47,51 @@ export class PieceReader {
     this.#newline = csv?.newline.charCodeAt(0) ?? 10
   }
 
-  /** Returns whether it has used the whole piece. It stops early only after the last row that the batch wants. */
-  read(piece: Piece): boolean {
-    if (this.batch.isComplete) return false
+  /** It stops early only after the last row that the batch wants. */
+  read(piece: Piece): void {
+    if (this.batch.isComplete) return
     if (piece.kind === 'item') this.#addItem(piece.item, undefined)
     else if (piece.kind === 'restart') this.#restart()
     else if (piece.kind !== 'idle') {
       const { bytes } = piece
       if (piece.kind === 'bytes') this.place.file = piece.file
-      let at = 0
-      for (; at < bytes.length && !this.batch.isComplete; at += sliceBytes) {
+      for (let at = 0; at < bytes.length && !this.batch.isComplete; at += sliceBytes) {
         this.#rest = Buffer.concat([this.#rest, bytes.subarray(at, at + sliceBytes)])
         if (piece.kind === 'bytes' || at + sliceBytes < bytes.length) this.#readLines(false)
       }
-      if (piece.kind === 'message') this.end()
-      return at >= bytes.length && this.#rest.length === 0
+      if (piece.kind === 'message') this.#readRest()
     }
-    return true
   }
 
-  /** Reads the last line of a text, which needs no line end. */
-  end(): void {
+  /** The bytes after the last complete row. */
+  get rest(): Buffer {
+    return this.#rest
+  }
+
+  /** Whether a line that the batch still wants has no line end yet. */
+  get isWithinLine(): boolean {
+    return this.#rest.length > 0 && this.#rest.at(-1) !== this.#newline && !this.batch.isComplete
+  }
+
+  /**
+   * Reads the last line of a text. It needs no line end, unless it looks half written: it is bad, or it ends with the beginning of a class.
+   * @param mayLeave - Whether such a line stays unread, instead of becoming a bad row
+   * @returns whether the line was read
+   */
+  end(mayLeave = false): boolean {
+    const { batch, place } = this
+    const { names, target, csv } = batch.table
+    const before = { ...place }
+    const mayCutTarget = csv !== undefined && target?.field === (place.fields?.at(-1) ?? names.length - 1)
+    if (this.isWithinLine) batch.openLine = { mayCutTarget, leavesBad: mayLeave && !this.#rest.includes(this.#newline) }
+    this.#readRest()
+    const isLeft = batch.openLine?.isLeft === true
+    batch.openLine = undefined
+    if (isLeft) Object.assign(place, before)
+    return !isLeft
+  }
+
+  #readRest(): void {
     this.#readLines(true)
     if (!this.batch.isComplete) this.place.isInLongLine = false
   }
@@ -76,7 +100,7 @@ export class PieceReader {
   #restart(): void {
     const cut = this.#rest.subarray(this.#rest.lastIndexOf(this.#newline) + 1)
     this.#rest = this.#rest.subarray(0, this.#rest.length - cut.length)
-    this.end()
+    this.#readRest()
     if (this.batch.isComplete) return
     if (cut.length > 0) this.batch.reject(this.place.line, 'the file was replaced within a line — expected a line end, got none')
     Object.assign(this.place, startOfText())
@@ -136,7 +160,13 @@ export class PieceReader {
     }
     if (!kinds.object.fits(item)) return batch.reject(line, `the row cannot be read — expected an object or an array, got ${shown(item)}`)
     const cells = this.#cells
-    for (let field = 0; field < names.length; field++) cells[field] = cellOf(item as Record<string, unknown>, names[field]!)
+    let numKnown = 0
+    for (let field = 0; field < names.length; field++) {
+      cells[field] = cellOf(item as Record<string, unknown>, names[field]!)
+      if (cells[field] !== undefined) numKnown++
+    }
+    const keys = Object.keys(item as object)
+    if (keys.length > numKnown && numKnown > 0) batch.noteColumns(keys)
     if (features.some(({ field }) => cells[field] !== undefined)) batch.add(cells, line)
     else batch.reject(line, `the row has none of the columns — expected keys such as ${excerpt(features[0]!.name)}`)
   }

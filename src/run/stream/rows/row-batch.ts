@@ -11,6 +11,9 @@ const mostWordLength = 200
 /** The squares of larger numbers could overflow in the sums of a learner. */
 const largest = 1e100
 
+/** Further new columns get no note. */
+const mostNewColumns = 20
+
 /** Rows for the workers, with what the driver needs to label their predictions. */
 export interface LabelledRows extends RawRows {
   /** The number of each row in the stream, from 1. Bad rows have numbers too. */
@@ -71,7 +74,12 @@ export class RowBatch {
   readonly table: StreamTable
   /** The number of all rows so far, and of the bad ones among them. */
   readonly counts: { rows: number; badRows: number }
-  readonly #lastRow: number
+  /** Set while a last line without a line end is read. If `leavesBad`, a bad row is neither counted nor reported, but sets `isLeft`. */
+  openLine: { readonly mayCutTarget: boolean; readonly leavesBad: boolean; isLeft?: true } | undefined
+  /** Is called once for each column that was not among the first rows. */
+  onNewColumn: ((name: string, row: number) => void) | undefined
+  readonly #seenNames: Set<string>
+  #lastRow: number
   readonly #onBadRow: (row: number, line: number | undefined, problem: string) => void
   readonly #readers: readonly ColumnReader[]
   readonly #target: ColumnReader | undefined
@@ -90,6 +98,7 @@ export class RowBatch {
     this.table = table
     this.counts = counts
     this.#lastRow = lastRow
+    this.#seenNames = new Set(table.names)
     this.#onBadRow = onBadRow
     this.#readers = table.features.map((column) => new ColumnReader(column, missingWords))
     this.#target = table.target && new ColumnReader(table.target, missingLabels)
@@ -105,7 +114,34 @@ export class RowBatch {
     return this.counts.rows >= this.#lastRow
   }
 
+  /** The numbers of the waiting rows. */
+  get numbers(): readonly number[] {
+    return this.#numbers
+  }
+
+  /** Lets `read` add rows after the last one. */
+  withoutLimit(read: () => void): void {
+    const lastRow = this.#lastRow
+    this.#lastRow = Number.POSITIVE_INFINITY
+    read()
+    this.#lastRow = lastRow
+  }
+
+  /** Reports the names that are new in the next row. */
+  noteColumns(names: readonly string[]): void {
+    const seen = this.#seenNames
+    for (const name of names) {
+      if (name === '' || seen.has(name) || seen.size >= this.table.names.length + mostNewColumns) continue
+      seen.add(name)
+      this.onNewColumn?.(name, this.counts.rows + 1)
+    }
+  }
+
   reject(line: number | undefined, problem: string): void {
+    if (this.openLine?.leavesBad) {
+      this.openLine.isLeft = true
+      return
+    }
     this.counts.badRows++
     this.#onBadRow(++this.counts.rows, line, problem)
   }
@@ -172,6 +208,9 @@ export class RowBatch {
     // `+1`, `1.0` and `1` are the same class.
     if (typeof word === 'string' && /^[+-]?(0|[1-9]\d{0,14})([.,]0*)?$/.test(word)) word = reader.codeIn(String(Number.parseInt(word, 10)))
     if (typeof word === 'number') return word
+    const start = word
+    const whole = this.openLine?.mayCutTarget ? column.words.find((known) => known.startsWith(start)) : undefined
+    if (whole !== undefined) return `the last line looks half written — expected ${excerpt(whole)} or a line end, got ${excerpt(text)}`
     const fault = (expected: string): string =>
       `${column.name} cannot be a class — expected ${expected}, got ${excerpt(text)} (if the targets are numbers, start again with task: 'values')`
     if (word.length > mostWordLength) return fault(`at most ${mostWordLength} characters`)

@@ -13,7 +13,7 @@ export type RowIterable = AsyncIterable<unknown> | Iterable<unknown>
  * Objects and arrays are rows. Bytes, and the strings of a stream of text, may end anywhere. Any other string holds whole lines, as those
  * of `readline` do.
  */
-export function iterableSource(iterable: RowIterable, name: string): Source {
+export function iterableSource(iterable: RowIterable, name: string, rows?: number): Source {
   const items = Symbol.asyncIterator in iterable ? iterable[Symbol.asyncIterator]() : iterable[Symbol.iterator]()
   const isText = (iterable instanceof Readable && !iterable.readableObjectMode) || iterable instanceof ReadableStream
 
@@ -36,6 +36,7 @@ export function iterableSource(iterable: RowIterable, name: string): Source {
     pieces: pieces(),
     saysIdle: false,
     continues: false,
+    mostRows: Array.isArray(iterable) ? undefined : rows,
     async [Symbol.asyncDispose]() {
       if (iterable instanceof Readable) iterable.destroy()
       // An iterator that waits for its next item would never finish this call.

@@ -11,12 +11,13 @@ import type { Source } from './source.ts'
 interface SourceOptions {
   readonly source: string | RowIterable
   readonly follow?: boolean | undefined
+  readonly rows?: number | undefined
   readonly queue?: string | undefined
 }
 
 /** Opens the kind of source that the options name. @throws {ConfigError} if an option does not suit it */
 export async function openSource(
-  { source, follow = false, queue }: SourceOptions,
+  { source, follow = false, queue, rows }: SourceOptions,
   from: FilePosition | undefined,
   signal: AbortSignal,
 ): Promise<Source> {
@@ -31,7 +32,7 @@ export async function openSource(
     throw new DataError(`stream: cannot read ${source} — expected a file, got a folder (name a file in it)`)
   if (isPath && found?.isFile()) return fileSource(source, from, { follow, signal })
   if (follow) throw new ConfigError('stream: only a file can be followed — expected no follow, because other sources wait for rows anyway')
-  if (isQueue) return queueSource(source, queue as string, signal)
+  if (isQueue) return queueSource(source, queue as string, rows, signal)
   if (isPath) return iterableSource(createReadStream(source), source)
-  return typeof source === 'string' ? iterableSource(process.stdin, 'stdin') : iterableSource(source, 'rows')
+  return typeof source === 'string' ? iterableSource(process.stdin, 'stdin') : iterableSource(source, 'rows', rows)
 }

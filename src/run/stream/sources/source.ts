@@ -10,14 +10,24 @@ export interface FileMark {
 export type Piece =
   /** Text that may end within a line. */
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly file?: FileMark }
-  /** Whole lines. `ack` tells the source that this message and all earlier ones are safe. */
-  | { readonly kind: 'message'; readonly bytes: Uint8Array; readonly ack?: () => void }
+  /** Whole lines. `onRead` tells a queue how many rows they were, and the number of the last one. */
+  | { readonly kind: 'message'; readonly bytes: Uint8Array; readonly onRead?: (numRows: number, lastRow: number) => void }
   /** One row as an object or an array. */
   | { readonly kind: 'item'; readonly item: unknown }
   /** The followed file was truncated or replaced, so a new text begins. */
   | { readonly kind: 'restart' }
   /** The followed file has no more bytes for now. */
   | { readonly kind: 'idle' }
+
+/** The flow control of a queue. */
+export interface QueueControl {
+  /** Whether the broker will soon stop sending, unless messages are acknowledged. */
+  readonly needsAcknowledgement: boolean
+  /** Acknowledges the messages that end at this row or before. @param hasEnded - Whether the run reads no more messages */
+  acknowledge(row: number, hasEnded: boolean): Promise<void>
+  /** Asks for more messages, because the first ones had no rows. */
+  takeMore(): Promise<void>
+}
 
 /** An open source. */
 export interface Source extends AsyncDisposable {
@@ -29,4 +39,7 @@ export interface Source extends AsyncDisposable {
   readonly saysIdle: boolean
   /** Whether the pieces continue the text at the saved position of a resumed run. */
   readonly continues: boolean
+  /** The number of rows that the run needs, if the source cannot take back those that are read beyond them. */
+  readonly mostRows?: number | undefined
+  readonly queue?: QueueControl
 }

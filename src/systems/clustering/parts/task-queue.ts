@@ -6,6 +6,7 @@
  * Unlike `Pool`, the queue writes no journal, so it suits many short rounds of tasks.
  */
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { type Delivery, MessageBroker } from '../../../fabric/broker/message-broker.ts'
 import { defineRecord, type RecordOf } from '../../../engine/roles/records.ts'
 import { type Site, type Task, waitFor } from '../../../engine/roles/role.ts'
@@ -20,6 +21,20 @@ type Envelope = RecordOf<typeof fields>
 
 /** Computes the reply to a task. It must return the same bytes on every worker. */
 export type AnswerTask = (task: Uint8Array) => Uint8Array
+
+/** Like {@link AnswerTask}, but it yields during long work, so that the worker can send heartbeats to the broker. */
+export type AnswerInSlices = (task: Uint8Array) => Generator<void, Uint8Array>
+
+type Answer = AnswerTask | AnswerInSlices
+
+function* replyTo(task: Uint8Array, answer: Answer): Task<Uint8Array> {
+  const work = answer(task)
+  if (!('next' in work)) return work
+  for (let slice = work.next(); ; slice = work.next()) {
+    if (slice.done) return slice.value
+    yield* waitFor(setImmediate())
+  }
+}
 
 /** Holds the queues: either the fabric or a message broker. */
 interface Carrier {
@@ -40,7 +55,7 @@ export class TaskQueue {
    * Opens the queues, runs `lead`, and ends the other workers.
    * @param url - The URL of a broker; undefined to use the messages of the fabric
    */
-  static *lead<R>(site: Site, url: string | undefined, answer: AnswerTask, lead: (queue: TaskQueue) => Task<R>): Task<R> {
+  static *lead<R>(site: Site, url: string | undefined, answer: Answer, lead: (queue: TaskQueue) => Task<R>): Task<R> {
     const broker = url === undefined ? undefined : yield* waitFor(MessageBroker.connect(url))
     try {
       const carrier = broker ? yield* brokerCarrier(site, broker, answer) : fabricCarrier(site, answer)
@@ -72,20 +87,20 @@ export class TaskQueue {
 }
 
 /** The workers' side of a {@link TaskQueue}: answers tasks until rank 0 has finished. */
-export function* serveTasks(site: Site, url: string | undefined, answer: AnswerTask): Task {
+export function* serveTasks(site: Site, url: string | undefined, answer: Answer): Task {
   const { send, receive } = messages.on(site)
   if (url !== undefined) return yield* serveFromBroker(site, url, answer)
   for (;;) {
     const message = yield* receive(['task', 'end'])
     if (message.kind === 'end') return
-    yield* send(0, 'reply', { ...message, body: answer(message.body) })
+    yield* send(0, 'reply', { ...message, body: yield* replyTo(message.body, answer) })
   }
 }
 
 const workersOf = ({ worldSize, lost }: Site): number[] =>
   Array.from({ length: worldSize - 1 }, (_, i) => 1 + i).filter((rank) => !lost.has(rank))
 
-function fabricCarrier(site: Site, answer: AnswerTask): Carrier {
+function fabricCarrier(site: Site, answer: Answer): Carrier {
   const { send, receive } = messages.on(site)
   const waiting: Envelope[] = []
   const unacknowledged = new Map<number, Envelope>()
@@ -114,7 +129,7 @@ function fabricCarrier(site: Site, answer: AnswerTask): Carrier {
         if (message.kind === 'reply') return message
       }
       const task = waiting.shift() as Envelope
-      return { ...task, body: answer(task.body) }
+      return { ...task, body: yield* replyTo(task.body, answer) }
     },
   }
 }
@@ -133,7 +148,7 @@ function* idle(site: Site): Task<boolean> {
   return (yield* messages.on(site).poll('end')) !== undefined
 }
 
-function* brokerCarrier(site: Site, broker: MessageBroker, answer: AnswerTask): Task<Carrier> {
+function* brokerCarrier(site: Site, broker: MessageBroker, answer: Answer): Task<Carrier> {
   const { send, receive } = messages.on(site)
   function* awaitWorkers(): Task {
     for (const missing = new Set(workersOf(site)); missing.size > 0; ) missing.delete((yield* receive(['ready', 'lost'])).from)
@@ -174,16 +189,16 @@ function* brokerCarrier(site: Site, broker: MessageBroker, answer: AnswerTask): 
   }
 }
 
-function* answerDelivery(site: Site, broker: MessageBroker, replies: string, delivery: Delivery, answer: AnswerTask): Task {
+function* answerDelivery(site: Site, broker: MessageBroker, replies: string, delivery: Delivery, answer: Answer): Task {
   const task = envelope.decode(delivery.body)
-  const reply = envelope.encode({ ...task, isRedelivered: delivery.isRedelivered, body: answer(task.body) })
+  const reply = envelope.encode({ ...task, isRedelivered: delivery.isRedelivered, body: yield* replyTo(task.body, answer) })
   yield* waitFor(broker.publish(replies, reply))
   delivery.ack()
   yield* site.countTraffic({ from: 0, to: site.rank, bytes: delivery.body.length }, 'broker')
   yield* site.countTraffic({ from: site.rank, to: 0, bytes: reply.length }, 'broker')
 }
 
-function* serveFromBroker(site: Site, url: string, answer: AnswerTask): Task {
+function* serveFromBroker(site: Site, url: string, answer: Answer): Task {
   const { send, receive, receiveWithin } = messages.on(site)
   const queues = queuesOf((yield* receive('start')).name)
   const broker = yield* waitFor(MessageBroker.connect(url))

@@ -6,6 +6,7 @@
  *     rank 0        Results                 →  the driver's bookmark, as text for the next checkpoint
  */
 import type { StreamTask } from './block.ts'
+import type { Extreme } from './extreme-values.ts'
 import type { StreamScores } from './running-scores.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { State } from '../../../engine/roles/role.ts'
@@ -30,8 +31,8 @@ export interface RawRows {
   readonly targets: F64
 }
 
-/** The rows of one step, which may be none. Undefined ends the run. */
-export type StepRows = (RawRows & { readonly saves: boolean }) | undefined
+/** The rows of one step, which may be none. Undefined ends the run. Checkpoints leave out rows that are tentative. */
+export type StepRows = (RawRows & { readonly saves: boolean; readonly isTentative: boolean }) | undefined
 
 /** The outcome of the rows of one step. */
 export interface Results extends StreamScores {
@@ -40,6 +41,8 @@ export interface Results extends StreamScores {
   readonly details: F64
   /** The rows of the delivery at which drift was detected, from 0. */
   readonly drifts: readonly number[]
+  /** Their rows count from the first one of the delivery, so earlier rows are negative. */
+  readonly extremes: readonly Extreme[]
   /** Present if the delivery `saves`. */
   readonly model: State | undefined
 }

@@ -1,6 +1,8 @@
 import { DataError } from '../../../base/errors.ts'
 import { isSupervised, type StreamBlock } from './block.ts'
+import type { Extreme } from './extreme-values.ts'
 import { RunningPreparation, type StreamTakes } from './running-preparation.ts'
+import { requireMemory } from '../../../base/memory/machine.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { RawRows, RawShape } from './live-rows.ts'
 import type { StreamShape } from './stream-code.ts'
@@ -16,6 +18,9 @@ export class PreparedBlock implements StreamBlock {
   readonly details: F64
   readonly preparation: RunningPreparation
   readonly shape: StreamShape
+  /** The extreme values to report. A block ends with the row that reveals one among the first values of a column. */
+  extremes: Extreme[] = []
+  readonly #clips: boolean
   /** The mean and the standard deviation of the targets before each row. It is empty if targets are not standardised. */
   readonly #units: F64
   readonly #rawWidth: number
@@ -28,33 +33,51 @@ export class PreparedBlock implements StreamBlock {
     this.preparation = new RunningPreparation(taken, categories)
     const { width } = this.preparation
     this.shape = { task, width, categories: takes === 'codes and gaps' ? categories : new Array<number>(width).fill(0), options }
+    requireMemory(8 * capacity * width, `${capacity} rows of ${width} features`, undefined, 'lower blockRows or maxCategories')
     this.features = new Float64Array(capacity * width)
     this.targets = new Float64Array(capacity)
     this.predictions = new Float64Array(capacity)
     this.details = new Float64Array(capacity)
     this.#units = new Float64Array(task === 'regression' && taken === 'scaled' ? 2 * capacity : 0)
+    this.#clips = options['prepare'] !== false && options['clip'] !== false
     this.#rawWidth = categories.length
     this.#needsAllValues = taken !== takes
   }
 
   /**
-   * Takes the rows `[start, end)`.
+   * Takes the rows `[start, end)`, or the first of them.
    * @param learns - Whether the statistics of the preprocessing learn from the rows. They never learn from a row that lacks its target.
    */
   fill(raw: RawRows, start: number, end: number, learns: boolean): void {
     const { preparation, features, targets } = this
     const units = this.#units
     const hasTargets = isSupervised(this.shape.task)
+    const hasValues = this.shape.task === 'regression'
+    const width = this.#rawWidth
     this.rows = end - start
+    this.extremes = []
     for (let row = 0; row < this.rows; row++) {
-      const target = hasTargets && learns ? raw.targets[start + row] : Number.NaN
-      const hasTarget = !Number.isNaN(target)
-      preparation.convert(raw.features, (start + row) * this.#rawWidth, features, row * preparation.width, hasTargets ? hasTarget : learns)
+      const from = (start + row) * width
+      let target = hasTargets && learns ? raw.targets[start + row] : Number.NaN
+      const isLearned = hasTargets ? !Number.isNaN(target) : learns
+      const isClipped = isLearned && this.#clips && preparation.clip(raw.features, from, hasValues ? target : Number.NaN, this.first + row)
+      if (isClipped && hasValues) target = preparation.clipped[width]
+      preparation.convert(
+        isClipped ? preparation.clipped : raw.features,
+        isClipped ? 0 : from,
+        features,
+        row * preparation.width,
+        isLearned,
+      )
       targets[row] = target
-      if (units.length === 0) continue
-      units[2 * row] = preparation.targetMean
-      units[2 * row + 1] = preparation.targetDeviation
-      if (hasTarget) targets[row] = preparation.convertTarget(target)
+      if (units.length > 0) {
+        units[2 * row] = preparation.targetMean
+        units[2 * row + 1] = preparation.targetDeviation
+        if (!Number.isNaN(target)) targets[row] = preparation.convertTarget(target)
+      }
+      if (preparation.extremes.found.length === 0) continue
+      this.extremes = this.extremes.concat(preparation.takeExtremes())
+      if (this.extremes.some(({ action }) => action === 'forgotten')) this.rows = row + 1
     }
     if (this.#needsAllValues && features.subarray(0, this.rows * preparation.width).includes(Number.NaN))
       throw new DataError('stream: a value is missing — expected numbers, because prepare is false (fill missing values, or set prepare)')

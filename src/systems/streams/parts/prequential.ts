@@ -1,4 +1,6 @@
 import { DriftDetector } from './drift-detector.ts'
+import { warn } from '../../../data/metrics/warn.ts'
+import { type Extreme, extremeText } from './extreme-values.ts'
 import { RunningScores, type StreamScores } from './running-scores.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Site, State, Task } from '../../../engine/roles/role.ts'
@@ -8,6 +10,8 @@ import { type StreamCode, type StreamLearner, type StreamSite, type StreamOption
 
 /** The result of a run lists the rows of this many drifts: the last ones. */
 const keptDrifts = 100
+/** A model that has learned an extreme value starts again, if it has seen at most this many rows. */
+const youngRows = 200
 
 /** The positions in the counters: rows, classes, drifts, and whether a reset is pending. */
 const [seen, known, drifts, pending] = [0, 1, 2, 3] as const
@@ -17,6 +21,7 @@ export interface Outputs {
   readonly predictions: F64
   readonly details: F64
   readonly drifts: number[]
+  readonly extremes: Extreme[]
 }
 
 /**
@@ -85,7 +90,10 @@ export class Prequential {
       if (hasClasses && block.classes === 0) block.predictions.fill(Number.NaN)
       this.#score(raw.targets, start, outputs)
       counters[seen] += block.rows
-      if (counters[pending] === 1 && this.rows % blockRows === 0) this.#reset()
+      if (block.extremes.length > 0) this.#handleExtremes(start, outputs)
+      if (counters[pending] === 0 || this.rows % blockRows !== 0) continue
+      block.preparation.extremes.restart()
+      this.#reset()
     }
   }
 
@@ -142,7 +150,7 @@ export class Prequential {
       const hasTarget = !Number.isNaN(target)
       let loss = prediction
       if (task === 'classification') loss = hasTarget ? Number(prediction !== target) : Number.NaN
-      else if (task === 'regression') loss = Math.abs(prediction - target)
+      else if (task === 'regression') loss = Number.isNaN(this.#block.targets[row]) ? Number.NaN : Math.abs(prediction - target)
       else if (task === 'clustering' && prediction >= 0) loss = details[row]
       if (Number.isNaN(loss)) continue
       if (hasTarget || task === 'clustering') this.#scores.add(prediction, details[row], target)
@@ -155,10 +163,24 @@ export class Prequential {
     outputs?.details.set(details.subarray(0, rows), start)
   }
 
+  /** Reports the extreme values of the block, which begins at the raw row `start`. A detector of anomalies forgets them by itself. */
+  #handleExtremes(start: number, outputs: Outputs | undefined): void {
+    const { extremes, first, shape, preparation } = this.#block
+    for (const extreme of extremes) outputs?.extremes.push({ ...extreme, row: start + extreme.row - first })
+    if (shape.task === 'anomalies') return
+    for (const extreme of outputs || this.#site.rank > 0 ? [] : extremes) {
+      const name = extreme.column === preparation.clipped.length - 1 ? 'the target' : `column ${extreme.column}`
+      warn(`stream: ${extremeText(extreme, name, extreme.row + 1)}`)
+    }
+    if (this.rows > youngRows || !extremes.some(({ action }) => action === 'forgotten')) return
+    this.#reset()
+    if (shape.task === 'regression') this.#scores.sums.fill(0)
+  }
+
   /** The detector restarts too, because it would take the errors of the new model for drift. */
   #reset(): void {
     this.#counters[pending] = 0
-    this.#block.preparation.state.fill(0)
+    this.#block.preparation.restart()
     this.#detector.restart()
     this.#learner = this.#code.open(this.#site, undefined)
   }

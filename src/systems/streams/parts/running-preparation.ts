@@ -1,4 +1,5 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
+import { type Extreme, ExtremeValues } from './extreme-values.ts'
 
 /**
  * The features that a learner takes.
@@ -19,8 +20,16 @@ const numberWords = 5
 export class RunningPreparation {
   /** The number of features that a row becomes. */
   readonly width: number
-  /** The statistics of the target, and then those of each column. A text column has its count, and the count of each category. */
+  /**
+   * The statistics of the target, and then those of each column. A text column has its count, and the count of each category. The state of
+   * `extremes` follows, except in older files.
+   */
   readonly state: F64
+  readonly extremes: ExtremeValues
+  /** The last row of {@link clip}, followed by its target. */
+  readonly clipped: F64
+  /** The position of the statistics of each column, and their end. */
+  readonly #starts: number[] = [numberWords]
   readonly #takes: StreamTakes
   readonly #categories: Int32Array
 
@@ -29,8 +38,55 @@ export class RunningPreparation {
     this.#takes = takes
     this.#categories = Int32Array.from(categories, (count) => Math.min(count, mostCategories))
     this.width = takes === 'scaled' ? this.#categories.reduce((sum, count) => sum + Math.max(1, count), 0) : categories.length
-    const words = this.#categories.reduce((sum, count) => sum + (count === 0 ? numberWords : 1 + count), numberWords)
-    this.state = new Float64Array(takes === 'codes and gaps' ? numberWords : words)
+    let words = numberWords
+    for (const count of this.#categories) {
+      if (takes !== 'codes and gaps') words += count === 0 ? numberWords : 1 + count
+      this.#starts.push(words)
+    }
+    this.state = new Float64Array(words + ExtremeValues.words(categories.length))
+    this.extremes = new ExtremeValues(this.state.subarray(words))
+    this.clipped = new Float64Array(categories.length + 1)
+  }
+
+  /** Forgets the statistics, but not the ranges of `extremes`. */
+  restart(): void {
+    this.state.fill(0, 0, this.#starts.at(-1))
+  }
+
+  /** Checks a row for extreme values. @returns whether it has changed one, so that {@link clipped} must replace the row */
+  clip(raw: F64, from: number, target: number, row: number): boolean {
+    const { extremes, clipped } = this
+    const { ranges } = extremes
+    const width = this.#categories.length
+    let hasChanged = false
+    for (let j = 0; j <= width; j++) {
+      const value = j < width ? raw[from + j] : target
+      if (!(value < ranges[2 * j] || value > ranges[2 * j + 1]) || (j < width && this.#categories[j] > 0)) continue
+      const admitted = extremes.admit(j, value, row)
+      if (admitted === value) continue
+      if (!hasChanged) clipped.fill(target).set(raw.subarray(from, from + width))
+      clipped[j] = admitted
+      hasChanged = true
+    }
+    return hasChanged
+  }
+
+  /** Call it after each row. It restarts the statistics that already contain an extreme value, and returns the values to report. */
+  takeExtremes(): Extreme[] {
+    const found = this.extremes.found.splice(0)
+    for (const { column, action } of found) {
+      if (action !== 'forgotten') continue
+      if (column === this.#categories.length) this.state.fill(0, 0, numberWords)
+      else this.state.fill(0, this.#starts[column], this.#starts[column + 1])
+    }
+    return found
+  }
+
+  /** Learns from a row without a target, and converts it in place. Only for `shares`. */
+  learnInPlace(rows: F64, at: number, row: number): void {
+    if (this.clip(rows, at, Number.NaN, row)) this.convert(this.clipped, 0, rows, at, true)
+    else this.convert(rows, at, rows, at, true)
+    if (this.extremes.found.length > 0) this.takeExtremes()
   }
 
   /**

@@ -12,7 +12,9 @@ const readValues = 2 ** 16
 export function* runStream(id: string, code: StreamCode, site: Site<unknown, StreamOptions, { readonly live?: RawShape }>): Task<Outcome> {
   const { live } = site.input
   const categories = Array.from({ length: site.width }, (_, column) => site.categories[column] ?? 0)
-  const stream = new Prequential(code, site, live ?? { task: taskOfDataset(id, code, site), categories })
+  // An estimator that lists nominal columns must learn the same as its `partialFit`, which does not clip.
+  const options = 'nominal' in site.input ? { ...site.options, clip: false } : site.options
+  const stream = new Prequential(code, { ...site, options }, live ?? { task: taskOfDataset(id, code, site), categories })
   if (live) yield* followDriver(stream, site)
   else yield* passOverDataset(stream, site)
   return { state: yield* stream.model() }
@@ -51,15 +53,17 @@ function* passOverDataset(stream: Prequential, site: Site<unknown, StreamOptions
 function* followDriver(stream: Prequential, site: Site): Task {
   const ask = (question: Question): Task<unknown> => site.askDriver(question)
   let bookmark = ''
+  let beforeTentative: State | undefined
   const state = (): State => {
     const values = new TextEncoder().encode(bookmark)
-    return { ...stream.state(), [bookmarkName]: { shape: [values.length], values } }
+    return { ...(beforeTentative ?? stream.state()), [bookmarkName]: { shape: [values.length], values } }
   }
   for (let step = site.firstStep; ; step++) {
     const delivery = (yield* ask({ kind: 'rows', step })) as StepRows
     // The record of the run says whether this call has found a request to stop.
     if (delivery === undefined) return void site.stopRequested()
-    const outputs = { predictions: new Float64Array(delivery.rows), details: new Float64Array(delivery.rows), drifts: [] }
+    if (delivery.isTentative) beforeTentative ??= structuredClone(stream.state())
+    const outputs = { predictions: new Float64Array(delivery.rows), details: new Float64Array(delivery.rows), drifts: [], extremes: [] }
     yield* stream.process(delivery, outputs)
     const model = delivery.saves ? yield* stream.model() : undefined
     if (site.rank === 0) bookmark = (yield* ask({ kind: 'results', ...outputs, ...stream.scores, model })) as string

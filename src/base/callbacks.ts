@@ -1,0 +1,78 @@
+/** Callbacks of the user may return a promise, or any object with `then`. A query of Prisma or Knex starts only when `then` is called. */
+import type { Stoppable } from './abort.ts'
+
+/** After an abort, unfinished callbacks delay the end by at most this long, in ms. */
+const graceMs = 2000
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
+}
+
+/** Follows the promises of listeners that the work does not wait for, so that none is forgotten or rejected without a handler. */
+export class Listeners {
+  readonly #pending = new Set<Promise<unknown>>()
+  readonly #onFailure: (() => void) | undefined
+  #failure: { readonly error: unknown } | undefined
+
+  /** @param onFailure - Stops the work after an error (default: the next call of a listener throws the error) */
+  constructor(onFailure?: () => void) {
+    this.#onFailure = onFailure
+  }
+
+  watch<Values extends unknown[]>(listener: (...values: Values) => unknown): (...values: Values) => void {
+    return (...values) => {
+      if (this.#failure && !this.#onFailure) throw this.#failure.error
+      try {
+        const result = listener(...values)
+        if (!isThenable(result)) return
+        const pending: Promise<unknown> = Promise.resolve(result)
+          .catch((error: unknown) => this.#fail(error))
+          .then(() => this.#pending.delete(pending))
+        this.#pending.add(pending)
+      } catch (error) {
+        if (!this.#onFailure) throw error
+        this.#fail(error)
+      }
+    }
+  }
+
+  /** Waits for all promises. @throws the first error of a listener */
+  async settle(signal: AbortSignal | undefined): Promise<void> {
+    if (this.#pending.size > 0) await withGrace(Promise.all(this.#pending), signal)
+    if (this.#failure) throw this.#failure.error
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error }
+    this.#onFailure?.()
+  }
+}
+
+/** Runs `work`, and then waits for the promises that the listeners among the options, such as `onEvent`, have returned. */
+export async function withListeners<Options, Result>(options: Options, work: (options: Options) => Promise<Result>): Promise<Result> {
+  const given = Object.entries<unknown>(options ?? {}).filter(([name, value]) => /^on[A-Z]/.test(name) && typeof value === 'function')
+  if (given.length === 0) return await work(options)
+  const listeners = new Listeners()
+  const watched = given.map(([name, listener]) => [name, listeners.watch((listener as () => unknown).bind(options))])
+  const result = await work({ ...options, ...Object.fromEntries(watched) })
+  await listeners.settle((options as Stoppable).signal)
+  return result
+}
+
+/** Waits for `work`, but only for {@link graceMs} once the signal is aborted. `work` must not reject. */
+export function withGrace(work: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    let timer: NodeJS.Timeout | undefined
+    const end = (): void => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', startTimer)
+      resolve()
+    }
+    const startTimer = (): void => {
+      timer = setTimeout(end, graceMs)
+    }
+    if (signal?.aborted) startTimer()
+    else signal?.addEventListener('abort', startTimer)
+    void work.then(end)
+  })
+}

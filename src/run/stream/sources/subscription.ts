@@ -1,0 +1,85 @@
+import type { Delivery, MessageBroker } from '../../../fabric/broker/message-broker.ts'
+import type { QueueControl } from './source.ts'
+
+/** The limits of the prefetch, in messages. */
+const [leastAhead, mostAhead] = [10, 20_000]
+/** The number of rows at the start, which decide the columns. It is lower if an earlier run has returned the first message. */
+const [firstRows, firstReturnedRows] = [1000, 50]
+/** The prefetch covers about this much work, in ms. */
+const aheadMs = 10_000
+
+/**
+ * Takes only those messages from a queue that the run will use soon. The others would return to the queue at the end of the run, and a quorum
+ * queue of RabbitMQ drops a message that has returned 20 times. AMQP fixes the prefetch of a consumer, so each change needs a new consumer.
+ */
+export class Subscription implements QueueControl {
+  readonly #broker: MessageBroker
+  readonly #queue: string
+  readonly #wantedRows: number
+  /** The messages that were read, but not yet acknowledged. */
+  readonly #held: { readonly message: Delivery; readonly lastRow: number }[] = []
+  readonly #read = { messages: 0, rows: 0 }
+  /** The number of acknowledged messages, in which earlier ones count less and less. */
+  #recent = { messages: 0, ms: 0 }
+  #prefetch = 0
+  #requests: Promise<void> = Promise.resolve()
+
+  constructor(broker: MessageBroker, queue: string, wantedRows: number) {
+    this.#broker = broker
+    this.#queue = queue
+    this.#wantedRows = wantedRows
+  }
+
+  get needsAcknowledgement(): boolean {
+    return this.#held.length >= this.#prefetch / 2
+  }
+
+  takeMore(): Promise<void> {
+    return this.#inTurn(() => this.#subscribe(this.#broker.numReceived + 1))
+  }
+
+  /** Asks for the first rows, now that the first message has shown its size. */
+  begin(rowsPerMessage: number, isRedelivered: boolean): Promise<void> {
+    const rows = Math.min(this.#wantedRows, isRedelivered ? firstReturnedRows : firstRows)
+    return this.#inTurn(() => this.#subscribe(Math.ceil(rows / rowsPerMessage) - 1))
+  }
+
+  read(message: Delivery, numRows: number, lastRow: number): void {
+    this.#held.push({ message, lastRow })
+    this.#read.messages++
+    this.#read.rows += numRows
+  }
+
+  acknowledge(row: number, hasEnded: boolean): Promise<void> {
+    return this.#inTurn(async () => {
+      const safe = this.#held.splice(0, this.#held.findLastIndex(({ lastRow }) => lastRow <= row) + 1)
+      if (safe.length === 0) return
+      const ms = performance.now()
+      this.#recent = { messages: this.#recent.messages * Math.exp((this.#recent.ms - ms) / aheadMs) + safe.length, ms }
+      const ahead = hasEnded ? 0 : Math.max(leastAhead, Math.min(mostAhead, Math.round(this.#recent.messages)))
+      const isTooLow = 2 * this.#prefetch <= Math.min(ahead, this.#needed)
+      const changes = isTooLow || this.#prefetch > Math.min(2 * ahead, this.#needed)
+      // The broker would answer the acknowledgement with more messages for the old consumer.
+      if (changes) await this.#broker.stopConsuming()
+      safe.at(-1)?.message.ack({ andEarlier: true })
+      if (changes) await this.#subscribe(Math.min(ahead, this.#needed))
+    })
+  }
+
+  /** An estimate of the number of messages that the run needs in addition to those that have arrived. */
+  get #needed(): number {
+    const { messages, rows } = this.#read
+    return Math.ceil((this.#wantedRows - rows) / Math.max(1, rows / messages)) - (this.#broker.numReceived - messages)
+  }
+
+  async #subscribe(prefetch: number): Promise<void> {
+    await this.#broker.stopConsuming()
+    this.#prefetch = Math.max(0, prefetch)
+    if (prefetch > 0) await this.#broker.consume(this.#queue, { prefetch })
+  }
+
+  #inTurn(request: () => Promise<void>): Promise<void> {
+    this.#requests = this.#requests.then(request)
+    return this.#requests
+  }
+}
