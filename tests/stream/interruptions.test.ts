@@ -118,6 +118,18 @@ it('takes only the items that it needs from an iterator', async () => {
   expect([...source]).toHaveLength(rows.length - 100)
 })
 
+it('reads all of a new file that has the same long header', async () => {
+  const [out, long] = [join(folder, 'long'), 'a'.repeat(2000) + header]
+  await stream({ ...how, source: fileOf('monday.csv', long + linesOf(rows.slice(0, 30))), out })
+  expect((await stream({ source: fileOf('tuesday.csv', long + linesOf(rows.slice(30, 90))), resume: out })).rows).toBe(90)
+})
+
+it('skips the zeros at the start of a file that was truncated under its writer', async () => {
+  const out = join(folder, 'zeros')
+  await stream({ ...how, source: fileOf('zeros.log', '\0'.repeat(70_000) + jsonLines.slice(0, 50).join('')), rows: 20, out })
+  expect(await stream({ resume: out })).toMatchObject({ rows: 50, badRows: 0 })
+})
+
 describe('a last line without a line end', () => {
   const head = header + linesOf(rows.slice(0, 60))
   const values = `x,y\n${rows

@@ -90,6 +90,17 @@ it('leaves rare flags, sparse amounts, long tails and trends alone', async () =>
   expect((await learn(source)).notes).toEqual([])
 })
 
+it('does not scale up rounding errors', async () => {
+  const { run } = await learn(values.map((row, at) => ({ ...row, wind: at % 2 === 0 ? 0.3 : 0.1 + 0.2 })))
+  expect(run.model.predict([{ heat: 20, wind: 0.31 }])[0]?.value).toBeCloseTo(60, 0)
+})
+
+it('reads 100,000 columns', slow, async () => {
+  const line = (cell: (column: number) => string): string => Array.from({ length: 100_000 }, (_, column) => cell(column)).join()
+  const source = [`${line((column) => `feature_${column}`)},y`, ...[1, 2, 3].map((row) => `${line(() => `0.12345678${row}`)},${row % 2}`)]
+  expect(await stream({ source, fabric: 'virtual' })).toMatchObject({ rows: 3, badRows: 0 })
+})
+
 it('names a column that appears late, once', async () => {
   const { notes } = await learn(values.map((row, at) => (at < 1500 ? row : { ...row, rain: 1 })))
   expect(notes).toEqual([expect.stringContaining("column 'rain' first appears in row 1501")])

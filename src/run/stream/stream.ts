@@ -9,7 +9,7 @@ import { moveSignal, type Stoppable } from '../../base/abort.ts'
 import { Listeners } from '../../base/callbacks.ts'
 import { isSameFile } from '../../base/files/local-path.ts'
 import { excerpt } from '../../data/files/file-fault.ts'
-import { shownText } from '../../base/text/fault-text.ts'
+import { listed, shownText } from '../../base/text/fault-text.ts'
 import { AbortError, asMidRun, ConfigError, DataError } from '../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../systems/streams/parts/block.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
@@ -80,7 +80,7 @@ async function openAndLearn(given: StreamSpec): Promise<StreamRun> {
   if (signal?.aborted) throw new AbortError('stream: aborted before the start, so nothing was learned')
 
   const closing = new AbortController()
-  const from = saved?.place.file && { file: saved.place.file, offset: saved.place.offset }
+  const from = saved?.place.file && { ...saved.place, file: saved.place.file }
   await using source = await openSource({ ...spec, source: spec.source }, from, closing.signal)
   const note = (message: string): void => onEvent?.({ type: 'note', message: shownText(message) })
   if (from && !source.continues) note(`${source.name} is not the file that was read before, so it is read from its beginning`)
@@ -165,7 +165,7 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   ]
   if (endedBy === 'source' && rows > 0 && badRows === rows)
     throw new DataError(
-      shownText(`stream: every row of ${name} is bad — expected the columns ${features.join(', ')} (the model is unchanged)`),
+      shownText(`stream: every row of ${name} is bad — expected the columns ${listed(features)} (the model is unchanged)`),
     )
   return { ...record, ...progress, model: driver.modelOf(state), endedBy, ...(spec.out !== undefined && { dir: spec.out }) }
 }

@@ -5,7 +5,7 @@ import { Texts } from '../../../data/readers/csv-cells.ts'
 import { DataError } from '../../../base/errors.ts'
 import { CellParser, cellKinds } from '../../../base/kernels/cells.ts'
 import type { RowBatch } from './row-batch.ts'
-import { type CsvFormat, mostLineBytes, textOfCell } from './stream-table.ts'
+import { type CsvFormat, lineLimitOf, textOfCell } from './stream-table.ts'
 
 /** A quoted field that has not ended after this many lines is a stray quote. */
 const mostQuotedLines = 100
@@ -97,7 +97,8 @@ export class CsvLines {
       if (end === 'needs-bytes') return Number.POSITIVE_INFINITY
       if (end === 'full') continue
       if (parser.line > 1 || batch.isComplete) return parser.line - 1
-      const mayEnd = !isWhole && bytes.length <= mostLineBytes && bytes.filter((byte) => byte === newline).length < mostQuotedLines
+      const mayEnd =
+        !isWhole && bytes.length <= lineLimitOf(batch.table) && bytes.filter((byte) => byte === newline).length < mostQuotedLines
       if (end === 'open-quote' && mayEnd) return 0
       batch.reject(firstLine, end === 'open-quote' ? strayQuote : `wrong number of fields — expected ${width}, got far more`)
       return 1
@@ -133,7 +134,7 @@ export class CsvLines {
     const columns = target ? [...features, target] : features
     const numeric = new Set(columns.flatMap(({ field, words, date }) => (words || date || kept.includes(field) ? [] : [field])))
     const kinds = Uint8Array.from(this.#place.fields ?? names.keys(), (field) => (numeric.has(field) ? cellKinds.number : cellKinds.text))
-    return new CellParser(2 * mostLineBytes, this.#format, kinds)
+    return new CellParser(2 * lineLimitOf(this.#batch.table), this.#format, kinds)
   }
 }
 

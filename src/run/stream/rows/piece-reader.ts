@@ -1,10 +1,10 @@
 import { excerpt } from '../../../data/files/file-fault.ts'
 import { kinds, shown } from '../../../base/option-checks.ts'
-import type { FileMark, Piece } from '../sources/source.ts'
+import { type FileMark, markedBytes, markOf, type Piece } from '../sources/source.ts'
 import { CsvLines, type CsvPlace } from './csv-lines.ts'
 import { cellOf } from './first-rows.ts'
 import type { RowBatch } from './row-batch.ts'
-import { isList, mostLineBytes } from './stream-table.ts'
+import { isList, lineLimitOf } from './stream-table.ts'
 
 /** Text is parsed in slices of this many bytes. */
 const sliceBytes = 2 ** 16
@@ -14,6 +14,8 @@ const nothing: Buffer = Buffer.alloc(0)
 export interface TextPlace extends CsvPlace {
   file?: FileMark | undefined
   offset: number
+  /** Identifies the bytes before `offset`, because another file may begin with the same long header. */
+  tail?: FileMark | undefined
   /** The number of the next line. */
   line: number
   /** The next bytes belong to a line that was rejected for its length. */
@@ -24,6 +26,7 @@ export interface TextPlace extends CsvPlace {
 export const startOfText = (skipLines = 0): TextPlace => ({
   file: undefined,
   offset: 0,
+  tail: undefined,
   line: 1,
   isInLongLine: false,
   skipLines,
@@ -54,7 +57,10 @@ export class PieceReader {
     else if (piece.kind === 'restart') this.#restart()
     else if (piece.kind !== 'idle') {
       const { bytes } = piece
-      if (piece.kind === 'bytes') this.place.file = piece.file
+      if (piece.kind === 'bytes') {
+        this.place.file = piece.file
+        this.place.offset += piece.skippedBytes ?? 0
+      }
       for (let at = 0; at < bytes.length && !this.batch.isComplete; at += sliceBytes) {
         this.#rest = Buffer.concat([this.#rest, bytes.subarray(at, at + sliceBytes)])
         if (piece.kind === 'bytes' || at + sliceBytes < bytes.length) this.#readLines(false)
@@ -108,6 +114,7 @@ export class PieceReader {
 
   #readLines(isWhole: boolean): void {
     const { place, batch } = this
+    const mostLineBytes = lineLimitOf(batch.table)
     while (this.#rest.length > 0 && !batch.isComplete) {
       const rest = this.#rest
       const firstEnd = rest.indexOf(this.#newline)
@@ -127,6 +134,7 @@ export class PieceReader {
   }
 
   #consume(bytes: number, lines: number): void {
+    if (this.place.file) this.place.tail = markOf(this.#rest.subarray(Math.max(0, bytes - markedBytes), bytes))
     this.#rest = this.#rest.subarray(bytes)
     this.place.offset += bytes
     this.place.line += lines

@@ -39,8 +39,11 @@ export function categoriesOf({ features, maxCategories }: StreamTable): number[]
   return features.map(({ words }) => (words ? maxCategories : 0))
 }
 
-/** Lines above this length are rejected, in bytes. */
+/** Lines above this length are rejected, in bytes, unless the table is very wide. */
 export const mostLineBytes = 2 ** 20
+
+/** The longest line of a table, in bytes. */
+export const lineLimitOf = ({ names }: StreamTable): number => Math.max(mostLineBytes, 64 * names.length)
 
 /** Converts a value of a row to the text of a CSV field. Returns undefined for a list or an object. */
 export function textOfCell(cell: unknown): string | undefined {

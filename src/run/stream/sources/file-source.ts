@@ -1,5 +1,4 @@
 /** Reads a file from a saved position, and follows it as `tail -F` does. */
-import { createHash } from 'node:crypto'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { openByteStream } from '../../../data/files/byte-stream.ts'
@@ -8,11 +7,9 @@ import { requireText } from '../../../data/files/file-kinds.ts'
 import { packingOf } from '../../../data/files/packing.ts'
 import { markedEncoding, textBytes } from '../../../data/files/text-bytes.ts'
 import { ConfigError } from '../../../base/errors.ts'
-import type { FileMark, Piece, Source } from './source.ts'
+import { type FileMark, markedBytes, markOf, type Piece, type Source } from './source.ts'
 
 const pieceBytes = 2 ** 16
-/** The first bytes of a file identify it. */
-const markedBytes = 1024
 /** Each read repeats this many bytes. If they differ, the file was truncated and has grown again. */
 const overlapBytes = 64
 /** The time between two checks of a file that has no new bytes, in ms. */
@@ -22,6 +19,7 @@ const pollMs = 25
 export interface FilePosition {
   readonly file: FileMark
   readonly offset: number
+  readonly tail?: FileMark | undefined
 }
 
 interface FileOptions {
@@ -30,7 +28,7 @@ interface FileOptions {
 }
 
 /**
- * @param from - The position of a resumed run. It counts only if the file still begins with the same bytes.
+ * @param from - The position of a resumed run. It counts only if the file still has the same bytes at its beginning and before that position.
  * @throws {DataError} if the file cannot be opened
  */
 export async function fileSource(path: string, from: FilePosition | undefined, options: FileOptions): Promise<Source> {
@@ -39,8 +37,11 @@ export async function fileSource(path: string, from: FilePosition | undefined, o
   const isPacked = (await packingOf(file, size)) !== undefined
   const head = await readAt(file, 0, markedBytes)
   const isPlain = !isPacked && !markedEncoding(head)?.startsWith('utf-16')
+  const markBytes = markedEncoding(head) === 'utf-8' ? 3 : 0
+  const hasTail = async ({ offset, tail }: FilePosition): Promise<boolean> =>
+    tail ? markOf(await readAt(file, markBytes + offset - tail.headBytes, tail.headBytes)).sha256 === tail.sha256 : offset <= size
   const continues =
-    from !== undefined && markOf(head.subarray(0, from.file.headBytes)).sha256 === from.file.sha256 && (!isPlain || from.offset <= size)
+    from !== undefined && markOf(head.subarray(0, from.file.headBytes)).sha256 === from.file.sha256 && (!isPlain || (await hasTail(from)))
   if (isPacked && options.follow) {
     await file.close()
     throw new ConfigError(`stream: cannot follow ${path} — expected plain text, got a compressed file (leave out follow)`)
@@ -49,7 +50,7 @@ export async function fileSource(path: string, from: FilePosition | undefined, o
   async function* pieces(): AsyncGenerator<Piece> {
     const offset = continues ? from.offset : 0
     if (isPacked) return yield* after(offset, decoded(await openByteStream(path), path, markOf(head)))
-    const start = isPlain && offset > 0 ? offset + (markedEncoding(head) === 'utf-8' ? 3 : 0) : 0
+    const start = isPlain && offset > 0 ? offset + markBytes : 0
     yield* after(start > 0 ? 0 : offset, textOf(file, path, start, options))
     while (options.follow && !options.signal.aborted) {
       const next = await open(path).catch(() => undefined)
@@ -82,6 +83,7 @@ async function* textOf(file: FileHandle, path: string, start: number, { follow, 
   let overlap = await readAt(file, Math.max(0, start - overlapBytes), Math.min(start, overlapBytes))
   let decoder: TextDecoder | undefined
   let isIdle = false
+  let isFirst = start === 0
   let isReplaced = false
   for (let position = start; !signal.aborted; ) {
     const read = await readAt(file, position - overlap.length, overlap.length + pieceBytes)
@@ -99,17 +101,24 @@ async function* textOf(file: FileHandle, path: string, start: number, { follow, 
       continue
     }
     if (mark.headBytes < Math.min(markedBytes, position + bytes.length)) mark = markOf(await readAt(file, 0, markedBytes))
-    const isFirst = position === 0
     position += bytes.length
     overlap = read.subarray(-overlapBytes)
     isIdle = false
+    let skippedBytes = 0
+    // If a file is truncated while its writer keeps its position, as by logrotate, the new rows follow a gap of zeros.
+    if (isFirst && (position > bytes.length || !bytes.subarray(0, 8).some(Boolean))) {
+      if (!bytes.some(Boolean)) continue
+      bytes = bytes.subarray(bytes.findIndex(Boolean))
+      skippedBytes = position - bytes.length
+    }
     if (isFirst) {
+      isFirst = false
       const encoding = markedEncoding(bytes)
       if (encoding?.startsWith('utf-16')) decoder = new TextDecoder(encoding)
       else if (encoding === 'utf-8') bytes = bytes.subarray(3)
       if (!decoder) requireText('stream', path, bytes)
     }
-    yield { kind: 'bytes', bytes: decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes, file: mark }
+    yield { kind: 'bytes', bytes: decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes, file: mark, skippedBytes }
   }
 }
 
@@ -132,8 +141,4 @@ async function* after(skipped: number, pieces: AsyncIterable<Piece>): AsyncGener
 async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, position)
   return buffer.subarray(0, bytesRead)
-}
-
-function markOf(head: Uint8Array): FileMark {
-  return { headBytes: head.length, sha256: createHash('sha256').update(head).digest('hex') }
 }

@@ -1,4 +1,5 @@
 /** The interface of all sources of a stream. */
+import { createHash } from 'node:crypto'
 
 /** Identifies a file by its first bytes, because its name and its inode can pass to another file. */
 export interface FileMark {
@@ -6,10 +7,17 @@ export interface FileMark {
   readonly sha256: string
 }
 
+/** A mark covers at most this many bytes. */
+export const markedBytes = 1024
+
+export function markOf(head: Uint8Array): FileMark {
+  return { headBytes: head.length, sha256: createHash('sha256').update(head).digest('hex') }
+}
+
 /** One piece of the content of a source. */
 export type Piece =
-  /** Text that may end within a line. */
-  | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly file?: FileMark }
+  /** Text that may end within a line. `skippedBytes` counts the zeros in front of the first text. */
+  | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly file?: FileMark; readonly skippedBytes?: number }
   /** Whole lines. `onRead` tells a queue how many rows they were, and the number of the last one. */
   | { readonly kind: 'message'; readonly bytes: Uint8Array; readonly onRead?: (numRows: number, lastRow: number) => void }
   /** One row as an object or an array. */

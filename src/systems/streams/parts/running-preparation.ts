@@ -151,8 +151,10 @@ function addNumber(state: F64, at: number, value: number): void {
   if (count === 1 || value > state[at + 4]) state[at + 4] = value
 }
 
+/** A column that varies only by rounding errors counts as constant. */
 function standardised(state: F64, at: number, value: number): number {
-  return state[at + 2] > 0 ? (value - state[at + 1]) * Math.sqrt(state[at] / state[at + 2]) : 0
+  const varies = state[at + 2] > 0 && state[at + 4] - state[at + 3] > 1e-15 * Math.abs(state[at + 1])
+  return varies ? (value - state[at + 1]) * Math.sqrt(state[at] / state[at + 2]) : 0
 }
 
 function shareOfRange(state: F64, at: number, value: number): number {
