@@ -1,8 +1,12 @@
 /**
  * The exported `train`, `fit` and `runWorkload`. An interrupted run resolves, so that a script can use its model. These wrappers warn that
- * the model is unfinished.
+ * the model is unfinished. The other wrappers wait for the promises of listeners.
  */
 import { moveSignal, signalOf, type Stoppable } from './base/abort.ts'
+import { awaitingListeners, withListeners } from './base/callbacks.ts'
+import { autofit as startAutofit } from './estimators/automl/autofit.ts'
+import { compare as startComparison } from './experiments/compare/compare.ts'
+import { plan as startPlan } from './run/plan/plan.ts'
 import { AbortError } from './base/errors.ts'
 import { type Dataset, isDataset } from './data/dataset.ts'
 import type { RunRecord } from './engine/records/record.ts'
@@ -41,7 +45,7 @@ export function train<Action = number>(spec: AgentSpec, options?: RunOptions): P
  */
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promise<TrainRun | AgentRun> {
-  return warnIfInterrupted('train', options, () => startTraining(spec as TrainSpec, options))
+  return warnIfInterrupted('train', options, () => withListeners(options, (watched) => startTraining(spec as TrainSpec, watched)))
 }
 
 /** Runs a classical system. An aborted `signal` has the same effect as for {@link train}. @throws as `train` */
@@ -86,6 +90,10 @@ export async function runWorkload(
     return trained
   })
 }
+
+export const autofit = awaitingListeners(startAutofit)
+export const compare = awaitingListeners(startComparison)
+export const plan = awaitingListeners(startPlan)
 
 async function warnIfInterrupted<Run extends RunRecord>(
   name: string,

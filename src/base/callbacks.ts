@@ -1,5 +1,4 @@
 /** Callbacks of the user may return a promise, or any object with `then`. A query of Prisma or Knex starts only when `then` is called. */
-import type { Stoppable } from './abort.ts'
 
 /** After an abort, unfinished callbacks delay the end by at most this long, in ms. */
 const graceMs = 2000
@@ -48,15 +47,23 @@ export class Listeners {
   }
 }
 
-/** Runs `work`, and then waits for the promises that the listeners among the options, such as `onEvent`, have returned. */
+/** Runs `work`, and then waits for the promises that the options `onEvent` and `onProgress` have returned. */
 export async function withListeners<Options, Result>(options: Options, work: (options: Options) => Promise<Result>): Promise<Result> {
-  const given = Object.entries<unknown>(options ?? {}).filter(([name, value]) => /^on[A-Z]/.test(name) && typeof value === 'function')
+  const all = (options ?? {}) as Readonly<Record<string, unknown>>
+  const given = ['onEvent', 'onProgress'].filter((name) => typeof all[name] === 'function')
   if (given.length === 0) return await work(options)
   const listeners = new Listeners()
-  const watched = given.map(([name, listener]) => [name, listeners.watch((listener as () => unknown).bind(options))])
+  const watched = given.map((name) => [name, listeners.watch((all[name] as () => unknown).bind(options))])
   const result = await work({ ...options, ...Object.fromEntries(watched) })
-  await listeners.settle((options as Stoppable).signal)
+  await listeners.settle(all['signal'] as AbortSignal | undefined)
   return result
+}
+
+/** Applies {@link withListeners} to each argument of a function that is an object of options. */
+export function awaitingListeners<Call extends (...values: never[]) => Promise<unknown>>(call: Call): Call {
+  const from = (at: number, values: never[]): Promise<unknown> =>
+    at === values.length ? call(...values) : withListeners(values[at]!, (own) => from(at + 1, values.with(at, own)))
+  return Object.defineProperty((...values: never[]) => from(0, values), 'name', { value: call.name }) as Call
 }
 
 /** Waits for `work`, but only for {@link graceMs} once the signal is aborted. `work` must not reject. */

@@ -1,4 +1,5 @@
 /** Checks the options that a caller passes. Unknown names and values of the wrong kind give a one-line error. */
+import { isThenable } from './callbacks.ts'
 import { isAddress, shownAddress } from './text/address.ts'
 import { ConfigError } from './errors.ts'
 import { nearestName } from './nearest-name.ts'
@@ -204,16 +205,12 @@ function initials(name: string): string {
 export function shown(value: unknown): string {
   if (value === undefined) return 'nothing'
   if (typeof value === 'function') return value.name === '' ? 'a function' : `the function ${value.name}`
-  if (isPromise(value)) return 'a Promise (put await before it)'
+  if (isThenable(value)) return 'a Promise (put await before it)'
   if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'symbol') return String(value)
   if (ArrayBuffer.isView(value)) return `a ${value.constructor.name}`
   const text = jsonOf(typeof value === 'string' && isAddress(value) ? shownAddress(value) : value)
   if (text.length <= 80) return text
   return Array.isArray(value) ? `an array of ${value.length}` : typeof value === 'string' ? `${text.slice(0, 60)}…"` : 'another object'
-}
-
-function isPromise(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function'
 }
 
 /** `JSON.stringify` throws for cyclic objects. */

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { cellText } from './cell-text.ts'
+import { CsvCells } from './cell-text.ts'
+
+const cellText = new CsvCells().text
 
 describe('cellText', () => {
   it.each([

@@ -1,4 +1,5 @@
 /** Chains computations that are synchronous for most estimators, and asynchronous for some. */
+import { isThenable } from '../base/callbacks.ts'
 
 /** A value, or a promise of it. */
 export type Eventually<Value> = Value | Promise<Value>
@@ -8,7 +9,7 @@ export type AsLateAs<Like, Value> = Like extends Promise<unknown> ? Promise<Valu
 
 /** Calls `next` with the value: at once, or when the promise is fulfilled. */
 export function after<Value, Next>(value: Eventually<Value>, next: (value: Value) => Eventually<Next>): Eventually<Next> {
-  return value instanceof Promise ? value.then(next) : next(value)
+  return isThenable(value) ? Promise.resolve(value as Promise<Value>).then(next) : next(value)
 }
 
 /** Maps the items one after the other. The result is a promise only if `answer` returns one. */

@@ -47,7 +47,7 @@ it('stream', slow, async () => {
       ...casesOf({ system: 'st-vfdt', systemOptions: { eta0: 0.01 }, workers: 2 }),
       exact: { value: true, with: { source: rows.map((row) => ({ id: '=A1', ...row })), keep: ['id'] } },
       numeric: { value: ['x'], with: linesWith((row) => (row < 4 ? `$${row}` : `${row}`)) },
-      dates: { value: 'day-first', with: linesWith((row) => `0${row}/02/2024`) },
+      dates: { value: 'day', with: linesWith((row) => `0${row}/02/2024`) },
       decimal: { value: ',', with: linesWith((row) => `${row}.500`) },
       delimiter: { value: ';', rejected: 'no column to learn from' },
       seed: { value: 2, with: { task: 'clusters' } },
@@ -81,7 +81,7 @@ it('stream', slow, async () => {
       faults: { value: [{ rank: 1, kind: 'crash', afterOperations: 5 }], with: two, rejected: /lost/ },
       threadsPerProcess: { value: 2, rejected: /hybrid/ },
       hosts: { value: ['localhost:2'], rejected: /mpi/ },
-      mpirunArgs: { value: ['--quiet'], rejected: /mpi/ },
+      mpirunArgs: { value: ['--quiet'], same: 'is only for mpirun, as a warning says' },
     },
   })
 })
@@ -153,6 +153,15 @@ it.each(['fit', 'partialFit'])('HalfSpaceTrees.%s', slow, (method) =>
       await (method === 'fit' ? model.fit(x, how) : model.partialFit(x))
       return model.decisionFunction(x)
     },
-    cases: casesOf({ nTrees: 3, height: 4, windowSize: 100, limits: { 0: [0, 10] }, variant: 'paper', contamination: 0.2, seed: 2 }),
+    cases: casesOf({
+      nTrees: 3,
+      height: 4,
+      windowSize: 100,
+      limits: { 0: [0, 10] },
+      variant: 'paper',
+      contamination: 0.2,
+      seed: 2,
+      randomState: 2,
+    }),
   }),
 )

@@ -63,7 +63,7 @@ export async function workHere(work: Work, { signal, onProgress }: WorkOptions):
     if (signal) await setImmediate()
     throwIfAborted(signal)
     results.push(await work.partOf(step, 0, 1))
-    onProgress?.({ done: step + 1, total: work.steps })
+    await onProgress?.({ done: step + 1, total: work.steps })
   }
   return concatenate(Float64Array, results)
 }

@@ -64,7 +64,8 @@ export class MessageBroker {
   private constructor(address: string, connection: ChannelModel, channel: ConfirmChannel) {
     this.address = address
     this.#connection = connection
-    this.#channel = channel
+    // Quorum queues of older brokers may still deliver to a cancelled consumer. amqplib would throw if it had forgotten that consumer.
+    this.#channel = Object.assign(channel, { unregisterConsumer() {} })
     channel.on('error', (error) => this.#fail(`refused a request — ${replyOf(error)} (check the queue and the rights of the user)`))
     connection.on('close', () => this.#fail('closed the connection (check that the broker is running, and try again)'))
   }

@@ -1,3 +1,4 @@
+import { withListeners } from '../../base/callbacks.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
@@ -32,7 +33,7 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   requireOptions('loadPretrained', options, pretrainedOptions)
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
-  const { model, values, table } = await readPretrained(from, options)
+  const { model, values, table } = await withListeners(options, (watched) => readPretrained(from, watched))
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   const { maxTokens, textColumn: column } = options
   if (!table.text && (maxTokens ?? column) !== undefined)

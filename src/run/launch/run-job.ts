@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { bundledFault } from '../../base/bundled.ts'
+import { withListeners } from '../../base/callbacks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { asMidRun, ConfigError, type ErrorJSON, errorFromJSON } from '../../base/errors.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
@@ -95,14 +96,16 @@ export async function runJob(
   modelsOf?: ModelsOf,
 ): Promise<FinishedJob> {
   using _copies = { [Symbol.dispose]: () => closeCopies(job) }
-  const restarts = new Restarts(job, described.spread, spec, options)
-  for (;;) {
-    try {
-      return await runOnce(restarts.job, described, restarts.spec, restarts.options, modelsOf, restarts.replaced)
-    } catch (error) {
-      restarts.prepareAfter(error)
+  return await withListeners(options, async (watched) => {
+    const restarts = new Restarts(job, described.spread, spec, watched)
+    for (;;) {
+      try {
+        return await runOnce(restarts.job, described, restarts.spec, restarts.options, modelsOf, restarts.replaced)
+      } catch (error) {
+        restarts.prepareAfter(error)
+      }
     }
-  }
+  })
 }
 
 /** @param replacedSoFar - The replacements up to a restart (default: those in the record of a resumed run) */

@@ -1,3 +1,4 @@
+import { warn } from '../../data/metrics/warn.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { fabricNames, type FabricName } from '../../fabric/launch.ts'
 import { checkLaunch } from '../../fabric/launchers/index.ts'
@@ -63,6 +64,8 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   const hosts = options.hosts ?? []
   if (hosts.length > 0 && fabric !== 'mpi' && fabric !== 'hybrid')
     throw new ConfigError(`hosts: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
+  if (options.mpirunArgs?.length && fabric !== 'mpi' && fabric !== 'hybrid')
+    warn(`mpirunArgs has no effect on the fabric ${fabric} (choose mpi or hybrid)`)
   const threadsPerProcess =
     fabric === 'hybrid'
       ? (options.threadsPerProcess ?? Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2))))

@@ -33,6 +33,14 @@ describe('without a broker', () => {
     expect([resultOf(one), resultOf(all)]).toEqual([resultOf(whole), resultOf(whole)])
   })
 
+  it('gives the same result if it cuts a long chunk into slices', slow, async () => {
+    const many = await data.load('blobs', { rows: 10_000, testRows: 0, dims: 128 })
+    const inChunks = (count: number) => run('none', { data: many, maxSteps: 1, systemOptions: { k: 256, chunks: count, broker: 'none' } })
+    const [long, short] = [await inChunks(1), await inChunks(4)]
+    expect(long.ofRows).toEqual(short.ofRows)
+    expect(long.summary.finalMetric! / short.summary.finalMetric!).toBeCloseTo(1, 6)
+  })
+
   it('sends the bytes of its formula, with a header of 8 bytes for each message', async () => {
     const upTo = async (maxSteps: number) => bytesExcept(await run('none', { maxSteps }))
     expect((await upTo(2)) - (await upTo(1))).toBe(bytesPerStep + 2 * chunks * 8)

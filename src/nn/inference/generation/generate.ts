@@ -1,4 +1,5 @@
 /** Continues texts with a language model. When a text ends, the next prompt takes its place in the batch. */
+import { Listeners } from '../../../base/callbacks.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
@@ -38,6 +39,8 @@ export async function generate(
   /** The text in each slot. */
   const active: { readonly row: number; readonly stream: number; readonly made: number[] }[] = []
   let next = 0
+  const listeners = new Listeners()
+  const tell = onText && listeners.watch(onText)
   const begin = async (slot: number): Promise<void> => {
     const row = next++
     active[slot] = { row, stream: hashOf(prompts[row]!), made: [] }
@@ -58,7 +61,7 @@ export async function generate(
       if (isOver || onText) {
         const piece = wholeCharacters(tokenizer, made).slice(texts[row]!.length)
         texts[row] += piece
-        if (piece !== '') onText?.(piece, row)
+        if (piece !== '') tell?.(piece, row)
       }
       if (!isOver) {
         decoder.append(slot, token)
@@ -72,6 +75,7 @@ export async function generate(
         active[slot] = active.pop()!
       }
     }
+    await listeners.settle(signal)
     await takeTurn()
     throwIfAborted(signal)
   }

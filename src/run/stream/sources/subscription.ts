@@ -22,6 +22,8 @@ export class Subscription implements QueueControl {
   /** The number of acknowledged messages, in which earlier ones count less and less. */
   #recent = { messages: 0, ms: 0 }
   #prefetch = 0
+  /** The number of messages that earlier consumers have received. */
+  #numEarlier = 0
   #requests: Promise<void> = Promise.resolve()
 
   constructor(broker: MessageBroker, queue: string, wantedRows: number) {
@@ -52,17 +54,21 @@ export class Subscription implements QueueControl {
 
   acknowledge(row: number, hasEnded: boolean): Promise<void> {
     return this.#inTurn(async () => {
+      const numAcknowledged = this.#read.messages - this.#held.length
+      const isFull = this.#broker.numReceived - Math.max(numAcknowledged, this.#numEarlier) >= this.#prefetch
       const safe = this.#held.splice(0, this.#held.findLastIndex(({ lastRow }) => lastRow <= row) + 1)
       if (safe.length === 0) return
       const ms = performance.now()
       this.#recent = { messages: this.#recent.messages * Math.exp((this.#recent.ms - ms) / aheadMs) + safe.length, ms }
-      const ahead = hasEnded ? 0 : Math.max(leastAhead, Math.min(mostAhead, Math.round(this.#recent.messages)))
+      const ahead = Math.max(leastAhead, Math.min(mostAhead, Math.round(this.#recent.messages)))
       const isTooLow = 2 * this.#prefetch <= Math.min(ahead, this.#needed)
-      const changes = isTooLow || this.#prefetch > Math.min(2 * ahead, this.#needed)
+      const isTooHigh = this.#prefetch > Math.min(2 * ahead, this.#needed)
+      // A message on its way to a cancelled consumer would lose its place in the order, so only a full consumer is replaced.
+      const changes = hasEnded || (isFull && (isTooLow || isTooHigh))
       // The broker would answer the acknowledgement with more messages for the old consumer.
       if (changes) await this.#broker.stopConsuming()
       safe.at(-1)?.message.ack({ andEarlier: true })
-      if (changes) await this.#subscribe(Math.min(ahead, this.#needed))
+      if (changes) await this.#subscribe(hasEnded ? 0 : Math.min(ahead, this.#needed))
     })
   }
 
@@ -74,6 +80,7 @@ export class Subscription implements QueueControl {
 
   async #subscribe(prefetch: number): Promise<void> {
     await this.#broker.stopConsuming()
+    this.#numEarlier = this.#broker.numReceived
     this.#prefetch = Math.max(0, prefetch)
     if (prefetch > 0) await this.#broker.consume(this.#queue, { prefetch })
   }
