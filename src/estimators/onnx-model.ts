@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
+import { whileDecoding } from '../base/files/while-decoding.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { isDataset } from '../data/dataset.ts'
 import { checkedRows } from '../data/preprocessing/checked-rows.ts'
@@ -121,12 +122,17 @@ export class OnnxModel {
 
   /** Reads the content of an ONNX file. @param path - The origin of the bytes, for the name of the model and for error messages */
   static fromBytes(bytes: Uint8Array, path: string): OnnxModel {
+    const damaged = (cause: Error): Error => unreadable(path, 'a damaged one', cause)
+    return whileDecoding(() => OnnxModel.#decode(bytes, path), damaged)
+  }
+
+  static #decode(bytes: Uint8Array, path: string): OnnxModel {
     const refuse = (got: string, cause: unknown): DataError => unreadable(path, got, cause)
     let file: OnnxFile
     try {
       file = readOnnx(bytes)
     } catch (cause) {
-      throw refuse('a different format', cause)
+      throw refuse(cause instanceof DataError ? 'one whose checksum shows that bytes have changed' : 'a different format', cause)
     }
     const { model } = file
     if (!model.graph?.node?.length) throw refuse('one without a graph', undefined)
