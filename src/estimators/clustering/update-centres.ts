@@ -20,21 +20,23 @@ import type { Centres } from './clusters.ts'
 export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k: number, seed: number): Float64Array {
   const { scale, shift } = data.normalize
   const [d, numbers] = [widthOf(data), sampleOf(data.rows, weight, Math.max(2000, 3 * k), seed)]
+  // A drawn sample already follows the weights.
+  const weights = numbers.length === data.rows ? weight?.slice() : undefined
   if (isSparse(data.features))
-    return seedSparseCentres({ ...joinSparse(sparseBlocks(data.features, numbers), 'float64'), scale }, d, k, rng(seed, 0)).map(
+    return seedSparseCentres({ ...joinSparse(sparseBlocks(data.features, numbers), 'float64'), scale }, d, k, rng(seed, 0), weights).map(
       (value) => value + shift,
     )
   const sample = { features: copiedRows(data.features, numbers).values as BatchRows['features'], scale }
   const [range, origin] = [{ start: 0, end: numbers.length }, new Float64Array(d)]
   setOrigin(sample, d, range, origin)
   const features = nearRows(sample, range, origin, new Float32Array(numbers.length * d))
-  const centres = seedCentres({ data: { features, scale: 1 }, range, width: d }, k, rng(seed, 0))
+  const centres = seedCentres({ data: { features, scale: 1 }, range, width: d, weights }, k, rng(seed, 0))
   return Float64Array.from(centres, (value, at) => value + origin[at % d] + shift)
 }
 
 /** Ascending row numbers: all rows, or a weighted sample of `size` rows. */
 function sampleOf(rows: number, weight: Float64Array | undefined, size: number, seed: number): Int32Array {
-  if (!weight && rows <= size) return new Int32Array(rows).map((_, row) => row)
+  if (rows <= size) return new Int32Array(rows).map((_, row) => row)
   const range = { start: 0, end: rows, weight: weight?.reduce((a, b) => a + b, 0) ?? rows }
   return drawing({ data: { weight }, range, blocks: [range], rank: 0, seed })(0, size).rows.sort()
 }

@@ -1,5 +1,5 @@
 import { addFuzzily } from '../../base/kernels/fuzzy.ts'
-import { startingCentres } from './parts/drawn-rows.ts'
+import { startingCentres } from './parts/starting-centres.ts'
 import { nearRows } from '../shared/near-rows.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { scoreMixture } from '../../base/kernels/mixture.ts'
-import { startingCentres } from './parts/drawn-rows.ts'
+import { startingCentres } from './parts/starting-centres.ts'
 import { layOutSums, type MixtureSums, mixtureSums, type SumsMemory } from './parts/mixture-sums.ts'
 import {
   blockRows,

@@ -1,6 +1,7 @@
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { batchesAhead, layOutAhead } from './parts/batches-ahead.ts'
-import { drawing, startingCentres, startingSparseCentres } from './parts/drawn-rows.ts'
+import { drawing } from './parts/drawn-rows.ts'
+import { startingCentres, startingSparseCentres } from './parts/starting-centres.ts'
 import { layOutBatch, moveCentres, openBatches } from './parts/mini-batch.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../engine/rows/row-window.ts'

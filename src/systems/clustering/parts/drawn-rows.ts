@@ -1,11 +1,7 @@
 /** Samples rows from all workers in proportion to their weights. The sample does not depend on the number of workers. */
-import type { F64, I32 } from '../../../base/memory/dtype.ts'
-import { rng, u } from '../../../base/rng.ts'
-import type { Site, Task } from '../../../engine/roles/role.ts'
-import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
-import { setOrigin } from '../../shared/moments/origin.ts'
-import { seedCentres, type Seeding, seedSparseCentres } from './seed-centres.ts'
-import type { CentresInput } from './local-means.ts'
+import type { I32 } from '../../../base/memory/dtype.ts'
+import { u } from '../../../base/rng.ts'
+import type { Site } from '../../../engine/roles/role.ts'
 
 /** One worker's part of a sample. */
 export interface Drawn {
@@ -65,61 +61,4 @@ export function drawing({
 const groupRows = 32
 
 /** The random stream for sampling. */
-const drawStream = 7
-
-/** The initial centres, which are the same on all workers, and the origin of the columns. */
-export interface Start {
-  readonly origin: F64
-  /** `[k, d]`, relative to the origin. */
-  readonly centres: F64
-}
-
-type StartingSite = Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | 'width' | 'rows' | 'sum'> & { readonly input: CentresInput }
-
-const sampleSize = (rows: number, k: number): number => Math.min(rows, Math.max(2000, 3 * k))
-
-/** Takes the centres from `initialCenters`, or runs k-means++ on a sample from all workers. Needs one all-reduce. */
-export function* startingCentres(site: StartingSite, k: number, seeding?: Seeding): Task<Start> {
-  const { data, width: d, rows: n } = site
-  const count = sampleSize(n, k)
-  const { places, rows } = drawing(site)(0, count)
-  const sample = new Float64Array(count * d)
-  for (const [i, row] of rows.entries()) {
-    const to = places[i] * d
-    if (data.sparse) {
-      const { starts, columns, values } = data.sparse
-      for (let at = starts[row]; at < starts[row + 1]; at++) sample[to + columns[at]] = values[at] * data.scale
-    } else for (let j = 0, from = placeOf(data, row) * d; j < d; j++) sample[to + j] = visibleRows(data).features[from + j] * data.scale
-  }
-  yield* site.sum(sample)
-  const origin = new Float64Array(d)
-  setOrigin({ features: sample, scale: 1 }, d, { start: 0, end: count }, origin)
-  const given = site.input.initialCenters
-  if (given) return { origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }
-  const features = Float32Array.from(sample, (value, at) => value - origin[at % d])
-  const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d }
-  return { origin, centres: Float64Array.from(seedCentres(some, k, rng(site.seed, drawStream), seeding)) }
-}
-
-/** {@link startingCentres} for sparse rows, without a dense sample. The origin is 0. */
-export function* startingSparseCentres(site: StartingSite, k: number): Task<Start> {
-  const { data, width: d } = site
-  const origin = new Float64Array(d)
-  const given = site.input.initialCenters
-  if (given) return { origin, centres: Float64Array.from(given, (value) => value - data.shift) }
-  const own = data.sparse!
-  const count = sampleSize(site.rows, k)
-  const { places, rows } = drawing(site)(0, count)
-  const starts = new Int32Array(count + 1)
-  for (const [i, row] of rows.entries()) starts[places[i] + 1] = own.starts[row + 1] - own.starts[row]
-  yield* site.sum(starts)
-  for (let i = 0; i < count; i++) starts[i + 1] += starts[i]
-  const [columns, values] = [new Int32Array(starts[count]), new Float64Array(starts[count])]
-  for (const [i, row] of rows.entries()) {
-    columns.set(own.columns.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
-    values.set(own.values.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
-  }
-  yield* site.sum(columns)
-  yield* site.sum(values)
-  return { origin, centres: seedSparseCentres({ starts, columns, values, scale: data.scale }, d, k, rng(site.seed, drawStream)) }
-}
+export const drawStream = 7

@@ -11,6 +11,12 @@ const mostRows = 2000
 /** How the rows for the centres are drawn. */
 export type Seeding = 'plain' | 'greedy' | 'uniform'
 
+interface SeedRows extends Pick<Site, 'range' | 'width'> {
+  readonly data: Pick<PlacedRows, 'features' | 'scale'>
+  /** The weight of each row, if the rows are few enough to need no sample (default: 1). */
+  readonly weights?: F64 | undefined
+}
+
 /**
  * k-means++ on a sample of a worker's own rows. Each centre is a row, drawn in proportion to its squared distance from the earlier centres.
  * @param seeding - `greedy` draws 2 + ln k rows for each centre and keeps the best, and `uniform` draws any row that is not yet a centre
@@ -18,7 +24,7 @@ export type Seeding = 'plain' | 'greedy' | 'uniform'
  * @see Arthur, Vassilvitskii, "k-means++: The Advantages of Careful Seeding", SODA 2007
  */
 export function seedCentres<Centres extends F32 | F64 = F32>(
-  { data, range, width: d }: Pick<Site, 'range' | 'width'> & { readonly data: Pick<PlacedRows, 'features' | 'scale'> },
+  { data, range, width: d, weights }: SeedRows,
   k: number,
   random: Rng,
   seeding: Seeding = 'plain',
@@ -35,7 +41,7 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
     const trials = seeding === 'greedy' && c > 0 ? greedyTrials(k) : 1
     let best: { chosen: number; sum: number; nearer: typeof distances } | undefined
     for (let trial = 0; trial < trials; trial++) {
-      const chosen = c === 0 ? random.integer(count) : drawRow(seeding === 'uniform' ? distances.map(Math.sign) : distances, random)
+      const chosen = nextRow(c, seeding === 'uniform' ? distances.map(Math.sign) : distances, weights, random)
       copy(chosen, c)
       const nearer = new Float64Array(count)
       let sum = 0
@@ -43,7 +49,8 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
         const at = rowOf(n)
         let squared = 0
         for (let j = 0; j < d; j++) squared += (data.features[at + j] * data.scale - centres[c * d + j]) ** 2
-        sum += nearer[n] = Math.min(distances[n], squared)
+        nearer[n] = Math.min(distances[n], squared)
+        sum += nearer[n] * (weights?.[n] ?? 1)
       }
       if (best === undefined || sum < best.sum) best = { chosen, sum, nearer }
     }
@@ -82,17 +89,23 @@ export function seedOnAllRows({ data, kernels }: MeansRows, count: number, means
 export const greedyTrials = (k: number): number => 2 + Math.floor(Math.log(k))
 
 /** {@link seedCentres} on all rows of a sparse sample. */
-export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random: Rng): F64 {
+export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random: Rng, weights?: F64): F64 {
   const distances = new Float64Array(rows.starts.length - 1).fill(Number.POSITIVE_INFINITY)
   const centres = new Float64Array(k * d)
   const latest = new SparseCentres(1, d)
-  for (let c = 0, chosen = random.integer(distances.length); c < k; c++) {
-    addSparseRow(rows, chosen, 1, centres, c * d)
+  for (let c = 0; c < k; c++) {
+    addSparseRow(rows, nextRow(c, distances, weights, random), 1, centres, c * d)
     latest.set(centres.subarray(c * d))
     for (let row = 0; row < distances.length; row++) distances[row] = Math.min(distances[row], latest.distance(rows, row, 0))
-    chosen = drawRow(distances, random)
   }
   return centres
+}
+
+/** Draws the row for centre `c`. A row with the weight 0 is never drawn. */
+function nextRow(c: number, distances: Float64Array, weights: F64 | undefined, random: Rng): number {
+  if (!weights) return c === 0 ? random.integer(distances.length) : drawRow(distances, random)
+  const chances = c === 0 ? weights : weights.map((weight, row) => weight * distances[row])
+  return drawRow(chances.some((chance) => chance > 0) ? chances : weights, random)
 }
 
 /** Draws a row with a probability proportional to its squared distance. */
