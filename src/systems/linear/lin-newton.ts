@@ -7,6 +7,7 @@ import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
 import { linearSystem } from './parts/linear-system.ts'
+import { centreClasses } from './parts/centre-classes.ts'
 
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
@@ -17,6 +18,12 @@ interface Memory extends ObjectiveMemory {
 
 /** The smallest smoothing width of `hinge` and `epsilon`, as a fraction of the first width. */
 const leastBend = 1e-8
+
+/** Newton's method is close to the optimum after a step that gains less than this fraction of the objective. */
+const leastGain = 1e-4
+
+/** A gradient below this fraction of the first one is only rounding, as after the exact step for a squared loss. */
+const leastGradient = 1e-12
 
 /**
  * Use this system for the lasso, the elastic net and other linear models whose penalty or loss is not smooth.
@@ -74,7 +81,8 @@ export const linNewton = defineRoleSystem({
       const { point: w } = memory
       const l1 = options.l1 / (options.meanLoss ? 1 : design.weight)
       const hasCorners = loss === 'hinge' || loss === 'epsilon'
-      const weightsAlone = w.subarray(0, w.length - outputsOf(site).lanes)
+      const { outputs, lanes } = outputsOf(site)
+      const weightsAlone = w.subarray(0, w.length - lanes)
       const sizes = (): number => (l1 === 0 ? 0 : l1 * weightsAlone.reduce((sum, each) => sum + Math.abs(each), 0))
       function* evaluate(bend: number) {
         return (yield* objective.evaluate(w, bend)) + sizes()
@@ -94,31 +102,40 @@ export const linNewton = defineRoleSystem({
         bend = firstBend
         value = yield* evaluate(bend)
       }
+      /** The decrease of the objective in the last step, scaled up if the step was shortened. */
+      let gain = kept?.[3] ?? 0
+      // A wide column dominates the first gradient, so a small fraction of it can still be far from the optimum.
+      const hasConverged = (): boolean => {
+        const isLevel = gain <= Math.max(options.tol, leastGain) * value
+        return howFarOff() <= (isLevel ? options.tol : Math.min(options.tol, leastGradient)) * start
+      }
       const saved = (): State => ({
         ...objective.state(w),
         'weights:now': { shape: [w.length], values: w },
-        'search:bend': { shape: [3], values: Float64Array.of(bend, firstBend, start) },
+        'search:bend': { shape: [4], values: Float64Array.of(bend, firstBend, start, gain) },
       })
 
       const origin = new Float64Array(w.length)
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
-        const off = howFarOff()
         const isNarrow = !hasCorners || bend <= leastBend * firstBend
-        if (off <= options.tol * start && isNarrow) break
+        if (hasConverged() && isNarrow) break
         const before = value
         const moves = yield* newtonStep(site, objective, broken(), { l1, bend, positive: options.positive })
         origin.set(w)
         let isDown = false
         for (let share = 1; share > 1e-9 && !isDown; share /= 2) {
           for (let at = 0; at < w.length; at++) w[at] = origin[at] + share * moves[at]
+          if (loss === 'softmax' && l1 > 0 && !options.positive)
+            for (let at = 0; at < weightsAlone.length; at += lanes) centreClasses(w.subarray(at, at + outputs), l1, objective.l2)
           value = yield* evaluate(bend)
+          gain = (before - value) / share
           isDown = value <= before + 1e-14 * Math.abs(before)
         }
         if (!isDown) {
           w.set(origin)
           value = yield* evaluate(bend)
         }
-        const isSettled = !isDown || before - value <= 1e-13 * Math.abs(before) || howFarOff() <= options.tol * start
+        const isSettled = !isDown || before - value <= 1e-13 * Math.abs(before) || hasConverged()
         if (isSettled && !isNarrow) {
           bend = Math.max(leastBend * firstBend, bend / 10)
           value = yield* evaluate(bend)

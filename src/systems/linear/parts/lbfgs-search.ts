@@ -16,8 +16,8 @@ export interface SearchMemory extends ObjectiveMemory {
 const words = 16
 const vectors = 4 + 2 * rule.history
 
-/** Indexes of scalars: whether a point was evaluated, the objective at the accepted point, and the scale of `tol`. */
-const word = { phase: 0, value: 1, scale: words - 1 } as const
+/** Indexes of scalars: whether a point was evaluated, the accepted objective, its slope along the next step, and the scale of `tol`. */
+const word = { phase: 0, value: 1, slope: 2, scale: words - 1 } as const
 
 /** @param hasProducts - Whether the caller needs a Gram matrix */
 export function layOutSearch(shape: RoleShape, allocate: Allocate, hasProducts: boolean): SearchMemory {
@@ -41,7 +41,7 @@ export interface Search {
   value(): number
   /** Whether the objective is below an earlier value by more than rounding. */
   isBelow(before: number): boolean
-  /** Whether the gradient at the last accepted point exceeds the tolerance. */
+  /** Whether the gradient at the last accepted point, or the expected gain of the next step, exceeds the tolerance. */
   isSteep(): boolean
   /** The learned arrays. */
   state(): State
@@ -58,6 +58,10 @@ export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: O
   const steepest = (): number => objective.steepness(others[1])
   const value = (): number => (scalars[word.phase] === 0 ? Number.POSITIVE_INFINITY : scalars[word.value])
   const state = (): State => objective.state(lbfgsAccepted(slots))
+  // Without a penalty, the objective of separable classes falls towards 0 for ever.
+  const least = objective.l2 > 0 ? 0 : options.tol
+  // Narrow columns and a small objective have small gradients far from the optimum. The expected gain does not depend on the units.
+  const promisesGain = (): boolean => -scalars[word.slope] > options.tol * Math.max(value(), least)
   if (resumed) memory.search.set(resumed['search:points'].values as F64)
   return {
     startAt(point) {
@@ -73,7 +77,7 @@ export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: O
     value,
     isBelow: (before) => before - value() > 64 * Number.EPSILON * Math.max(1, Math.abs(value())),
     // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
-    isSteep: () => steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1),
+    isSteep: () => steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1) || promisesGain(),
     state,
     saved: () => ({ ...state(), 'search:points': { shape: [memory.search.length], values: memory.search } }),
   }
