@@ -3,9 +3,13 @@ import { ConfigError } from '../base/errors.ts'
 import { balanceClasses } from '../systems/shared/balance-classes.ts'
 import { shown } from '../base/option-checks.ts'
 import type { FitOptions } from './estimator.ts'
+import { requireWeights } from './partial-fit.ts'
 
 /** Weights of the classes: a weight per class name (1 for others), `balanced` for an equal total weight per class, or `none`. */
 export type ClassWeight = 'none' | 'balanced' | Readonly<Record<string, number>>
+
+const invalid = (who: string, given: unknown): ConfigError =>
+  new ConfigError(`${who}: invalid classWeight — expected "balanced", "none" or a weight for each class, got ${shown(given)}`)
 
 /** Returns the weight of each class number. @throws {ConfigError} for an unknown class */
 export function weightsOfLabels(
@@ -13,6 +17,7 @@ export function weightsOfLabels(
   given: Readonly<Record<string, number>>,
   { classes = [] }: Pick<Dataset, 'classes'>,
 ): readonly number[] {
+  if (given && typeof given !== 'object') throw invalid(who, given)
   const unknown = Object.keys(given).find((label) => !classes.includes(label))
   if (unknown === undefined) return classes.map((label) => given[label] ?? 1)
   throw new ConfigError(`${who}: unknown class ${shown(unknown)} in classWeight — expected one of ${classes.slice(0, 10).join(', ')}`)
@@ -31,8 +36,7 @@ export function withClassWeight(
   balances: 'weights' | 'rows' = 'weights',
 ): FitOptions {
   if (classWeight === 'none') return how
-  if (typeof classWeight === 'string' && classWeight !== 'balanced')
-    throw new ConfigError(`${who}: invalid classWeight — expected "balanced", "none" or a weight for each class, got ${shown(classWeight)}`)
+  if (how.sampleWeight) requireWeights(who, how.sampleWeight, data.rows)
   const labels = data.target!.values
   const weightOf = (row: number): number => how.sampleWeight?.[row] ?? 1
   const weights = Float64Array.from({ length: data.rows }, (_, row) => (balances === 'weights' ? weightOf(row) : 1))

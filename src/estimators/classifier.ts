@@ -9,6 +9,7 @@ import type { Weighted } from '../data/metrics/weights.ts'
 import { shown } from '../base/option-checks.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
+import { scoreOptions } from './score-options.ts'
 
 /** The base class of estimators that predict classes. */
 export abstract class Classifier<Options extends object, Model> extends Estimator<Options, Model> {
@@ -45,7 +46,7 @@ export abstract class Classifier<Options extends object, Model> extends Estimato
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
-    return shareRight(this.bestClasses(x), this.classes_, data, y !== undefined, weighted)
+    return shareRight(this.bestClasses(x), this.classes_, data, y !== undefined, scoreOptions(this, weighted))
   }
 
   /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */

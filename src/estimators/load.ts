@@ -11,15 +11,14 @@ import { policyOf } from '../run/agents/load-policy.ts'
 import type { Policy } from '../run/agents/policy.ts'
 import type { StreamModel } from '../run/stream/stream-model.ts'
 import type { StreamSystem } from '../systems/streams/parts/define-stream.ts'
-import type { LoadedEstimator } from './load-estimator.ts'
+import type { SavedEstimator } from './load-estimator.ts'
 import type { OnnxModel } from './onnx-model.ts'
 import { openSaved } from './open-saved.ts'
-import type { Pipeline } from './pipeline.ts'
 
 /** The class of each kind of model. */
 interface Models {
   readonly network: TrainedModel
-  readonly estimator: LoadedEstimator | Pipeline
+  readonly estimator: SavedEstimator
   readonly onnx: OnnxModel
   readonly stream: StreamModel
   readonly policy: Policy

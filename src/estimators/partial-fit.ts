@@ -115,5 +115,5 @@ export function requireWeights(who: string, weights: ArrayLike<number>, rows: nu
       throw new ConfigError(`${who}: sampleWeight of row ${row} is invalid — expected a number of at least 0, got ${shown(weight)}`)
     sum += weight
   }
-  if (sum === 0) throw new ConfigError(`${who}: sampleWeight is 0 for all rows — expected a weight above 0 (skip this block)`)
+  if (sum === 0) throw new ConfigError(`${who}: sampleWeight is 0 for all rows — expected a weight above 0 (skip these rows)`)
 }

@@ -2,6 +2,7 @@ import { r2Score } from '../data/metrics/regression.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
+import { scoreOptions } from './score-options.ts'
 
 /** The base class of estimators that predict numeric values. */
 export abstract class Regressor<Options extends object, Model> extends Estimator<Options, Model> {
@@ -16,6 +17,6 @@ export abstract class Regressor<Options extends object, Model> extends Estimator
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { target } = withTargetInMemory(toDataset(this.constructor.name, x, y, 'values').data)
-    return r2Score(target!.values, this.predict(x), weighted)
+    return r2Score(target!.values, this.predict(x), scoreOptions(this, weighted))
   }
 }

@@ -1,6 +1,6 @@
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
-import { kinds, oneOf } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { remembered } from './remembered.ts'
 import { elementKinds, type Learning, type Lowered, type Rule } from './rule.ts'
 import type { Column, ColumnInfo } from './table.ts'
@@ -23,6 +23,12 @@ export interface OneHotEncoderOptions {
   readonly minFrequency?: number
   /** Maximum number of output columns per input column. The rarest categories share the last one. */
   readonly maxCategories?: number
+}
+
+/** The check of the option `categories`. */
+export const categoryLists: Kind = {
+  expected: '"auto", or a list of categories for each column',
+  fits: (value) => value === 'auto' || (Array.isArray(value) && value.every(kinds.array.fits)),
 }
 
 /** The categories that have their own column, and the rare ones that share the last column. */
@@ -122,7 +128,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
 export class OneHotEncoder extends Transformer {
   constructor(options: OneHotEncoderOptions = {}) {
     super([{ rule: encoding, options }], {
-      categories: true,
+      categories: categoryLists,
       handleUnknown: oneOf('ignore', 'infrequent_if_exist', 'error'),
       minFrequency: kinds.positive,
       maxCategories: kinds.count,

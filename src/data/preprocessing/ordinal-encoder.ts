@@ -1,5 +1,5 @@
 import { type Kind, kinds } from '../../base/option-checks.ts'
-import { type Categories, type Category, columnOfPlaces, encoding, lowerPlaces } from './one-hot-encoder.ts'
+import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces } from './one-hot-encoder.ts'
 import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
@@ -11,7 +11,7 @@ export interface OrdinalEncoderOptions {
   readonly categories?: 'auto' | readonly (readonly Category[])[]
   /** The code of a category that `fit` has not seen (default: -1). */
   readonly unknownValue?: number
-  /** The code of a missing value (default: NaN, so it stays missing). */
+  /** The code of a missing value, if `fit` has seen one in its column (default: NaN, so it stays missing). */
   readonly encodedMissingValue?: number
 }
 
@@ -73,7 +73,7 @@ const number: Kind = { expected: 'a number or NaN', fits: (value) => value === n
  */
 export class OrdinalEncoder extends Transformer {
   constructor(options: OrdinalEncoderOptions = {}) {
-    super([{ rule: coding, options }], { categories: true, unknownValue: number, encodedMissingValue: number })
+    super([{ rule: coding, options }], { categories: categoryLists, unknownValue: number, encodedMissingValue: number })
   }
 
   /** The categories of each column, in the order of their codes. `null` is the category of missing values. */

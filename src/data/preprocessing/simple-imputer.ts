@@ -7,7 +7,7 @@ import { Transformer } from './transformer.ts'
 /** Options of {@link SimpleImputer}. */
 export interface SimpleImputerOptions {
   /** The value that replaces missing values. Text columns support only `most_frequent` and `constant` (default: `mean`). */
-  readonly strategy?: 'mean' | 'median' | 'most_frequent' | 'constant'
+  readonly strategy?: 'mean' | 'median' | 'most_frequent' | 'mostFrequent' | 'constant'
   /** The replacement for the strategy `constant` (default: 0 for numbers, `missing_value` for text). */
   readonly fillValue?: number | string
 }

@@ -11,6 +11,7 @@ import { learn } from './learn.ts'
 import { readSavedJson } from './read-saved-json.ts'
 import type { Part, Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
+import { respelled } from '../../base/spellings.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -22,11 +23,21 @@ export interface TransformerJSON extends Omit<Fitted, 'parts'> {
   })[]
 }
 
-/** Removes options that are null, like Python's `None`, so that they get their default. Options that give null a meaning keep it. */
-function withoutNull(options: object, known: KnownOptions): object {
+/** Respells words, and removes options that are null, like Python's `None`. Options that give null a meaning keep it. */
+function plainOptions(options: object, known: KnownOptions): object {
   if (!kinds.object.fits(options)) return options
   const isMeant = (name: string): boolean => typeof known[name] === 'object' && known[name].fits(null)
-  return Object.fromEntries(Object.entries(options).filter(([name, value]) => value !== null || isMeant(name)))
+  const given = Object.entries(options).filter(([name, value]) => value !== null || isMeant(name))
+  return Object.fromEntries(given.map(([name, value]) => [name, respelled(value, known[name])]))
+}
+
+/** Callers in JavaScript may pass the options of an estimator's `fit`. This is no error, because released programs may do so. */
+function warnOfFitOptions(who: string, given: readonly unknown[]): void {
+  const names = given
+    .filter(kinds.object.fits)
+    .flatMap((options) => ['sampleWeight', 'groups'].filter((name) => name in (options as object)))
+  for (const name of names)
+    process.emitWarning(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`, 'TuttiWarning')
 }
 
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
@@ -50,7 +61,7 @@ export abstract class Transformer {
 
   /** @param known - The validation rule of each option */
   constructor(steps: readonly Step[], known: KnownOptions = {}) {
-    this.steps = steps.map(({ options, ...step }) => ({ ...step, options: withoutNull(options, known) }))
+    this.steps = steps.map(({ options, ...step }) => ({ ...step, options: plainOptions(options, known) }))
     for (const { options } of this.steps) requireOptions(new.target.name, options, known)
   }
 
@@ -70,7 +81,9 @@ export abstract class Transformer {
    * @returns the transformer itself
    * @throws {DataError} if a step cannot be fitted to a column
    */
-  fit(rows: TableRows, y?: FitTarget): this {
+  fit(rows: TableRows, y?: FitTarget): this
+  fit(rows: TableRows, y?: FitTarget, options?: unknown): this {
+    warnOfFitOptions(this.constructor.name, [y, options])
     const table = tableOf(rows)
     this.#fitted = learn(table, this.partsOf(table), (who) => targetOf(who, rows, table.rows, y))
     return this
@@ -118,8 +131,8 @@ export abstract class Transformer {
   }
 
   /** Fits the transformer and transforms the same rows. */
-  fitTransform(rows: TableRows, y?: FitTarget): Dataset {
-    return this.fit(rows, y).transform(rows)
+  fitTransform(rows: TableRows, ...rest: [y?: FitTarget | undefined]): Dataset {
+    return this.fit(rows, ...rest).transform(rows)
   }
 
   /** The options of the constructor. */

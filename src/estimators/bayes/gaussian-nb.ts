@@ -7,6 +7,7 @@ import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { requireSquares } from '../require-squares.ts'
 import { NaiveBayes, priorFor } from './naive-bayes.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link GaussianNB}, with scikit-learn's names and meanings. */
 export interface GaussianNBOptions {
@@ -28,6 +29,12 @@ export interface GaussianNBOptions {
 export class GaussianNB extends NaiveBayes<GaussianNBOptions> {
   constructor(options: Given<GaussianNBOptions> = {}) {
     super({ priors: [], varSmoothing: 1e-9 }, options, { known: { priors: kinds.array, varSmoothing: kinds.notNegative } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return {
+      features: { maxRatio: Math.max(200, 0.3 / Math.sqrt(this.options.varSmoothing)), fix: 'use StandardScaler, or lower varSmoothing' },
+    }
   }
 
   protected plan(data: Dataset): Plan {

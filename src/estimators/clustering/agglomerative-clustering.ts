@@ -14,6 +14,7 @@ import type { Given } from '../given.ts'
 import { requireSquares } from '../require-squares.ts'
 import { storedRows } from '../stored-rows.ts'
 import { assignment, LabelledRows, labelledForm } from './labelled-rows.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link AgglomerativeClustering}, with scikit-learn's names and meanings. */
 export interface AgglomerativeClusteringOptions {
@@ -55,6 +56,10 @@ export class AgglomerativeClustering extends LabelledRows<AgglomerativeClusterin
       throw new ConfigError(
         `AgglomerativeClustering: the number of clusters is unclear — expected either nClusters or distanceThreshold, got ${isCounted ? 'both' : 'neither'}`,
       )
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { features: forDistances }
   }
 
   protected plan(data: Dataset): Plan {

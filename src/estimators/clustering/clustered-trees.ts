@@ -19,7 +19,7 @@ export interface ClusteredTreesOptions {
   readonly nClusters?: number | 'auto'
   /** Maximum depth of each tree (default: 5). */
   readonly maxDepth?: number
-  /** Seed for choosing among equally good splits (default: 1). */
+  /** Has no effect on the trees, because they use no random numbers (default: 1). */
   readonly seed?: number
 }
 

@@ -9,11 +9,14 @@ import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm, type Lowered } from '../form.ts'
-import type { Rows } from '../matrix.ts'
+import type { Rows, Target } from '../matrix.ts'
 import { newFeatures, withNewColumns } from '../new-columns.ts'
 import { centreDistances, lowerCentreDistances } from './centre-distances.ts'
 import { inertiaOf, nearestCentres } from './nearest-centres.ts'
 import { builtInOf } from '../chosen-system.ts'
+import type { Weighted } from '../../data/metrics/weights.ts'
+import { scoreWeights } from './score-weights.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Centres `[k, d]`. */
 export interface Centres extends NamedTensor {
@@ -73,6 +76,10 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
   protected readonly form = centres
   protected readonly task = 'nothing'
 
+  protected override unitLimits(): UnitLimits {
+    return { features: forDistances }
+  }
+
   /** Validates `k`, and converts given initial centres for the system. @param name - Name of the option for the number of clusters */
   protected startFrom(
     init: Init,
@@ -84,6 +91,7 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
     if (!Number.isInteger(k) || k < 1 || k > data.rows)
       throw new ConfigError(`${who}: invalid ${name} — expected an integer from 1 to ${data.rows}, the number of rows, got ${k}`)
     if (init === 'k-means++') return {}
+    if (typeof init === 'string') throw new ConfigError(`${who}: unknown init "${init}" — expected "k-means++" or the initial centres`)
     const d = widthOf(data)
     const centers = isListOfRows(init) ? flatten(init, 'init') : storedNumbers(init, `init of ${who}`)
     if (centers.length !== k * d)
@@ -142,8 +150,9 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
   }
 
   /** The negative inertia: minus the sum of squared distances from the rows to their nearest centres. Higher is better. */
-  score(x: Rows): number {
-    return -inertiaOf(this.model, this.rowsOf(x))
+  score(x: Rows, y?: Target | Weighted, weighted?: Weighted): number {
+    const data = this.rowsOf(x)
+    return -inertiaOf(this.model, data, scoreWeights(this, data.rows, y, weighted))
   }
 
   /** Cluster of every fitted row; after `partialFit`, of the rows of the last block. */

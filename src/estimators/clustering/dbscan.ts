@@ -8,6 +8,7 @@ import type { Given } from '../given.ts'
 import { requireSquares } from '../require-squares.ts'
 import { storedRows } from '../stored-rows.ts'
 import { assignment, LabelledRows, labelledForm } from './labelled-rows.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link DBSCAN}, with scikit-learn's names and meanings. */
 export interface DBSCANOptions {
@@ -40,6 +41,13 @@ export class DBSCAN extends LabelledRows<DBSCANOptions> {
     super({ eps: 0.5, minSamples: 5, metric: 'euclidean', p: 2 }, options, { known })
   }
 
+  protected override unitLimits(): UnitLimits {
+    const { eps, metric } = this.options
+    return {
+      features: { ...forDistances, minSpan: metric === 'cosine' ? 0 : eps / 10, fix: 'use StandardScaler, and an eps that suits it' },
+    }
+  }
+
   protected plan(data: Dataset): Plan {
     requireSquares('DBSCAN', data)
     const { eps, minSamples, metric: distance, p: power } = this.options
@@ -50,6 +58,8 @@ export class DBSCAN extends LabelledRows<DBSCANOptions> {
     const run = await super.learn(data, plan, atMostWorkers(Math.ceil(data.rows / rowsPerWorker), how))
     if (!run.state['coreRows']) return run
     const { metric, p, eps } = this.options
+    if (run.state['coreRows'].values.length === 0)
+      process.emitWarning(`DBSCAN: all rows are noise with eps ${eps} (raise eps, lower minSamples, or use StandardScaler)`, 'TuttiWarning')
     const rows = storedRows(data, run.state['coreRows'].values as Int32Array)
     return { ...run, state: { ...run.state, rows, assignment: assignment(metric, p, eps) } }
   }

@@ -4,6 +4,7 @@ import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import type { Rows } from '../matrix.ts'
 import { Clusters, type Init } from './clusters.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link FuzzyCMeans}, named like those of k-means. */
 export interface FuzzyCMeansOptions {
@@ -30,6 +31,11 @@ export class FuzzyCMeans extends Clusters<FuzzyCMeansOptions> {
     const m = { expected: 'a number of at least 1.001', fits: (value: unknown) => (value as number) >= 1.001 }
     const known = { nClusters: kinds.count, m, maxIter: kinds.count, tol: kinds.notNegative }
     super({ nClusters: 8, m: 2, init: 'k-means++', maxIter: 300, tol: 1e-4, seed: 1 }, options, { known, aliases: { k: 'nClusters' } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    // `tol` is a distance, so in very small units the first step would end the fit.
+    return { features: { ...forDistances, minSpan: Math.min(0.1, 200 * this.options.tol) } }
   }
 
   protected plan(data: Dataset): Plan {

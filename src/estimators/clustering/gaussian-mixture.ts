@@ -25,10 +25,13 @@ import type { FitRun } from '../../run/fit.ts'
 import { mixtureInits, requireNarrow } from '../../systems/clustering/gmm-em.ts'
 import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import type { Given } from '../given.ts'
-import type { Rows } from '../matrix.ts'
+import type { Rows, Target } from '../matrix.ts'
 import { requireSquares } from '../require-squares.ts'
 import { defineForm } from '../form.ts'
 import { bestRun } from './best-run.ts'
+import { type Weighted, weightAt } from '../../data/metrics/weights.ts'
+import { scoreWeights } from './score-weights.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Numbers as a flat array, or as nested lists. */
 type Nested = Numbers | readonly Nested[]
@@ -92,6 +95,11 @@ export class GaussianMixture extends Estimator<GaussianMixtureOptions, FittedMix
       known,
       aliases: { nClusters: 'nComponents' },
     })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    const { nComponents, regCovar } = this.options
+    return { features: { ...(nComponents > 1 && forDistances), minSpan: 20 * Math.sqrt(regCovar) } }
   }
 
   protected plan(data: Dataset): Plan {
@@ -163,9 +171,11 @@ export class GaussianMixture extends Estimator<GaussianMixtureOptions, FittedMix
   }
 
   /** The mean log-likelihood of the rows. Higher is better. */
-  score(x: Rows): number {
+  score(x: Rows, y?: Target | Weighted, weighted?: Weighted): number {
     const scores = this.scoreSamples(x)
-    return scores.reduce((a, b) => a + b, 0) / scores.length
+    const weights = scoreWeights(this, scores.length, y, weighted)
+    const total = scores.reduce((sum, _, row) => sum + weightAt(weights, row), 0)
+    return scores.reduce((sum, score, row) => sum + score * weightAt(weights, row), 0) / total
   }
 
   /** The Bayesian information criterion, for choosing `nComponents` and `covarianceType`. Lower is better. */

@@ -6,6 +6,7 @@ import { findSystem } from '../../systems/index.ts'
 import { bestRun } from './best-run.ts'
 import { Clusters, type Init } from './clusters.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
+import { kinds } from '../../base/option-checks.ts'
 
 /** Options of {@link KMeans}, with scikit-learn's meanings. */
 export interface KMeansOptions {
@@ -34,8 +35,11 @@ export interface KMeansOptions {
  * @see Lloyd 1982; Arthur, Vassilvitskii, k-means++, SODA 2007
  */
 export class KMeans extends Clusters<KMeansOptions> {
-  constructor(options: Given<KMeansOptions & { nClusters?: number; maxIter?: number; nInit?: number }> = {}) {
+  constructor(options: Given<KMeansOptions & { nClusters?: number; maxIter?: number; nInit?: number | 'auto' }> = {}) {
     super({ k: 8, init: 'k-means++', maxIterations: 300, tol: 1e-4, numInit: 1, seed: 1 }, options, {
+      known: {
+        numInit: { expected: 'a number of runs, or "auto"', fits: (value) => value === 'auto' || kinds.wholeNumber.fits(Number(value)) },
+      },
       aliases: { nClusters: 'k', maxIter: 'maxIterations', nInit: 'numInit' },
     })
   }
@@ -51,7 +55,8 @@ export class KMeans extends Clusters<KMeansOptions> {
     const system = how.system && findSystem(how.system)
     // The steps of a system with the option `iterations` contain whole runs of k-means, so `maxIterations` must not limit the steps.
     const steps = system && system.assumed.length === 0 && 'iterations' in system.options && { maxSteps: anySteps }
-    return bestRun(numInit, how, (start, each) => super.learn(data, { ...plan, ...steps, seed: seed + start }, each))
+    // As in scikit-learn, `auto` means one run.
+    return bestRun(Number(numInit) || 1, how, (start, each) => super.learn(data, { ...plan, ...steps, seed: seed + start }, each))
   }
 
   /** Centres, float32 `[k, d]`. */

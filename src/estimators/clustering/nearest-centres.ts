@@ -22,9 +22,10 @@ export function nearestCentres(centres: NamedTensor, data: Dataset): Int32Array 
 }
 
 /** Sum of the squared distances of the rows from their nearest centres. */
-export function inertiaOf(centres: NamedTensor, data: Dataset): number {
-  let sum = 0
-  for (const { labels, distance } of assigned(centres, data)) for (let i = 0; i < labels.length; i++) sum += distance(i)
+export function inertiaOf(centres: NamedTensor, data: Dataset, weights?: ArrayLike<number>): number {
+  let [sum, row] = [0, 0]
+  for (const { labels, distance } of assigned(centres, data))
+    for (let i = 0; i < labels.length; i++, row++) sum += distance(i) * (weights?.[row] ?? 1)
   return sum
 }
 

@@ -15,6 +15,8 @@ import { seenOf } from '../seen.ts'
 import { storedRows } from '../stored-rows.ts'
 import { type LabelledGraph, labelledGraph, lowerGraph, normaliseRows, probabilitiesOf } from './labelled-graph.ts'
 import { asPredicted, partlyLabelled, requireTwoLabelled, scoredRows } from './partly-labelled.ts'
+import { scoreOptions } from '../score-options.ts'
+import { forDistances, type UnitLimits, warnOfUnits } from '../warn-of-units.ts'
 
 /** Options of {@link LabelPropagation}, with scikit-learn's names and meanings. */
 export interface LabelPropagationOptions {
@@ -85,7 +87,26 @@ abstract class GraphClassifier<Options extends LabelSpreadingOptions> extends Cl
       prior: { shape: [shape[1]], values: prior },
       steps: { shape: [1], values: Int32Array.of(run.summary.steps) },
     }
-    return this.keep(model, seenOf(labelled, this.task), run)
+    this.keep(model, seenOf(labelled, this.task), run)
+    warnOfUnits(this.constructor.name, data, this.unitLimits())
+    this.#warnOfUnreached(labels)
+    return this
+  }
+
+  /** If all rows are much closer than the radius of `rbf`, the most frequent label wins everywhere. */
+  protected override unitLimits(): UnitLimits {
+    const { kernel, gamma } = this.#kernel
+    return { features: { ...forDistances, minSpan: kernel === 'rbf' ? 0.2 / Math.sqrt(gamma) : 0, fix: 'use MinMaxScaler' } }
+  }
+
+  #warnOfUnreached(labels: Int32Array): void {
+    const open = rowsThatAre('unlabelled', labels)
+    const { transduction_: found } = this
+    const missed = open.filter((row) => found[row] === unlabelled).length
+    if (missed === 0) return
+    const fix = this.#kernel.kernel === 'rbf' ? 'use MinMaxScaler, a lower gamma, or the kernel knn' : 'raise nNeighbors or maxIter'
+    const text = `no label reached ${missed} of the ${open.length} unlabelled rows, so predictions near them are guesses (${fix})`
+    process.emitWarning(`${this.constructor.name}: ${text}`, 'TuttiWarning')
   }
 
   /** The probability of every class, float64 `[rows, classes]`. Where no label has arrived, it is the class's share of the labels. */
@@ -99,7 +120,7 @@ abstract class GraphClassifier<Options extends LabelSpreadingOptions> extends Cl
 
   /** The accuracy on the rows that have a label. */
   override score(x: Rows, y?: PartialTarget, weighted?: Weighted): number {
-    const [rows, accuracy] = scoredRows(this.constructor.name, this.classes_, x, y, weighted)
+    const [rows, accuracy] = scoredRows(this.constructor.name, this.classes_, x, y, scoreOptions(this, weighted))
     return accuracy(this.predictProba(rows))
   }
 

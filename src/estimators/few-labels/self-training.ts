@@ -20,6 +20,7 @@ import { numericRows } from '../raw-rows.ts'
 import { seenOf } from '../seen.ts'
 import { unrecorded } from '../unrecorded.ts'
 import { asPredicted, partlyLabelled, requireTwoLabelled, scoredRows, weightsOf, withLabels } from './partly-labelled.ts'
+import { scoreOptions } from '../score-options.ts'
 
 /** The check of a classifier or a pipeline that must have probabilities. */
 export const withProbabilities: Kind = {
@@ -147,7 +148,7 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
 
   /** The accuracy on the rows that have a label. */
   override score(x: RawRows, y?: PartialTarget, weighted?: Weighted): Answer<Inner, number> {
-    const [rows, accuracy] = scoredRows(this.constructor.name, this.classes_, numericRows(x), y, weighted)
+    const [rows, accuracy] = scoredRows(this.constructor.name, this.classes_, numericRows(x), y, scoreOptions(this, weighted))
     return after(this.classScores(rows), accuracy) as Answer<Inner, number>
   }
 

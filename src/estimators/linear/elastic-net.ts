@@ -2,6 +2,7 @@ import type { Given } from '../given.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { LinearRegressor } from './linear-model.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link Lasso}, with scikit-learn's names and meanings. */
 export interface LassoOptions {
@@ -38,6 +39,12 @@ const known = {
   seed: kinds.wholeNumber,
 }
 
+/** A weight stays 0 unless the covariance of its column and the target exceeds `alpha`. */
+function limitsOf({ alpha }: Required<LassoOptions>): UnitLimits {
+  const limits = { minSpan: Math.min(0.1, 100 * alpha), fix: 'standardise it, or lower alpha' }
+  return { features: limits, target: limits }
+}
+
 function planOf({ alpha, fitIntercept, positive, maxIter: maxSteps, tol }: Required<LassoOptions>, l1Ratio: number): Plan {
   const penalties = { l1: alpha * l1Ratio, l2: alpha * (1 - l1Ratio), meanLoss: true }
   return { system: 'lin-newton', maxSteps, systemOptions: { loss: 'squared', ...penalties, fitIntercept, positive, tol } }
@@ -51,6 +58,10 @@ export class Lasso extends LinearRegressor<LassoOptions> {
     super(defaults, options, { known })
   }
 
+  protected override unitLimits(): UnitLimits {
+    return limitsOf(this.options)
+  }
+
   protected plan(): Plan {
     return planOf(this.options, 1)
   }
@@ -60,6 +71,10 @@ export class Lasso extends LinearRegressor<LassoOptions> {
 export class ElasticNet extends LinearRegressor<ElasticNetOptions> {
   constructor(options: Given<ElasticNetOptions> = {}) {
     super({ ...defaults, l1Ratio: 0.5 }, options, { known: { ...known, l1Ratio: kinds.share } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return limitsOf(this.options)
   }
 
   protected plan(): Plan {

@@ -19,6 +19,7 @@ import { type Rows, withTargetInMemory } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 import { planForSystem } from './plan-for-system.ts'
+import { isFederated } from '../federated.ts'
 
 /** Coefficients `[outputs, d]` (`[d]` for regression), intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
 export interface Linear extends State {
@@ -87,13 +88,24 @@ function weightsOfClasses(who: string, data: Dataset, classWeight: ClassWeight, 
   return Array.from(balanced, (weight, label) => (sums[label] > 0 ? weight / sums[label] : 1))
 }
 
+/** Warns if the solver used all its steps, unless the user has turned off `tol`. @returns the same run */
+function warnAtMaxIter(estimator: { readonly options: object }, run: FitRun, how: FitOptions): FitRun {
+  const { maxIter, tol = 0 } = estimator.options as { readonly maxIter?: number; readonly tol?: number }
+  const hasTolerance = tol > 0 && Number.isFinite(tol) && !isFederated(how)
+  if (hasTolerance && run.summary.status === 'done' && run.summary.steps === maxIter) {
+    const text = `the fit stopped at maxIter ${maxIter}, and may not have converged (raise maxIter, or use StandardScaler)`
+    process.emitWarning(`${estimator.constructor.name}: ${text}`, 'TuttiWarning')
+  }
+  return run
+}
+
 /** A regressor that predicts w·x + b. */
 export abstract class LinearRegressor<Options extends object> extends Regressor<Options, Linear> {
   protected readonly form = ofValues
 
-  protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+  protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     requireSquares(this.constructor.name, data)
-    return super.learn(data, planForSystem(this, plan, data, how), how)
+    return warnAtMaxIter(this, await super.learn(data, planForSystem(this, plan, data, how), how), how)
   }
 
   predict(x: Rows): Float64Array {
@@ -128,7 +140,11 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     return this.hasShares ? ofShares : ofClasses
   }
 
-  protected override learn(data: Dataset, own: Plan, how: FitOptions): Promise<FitRun> {
+  protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    return warnAtMaxIter(this, await this.#learnWeighted(data, plan, how), how)
+  }
+
+  #learnWeighted(data: Dataset, own: Plan, how: FitOptions): Promise<FitRun> {
     requireTwoClasses(this.constructor.name, data)
     requireSquares(this.constructor.name, data)
     const plan = planForSystem(this, own, data, how)

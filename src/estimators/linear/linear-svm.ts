@@ -13,6 +13,7 @@ import type { FitOptions, Plan } from '../estimator.ts'
 import { isLargeOnProcesses, LinearClassifier, LinearRegressor } from './linear-model.ts'
 import { findSystem } from '../../systems/index.ts'
 import { builtInOf } from '../chosen-system.ts'
+import { type ColumnLimits, forPenalty, type UnitLimits } from '../warn-of-units.ts'
 
 interface LinearSVMOptions {
   /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
@@ -59,6 +60,11 @@ const known = {
   tol: kinds.notNegative,
   maxIter: kinds.count,
   seed: kinds.wholeNumber,
+}
+
+/** The intercept is penalised too, so it cannot make up for a column far from 0. */
+function featureLimits({ C, interceptScaling }: Required<LinearSVMOptions>): ColumnLimits {
+  return { ...forPenalty(1 / C), maxOffset: 50 * Math.max(1, interceptScaling * Math.sqrt(C)) }
 }
 
 function planOf({ C, fitIntercept, interceptScaling, maxIter: maxSteps }: Required<LinearSVMOptions>, more: Record<string, unknown>): Plan {
@@ -137,6 +143,10 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     })
   }
 
+  protected override unitLimits(): UnitLimits {
+    return { features: featureLimits(this.options) }
+  }
+
   protected plan(data: Dataset): Plan {
     const { loss, penalty, C, tol } = this.options
     if (penalty === 'l1' && loss === 'hinge')
@@ -174,6 +184,16 @@ export class LinearSVR extends LinearRegressor<LinearSVROptions> {
     super({ ...defaults, epsilon: 0, loss: 'epsilonInsensitive' }, options, {
       known: { ...known, epsilon: kinds.notNegative, loss: oneOf('epsilonInsensitive', 'squaredEpsilonInsensitive') },
     })
+  }
+
+  protected override unitLimits({ rows }: Dataset): UnitLimits {
+    const { C, epsilon, loss, interceptScaling } = this.options
+    // With an absolute loss, each row adds at most C to a weight.
+    const reach = loss === 'epsilonInsensitive' ? Math.max(20, C * rows) : Infinity
+    return {
+      features: featureLimits(this.options),
+      target: { minSpan: 5 * epsilon, maxSpan: reach, maxOffset: Math.min(reach, 100 * Math.max(1, C)) * interceptScaling ** 2 },
+    }
   }
 
   protected plan(data: Dataset): Plan {

@@ -15,6 +15,7 @@ import type { FitOptions, Plan } from '../estimator.ts'
 import { federatedFit, isFederated } from '../federated.ts'
 import type { Rows } from '../matrix.ts'
 import { LinearClassifier, penaltyNames, strength } from './linear-model.ts'
+import { forPenalty, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link LogisticRegression}, with scikit-learn's names and meanings. */
 export interface LogisticRegressionOptions {
@@ -31,7 +32,7 @@ export interface LogisticRegressionOptions {
   readonly fitIntercept?: boolean
   /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
-  /** Stop when no element of the gradient of the mean loss is larger than this (default: 1e-4). */
+  /** Stop when no element of the gradient of the mean loss is larger than this, and the loss has stopped falling (default: 1e-4). */
   readonly tol?: number
   /** Maximum number of iterations (default: 100). */
   readonly maxIter?: number
@@ -69,6 +70,11 @@ export class LogisticRegression extends LinearClassifier<LogisticRegressionOptio
   constructor(options: Given<LogisticRegressionOptions> = {}) {
     const defaults = { penalty: 'l2', C: 1, l1Ratio: 0, fitIntercept: true, classWeight: 'none', tol: 1e-4, maxIter: 100, seed: 1 } as const
     super(defaults, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    const { penalty, C } = this.options
+    return penalty === 'none' ? {} : { features: forPenalty(1 / C) }
   }
 
   protected plan(): Plan {

@@ -2,6 +2,7 @@ import type { Given } from '../given.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { LeastSquares } from './least-squares.ts'
+import { forPenalty, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link Ridge}, with scikit-learn's names and meanings. */
 export interface RidgeOptions {
@@ -25,6 +26,10 @@ const known = { alpha: kinds.notNegative, fitIntercept: kinds.flag, maxIter: kin
 export class Ridge extends LeastSquares<RidgeOptions> {
   constructor(options: Given<RidgeOptions> = {}) {
     super({ alpha: 1, fitIntercept: true, maxIter: 1000, tol: 1e-4, seed: 1 }, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { features: forPenalty(this.options.alpha) }
   }
 
   protected plan(): Plan {

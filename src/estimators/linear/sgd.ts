@@ -17,6 +17,7 @@ import type { Rows, Target } from '../matrix.ts'
 import { cannotContinue, type PartialFitOptions } from '../partial-fit.ts'
 import { requireSquares } from '../require-squares.ts'
 import { isLargeOnProcesses, type Linear, LinearClassifier, LinearRegressor, penaltyNames } from './linear-model.ts'
+import { forGradientSteps, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link SGDRegressor}, with scikit-learn's names and meanings. */
 export interface SGDRegressorOptions {
@@ -85,6 +86,7 @@ const tolerance: Kind = {
 }
 const averaging: Kind = { expected: 'true, false or a step', fits: (value) => kinds.flag.fits(value) || kinds.wholeNumber.fits(value) }
 const known = {
+  loss: oneOf(...sgdLosses, 'auto'),
   penalty: oneOf(...penaltyNames),
   alpha: kinds.notNegative,
   l1Ratio: kinds.share,
@@ -145,6 +147,10 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
     super({ ...defaults, loss: 'hinge', learningRate: 'optimal', powerT: 0.5, classWeight: 'none' }, options, { known })
   }
 
+  protected override unitLimits(): UnitLimits {
+    return { features: forGradientSteps }
+  }
+
   protected plan(): Plan {
     return planOf('SGDClassifier', this.options)
   }
@@ -185,6 +191,12 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
 export class SGDRegressor extends LinearRegressor<SGDRegressorOptions> {
   constructor(options: Given<SGDRegressorOptions> = {}) {
     super({ ...defaults, loss: 'squaredError', learningRate: 'invscaling', powerT: 0.25 }, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    // The steps of a squared loss grow with the target.
+    const isSquared = this.options.loss.startsWith('squared')
+    return { features: forGradientSteps, target: isSquared ? { minSpan: 0.05, maxOffset: 1e6 } : forGradientSteps }
   }
 
   protected plan(): Plan {

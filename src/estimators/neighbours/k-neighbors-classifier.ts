@@ -4,6 +4,7 @@ import type { Weighted } from '../../data/metrics/weights.ts'
 import { accuracyOf, labelsOf } from '../classifier.ts'
 import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { type AskOptions, Neighbours } from './neighbours.ts'
+import { scoreOptions } from '../score-options.ts'
 
 /**
  * Predicts the class of a row by a vote of its k nearest training rows.
@@ -39,7 +40,7 @@ export class KNeighborsClassifier extends Neighbours {
   async score(x: Rows, y?: Target, options: Weighted & Stoppable = {}): Promise<number> {
     const [weighted, how] = moveSignal('score', options, {})
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
-    return accuracyOf(await this.predictProba(x, how), this.classes_, data, y !== undefined, weighted)
+    return accuracyOf(await this.predictProba(x, how), this.classes_, data, y !== undefined, scoreOptions(this, weighted))
   }
 
   /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */

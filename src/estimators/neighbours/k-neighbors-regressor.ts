@@ -4,6 +4,7 @@ import { r2Score } from '../../data/metrics/regression.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { type AskOptions, Neighbours } from './neighbours.ts'
+import { scoreOptions } from '../score-options.ts'
 
 /** Predicts the mean target of the k nearest training rows. Otherwise it works like {@link KNeighborsClassifier}. */
 export class KNeighborsRegressor extends Neighbours {
@@ -22,6 +23,6 @@ export class KNeighborsRegressor extends Neighbours {
   async score(x: Rows, y?: Target, options: Weighted & Stoppable = {}): Promise<number> {
     const [weighted, how] = moveSignal('score', options, {})
     const { target } = toDataset(this.constructor.name, x, y, 'values').data
-    return r2Score(target!.values, await this.predict(x, how), weighted)
+    return r2Score(target!.values, await this.predict(x, how), scoreOptions(this, weighted))
   }
 }

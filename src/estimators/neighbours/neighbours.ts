@@ -24,6 +24,7 @@ import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm, type Lowered } from '../form.ts'
 import { blocksOf, type Rows } from '../matrix.ts'
 import { lowerNeighbours } from './lower-neighbours.ts'
+import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link KNeighborsClassifier} and {@link KNeighborsRegressor}, with scikit-learn's names and meanings. */
 export interface KNeighborsOptions {
@@ -75,6 +76,10 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
       p: { ...kinds.number, expected: 'a number of at least 1', fits: (p: unknown) => (p as number) >= 1 },
     }
     super({ nNeighbors: 5, weights: 'uniform', metric: 'minkowski', p: 2 }, options, { known, ifNull: { p: 2 } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { features: forDistances }
   }
 
   protected plan({ rows }: Dataset): Plan {

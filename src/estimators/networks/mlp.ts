@@ -22,6 +22,7 @@ import { perceptron } from '../../nn/models/perceptron.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
 import { mlpDefaults, mlpKinds, type MLPOptions, planMlp } from './mlp-options.ts'
+import { forGradientSteps, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link MLPRegressor}. */
 export interface MLPRegressorOptions extends MLPOptions {
@@ -81,6 +82,10 @@ export class MLPClassifier extends Classifier<MLPOptions, State> {
 
   constructor(options: Given<MLPOptions> = {}) {
     super(mlpDefaults, options, { known: mlpKinds })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { features: forGradientSteps }
   }
 
   protected plan(data: Dataset): Plan {
@@ -147,6 +152,12 @@ export class MLPRegressor extends Regressor<MLPRegressorOptions, State> {
 
   constructor(options: Given<MLPRegressorOptions> = {}) {
     super({ ...mlpDefaults, scaleTarget: false }, options, { known: { ...mlpKinds, scaleTarget: kinds.flag } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    // The network adds the mean of a scaled target in float32.
+    const target = this.options.scaleTarget ? { maxOffset: 1e6 } : { ...forGradientSteps, fix: 'set scaleTarget' }
+    return { features: forGradientSteps, target }
   }
 
   protected plan(data: Dataset): Plan {

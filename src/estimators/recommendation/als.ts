@@ -2,6 +2,7 @@ import type { Given } from '../given.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { Recommender } from './recommender.ts'
+import { forRatings, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link ALS}. */
 export interface ALSOptions {
@@ -42,6 +43,10 @@ export class ALS extends Recommender<ALSOptions> {
       maxIter: kinds.count,
     }
     super({ factors: 10, regularization: 0.1, implicit: false, confidence: 1, maxIter: 15, seed: 1 }, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return this.options.implicit ? {} : { target: forRatings }
   }
 
   protected plan(): Plan {

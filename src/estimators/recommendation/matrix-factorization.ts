@@ -2,6 +2,7 @@ import type { Given } from '../given.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { Recommender } from './recommender.ts'
+import { forRatings, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link MatrixFactorization}. */
 export interface MatrixFactorizationOptions {
@@ -25,6 +26,10 @@ export class MatrixFactorization extends Recommender<MatrixFactorizationOptions>
     const { count, notNegative, positive } = kinds
     const known = { factors: count, regularization: notNegative, learningRate: positive, slowing: notNegative, maxIter: count }
     super({ factors: 20, regularization: 0.08, learningRate: 0.02, slowing: 0.01, maxIter: 20, seed: 1 }, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { target: forRatings }
   }
 
   protected plan(): Plan {

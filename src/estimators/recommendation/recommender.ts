@@ -12,6 +12,7 @@ import type { FitOptions, Plan } from '../estimator.ts'
 import { defineForm } from '../form.ts'
 import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
+import { scoreOptions } from '../score-options.ts'
 
 /** The learned factors, and the items that each user has rated. */
 interface Known extends Factors {
@@ -73,7 +74,7 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
    */
   override score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { target } = toDataset(this.constructor.name, x, y, 'values').data
-    return rootMeanSquaredError(target!.values, this.predict(x), weighted)
+    return rootMeanSquaredError(target!.values, this.predict(x), scoreOptions(this, weighted))
   }
 
   /**

@@ -6,6 +6,7 @@ import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { anySteps } from '../../engine/records/record.ts'
 import type { Plan } from '../estimator.ts'
 import { blocksOf } from '../matrix.ts'
+import { type ColumnLimits, forDistances, forPenalty } from '../warn-of-units.ts'
 
 /** Options of {@link SVC} and {@link SVR}, with scikit-learn's names and meanings. */
 export interface KernelOptions {
@@ -54,6 +55,15 @@ export const knownKernelOptions = {
 export function kernelPlan({ C, kernel, degree, coef0, tol, maxIter }: Required<KernelOptions>, epsilon = 0): Plan {
   const systemOptions = { C, kernel, degree, coef0, epsilon, tolerance: tol }
   return { system: 'svm-smo', maxSteps: maxIter < 0 ? anySteps : maxIter, systemOptions }
+}
+
+/** The units that suit the kernel function. Only `gamma: 'scale'` adapts to them. */
+export function kernelLimits({ kernel, gamma, C }: Required<KernelOptions>): ColumnLimits {
+  if (kernel === 'linear') return forPenalty(1 / C)
+  // `scale` uses the variance of all values together, which one column far from the others inflates.
+  if (gamma === 'scale') return { ...forDistances, maxOffset: 100 }
+  const radius = gamma === 'auto' ? 1 : 1 / Math.sqrt(gamma)
+  return { ...forDistances, minSpan: Math.min(0.1, radius / 20), maxSpan: 100 * radius, ...(kernel !== 'rbf' && { maxOffset: 100 }) }
 }
 
 /** Adds the numeric value of γ to the plan. */

@@ -15,8 +15,17 @@ import type { Rows } from '../matrix.ts'
 import { requireSquares } from '../require-squares.ts'
 import { unrecorded } from '../unrecorded.ts'
 import { ofClasses } from './kernel-form.ts'
-import { kernelDefaults, type KernelOptions, kernelPlan, knownKernelOptions, warnIfUnfinished, withGamma } from './kernel-options.ts'
+import {
+  kernelDefaults,
+  type KernelOptions,
+  kernelLimits,
+  kernelPlan,
+  knownKernelOptions,
+  warnIfUnfinished,
+  withGamma,
+} from './kernel-options.ts'
 import { fitPairSigmoids, sigmoidsOf } from './pair-sigmoids.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link SVC} in addition to {@link KernelOptions}, with scikit-learn's names and meanings. */
 export interface SVCOptions extends KernelOptions {
@@ -45,6 +54,10 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
   constructor(options: Given<SVCOptions> = {}) {
     const known = { ...knownKernelOptions, decisionFunctionShape: oneOf('ovr', 'ovo'), probability: kinds.flag, seed: kinds.wholeNumber }
     super({ ...kernelDefaults, classWeight: 'none', decisionFunctionShape: 'ovr', probability: false, seed: 1 }, options, { known })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    return { features: kernelLimits(this.options) }
   }
 
   protected plan(): Plan {

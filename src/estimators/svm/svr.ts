@@ -11,7 +11,16 @@ import type { Rows } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 import { ofValues } from './kernel-form.ts'
-import { kernelDefaults, type KernelOptions, kernelPlan, knownKernelOptions, warnIfUnfinished, withGamma } from './kernel-options.ts'
+import {
+  kernelDefaults,
+  type KernelOptions,
+  kernelLimits,
+  kernelPlan,
+  knownKernelOptions,
+  warnIfUnfinished,
+  withGamma,
+} from './kernel-options.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link SVR} in addition to {@link KernelOptions}, with scikit-learn's names and meanings. */
 export interface SVROptions extends KernelOptions {
@@ -25,6 +34,13 @@ export class SVR extends Regressor<SVROptions, KernelMachine | SpatialMachine> {
 
   constructor(options: Given<SVROptions> = {}) {
     super({ ...kernelDefaults, epsilon: 0.1 }, options, { known: { ...knownKernelOptions, epsilon: kinds.notNegative } })
+  }
+
+  protected override unitLimits({ rows }: Dataset): UnitLimits {
+    const { C, epsilon } = this.options
+    // Each row adds at most C to a prediction.
+    const maxSpan = Math.max(20, (C * rows) / 2)
+    return { features: kernelLimits(this.options), target: { minSpan: 5 * epsilon, maxSpan } }
   }
 
   protected plan(): Plan {

@@ -22,7 +22,7 @@ export interface AdaBoostOptions {
   readonly learningRate?: number
   /** Maximum depth of each tree. It replaces scikit-learn's option `estimator` (default: 1 for classification, 3 for regression). */
   readonly maxDepth?: number
-  /** Seed of the random numbers (default: 1). */
+  /** Seed for sampling rows. The default system of the classifier samples none, so the seed has no effect there (default: 1). */
   readonly seed?: number
 }
 

@@ -4,6 +4,7 @@ import { type KnownOptions, kinds, oneOf } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { countOrInfinity } from './tree-options.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link GradientBoostingClassifier} and {@link GradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface GradientBoostingOptions {
@@ -124,6 +125,11 @@ export class GradientBoostingRegressor extends BoostedRegressor<GradientBoosting
   constructor(options: Given<GradientBoostingRegressorOptions> = {}) {
     const loss = oneOf('squaredError', 'absoluteError', 'huber', 'quantile')
     super({ ...defaults, loss: 'squaredError', alpha: 0.9 }, options, { known: { ...known, loss, alpha: kinds.share } })
+  }
+
+  protected override unitLimits(): UnitLimits {
+    // Early stopping needs the loss to fall by a fixed amount.
+    return this.options.nIterNoChange > 0 ? { target: { minSpan: 0.5 } } : {}
   }
 
   protected plan({ rows }: Dataset): Plan {

@@ -9,6 +9,7 @@ import type { FitOptions, Plan, Reading } from '../estimator.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { categoriesOf, columnOf } from './categorical-columns.ts'
 import { countOrInfinity } from './tree-options.ts'
+import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link HistGradientBoostingClassifier} and {@link HistGradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface HistGradientBoostingOptions {
@@ -174,6 +175,12 @@ export class HistGradientBoostingRegressor extends BoostedRegressor<HistGradient
       ...reading,
       known: { ...reading.known, loss, quantile: kinds.share },
     })
+  }
+
+  protected override unitLimits({ rows }: Dataset): UnitLimits {
+    const { earlyStopping, tol } = this.options
+    const stopsEarly = earlyStopping === 'auto' ? rows > 10_000 : earlyStopping
+    return stopsEarly ? { target: { minSpan: Math.min(0.1, 100 * Math.sqrt(tol)), fix: 'standardise it, or lower tol' } } : {}
   }
 
   protected plan(data: Dataset): Plan {

@@ -4,7 +4,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { type Forest, forestFrom, forestMeans, GrowingForest } from '../../systems/trees/parts/forest.ts'
 import { anomalyScores, meanPath } from '../../systems/trees/parts/isolation.ts'
 import { kinds } from '../../base/option-checks.ts'
-import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
+import { afterRows, Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { treeNodes } from './tree-nodes.ts'
@@ -101,6 +101,9 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
   override fit(x: Rows, y: Target | undefined, how?: FitOptions): Promise<this>
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
     await super.fit(x, second as Target | undefined, third)
+    const weights = Array.from(afterRows(second, third).how.sampleWeight ?? []).filter((weight) => weight > 0)
+    if (weights.some((weight) => weight !== weights[0]))
+      process.emitWarning('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)', 'TuttiWarning')
     const { contamination } = this.options
     if (contamination === 'auto') return this
     const scores = this.scoreSamples(x).sort()

@@ -1,0 +1,44 @@
+import { ConfigError } from '../base/errors.ts'
+import { type KnownOptions, requireOptions } from '../base/option-checks.ts'
+import { respelled } from '../base/spellings.ts'
+
+/** How an estimator validates and interprets the options of its constructor. */
+export interface Reading {
+  /** The validation rule of each option (default: any value is valid). */
+  readonly known?: KnownOptions
+  /** Alternative option names, such as `{ nClusters: 'k' }`. `randomState` is always an alias of `seed`. */
+  readonly aliases?: Readonly<Record<string, string>>
+  /**
+   * The meaning of `null` (scikit-learn's `None`) for particular options. For all others, it means `Infinity` or `none` if the option
+   * accepts that, and otherwise the default.
+   */
+  readonly ifNull?: Readonly<Record<string, unknown>>
+}
+
+/** Checks the options of a constructor, and adds the defaults. Also returns all aliases. @throws {ConfigError} for an invalid option */
+export function readOptions<Options extends object>(
+  who: string,
+  defaults: Options,
+  given: object,
+  { known = {}, aliases = {}, ifNull = {} }: Reading,
+): { readonly options: Options; readonly aliases: Readonly<Record<string, string>> } {
+  const all = { ...aliases, ...('seed' in defaults && { randomState: 'seed' }) } as Readonly<Record<string, string>>
+  const kindOf = (name: string) => known[name] ?? true
+  const kindsOf = [...Object.keys(defaults).map((name) => [name, name]), ...Object.entries(all)].map(([name, own]) => [name, kindOf(own)])
+  const meaningOfNull = (name: string): unknown => {
+    if (name in ifNull) return ifNull[name]
+    if (name === 'seed') return undefined
+    const none = typeof (defaults as Readonly<Record<string, unknown>>)[name] === 'number' ? Number.POSITIVE_INFINITY : 'none'
+    const kind = kindOf(name)
+    return kind === true || kind.fits(none) ? none : undefined
+  }
+  const plain = Object.entries(given).map(([name, value]): [string, unknown] => [
+    name,
+    value === null ? meaningOfNull(all[name] ?? name) : respelled(value, kindOf(all[name] ?? name)),
+  ])
+  requireOptions(who, Object.fromEntries(plain), Object.fromEntries(kindsOf) as KnownOptions)
+  const set = plain.flatMap(([name, value]) => (value === undefined ? [] : [[all[name] ?? name, value] as const]))
+  const twice = set.find(([name], at) => set.findIndex(([other]) => other === name) < at)
+  if (twice) throw new ConfigError(`${who}: ${twice[0]} is set twice, under different names — expected only one of them`)
+  return { options: { ...defaults, ...Object.fromEntries(set) }, aliases: all }
+}
