@@ -60,7 +60,8 @@ function estimatorOf({ id, learns }, named) {
 /** The page that has a heading or a row of a table for an estimator, or else the first that names it. */
 function pageOf(name) {
   const paths = ['estimators', 'how-to'].flatMap((folder) => readdirSync(at('docs', folder)).map((file) => `${folder}/${file}`)).sort()
-  const having = (pattern) => paths.find((path) => new RegExp(pattern, 'm').test(readFileSync(at('docs', path), 'utf8')))
+  const having = (pattern) =>
+    paths.find((path) => path !== 'estimators/differences.md' && new RegExp(pattern, 'm').test(readFileSync(at('docs', path), 'utf8')))
   const path = having(`^## .*\\b${name}\\b`) ?? having(`^\\| \`${name.replace('Classifier', '')}\\*?\``) ?? having(`\\b${name}\\b`)
   if (path === undefined) throw new Error(`docs: no page describes ${name} — expected a section in docs/estimators`)
   return path

@@ -1,6 +1,6 @@
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { DataError } from '../../base/errors.ts'
+import { DataError, DivergedError } from '../../base/errors.ts'
 import { type Factors, factorsFrom, ratingsOf } from '../../systems/recommendation/parts/factors.ts'
 import { groupRatings, startsOf } from '../../systems/recommendation/parts/ratings.ts'
 import type { I32 } from '../../base/memory/dtype.ts'
@@ -57,6 +57,10 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
     const [features, targets] = [data.features.values, data.target!.values]
     const range = { start: 0, end: data.rows }
     const run = await super.learn(data, plan, how)
+    if (run.state['items'].values.some(Number.isNaN)) {
+      const fix = 'scale the ratings to about 1 to 5, or lower the learning rate'
+      throw new DivergedError(`${this.constructor.name}: the fit diverged — expected finite factors, got NaN (${fix})`)
+    }
     const all = startsOf({ features } as never, range, 0, run.state['users'].shape[0])
     const { starts, other } = groupRatings({ features, targets } as never, range, 0, all)
     const vector = (values: Int32Array) => ({ shape: [values.length], values: values as I32 })
