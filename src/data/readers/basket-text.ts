@@ -1,4 +1,5 @@
 /** Finds the baskets in a text: lines of items, JSON lists, or a table with one column per item. */
+import { parseRows } from '../../base/files/parse-json.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
@@ -36,15 +37,25 @@ const withoutEmpty = (cells: string[]): string[] => (cells.includes('') ? cells.
 
 function jsonLists(path: string, text: string, lines: readonly string[]): ItemLists | undefined {
   if (/^\s*\[\s*\[/.test(text)) return parsed(path, text) as ItemLists
-  return /^\s*\[\s*(".*|[\d\s,.-]*)\]\s*$/.test(lines[0] ?? '') ? (lines.map((line) => parsed(path, line)) as ItemLists) : undefined
+  return /^\s*\[(\s*".*|[\d\s,.-]*)\]\s*$/.test(lines[0] ?? '') ? (lines.map((line) => parsed(path, line)) as ItemLists) : undefined
 }
 
 function parsed(path: string, text: string): unknown {
   try {
-    return JSON.parse(text)
+    return parseRows(text, String)
   } catch (error) {
     const [expected, mend] = ['lists of items', 'write one list per line, or one list of all lists']
-    throw fileFault({ area: 'baskets', path, what: 'the JSON is invalid', expected, got: excerpt(text), mend }, error)
+    throw fileFault(
+      {
+        area: 'baskets',
+        path,
+        what: 'the JSON is invalid',
+        expected,
+        got: error instanceof RangeError ? error.message : excerpt(text),
+        mend,
+      },
+      error,
+    )
   }
 }
 
@@ -53,7 +64,7 @@ function splitLines(lines: readonly string[], given: string | undefined): string
   const occurs = (each: string): boolean => lines.some((line) => line.trim().includes(each))
   const between = given ?? ['\t', ',', ';'].find(occurs) ?? ' '
   const mark = `\\u{${between.charCodeAt(0).toString(16)}}`
-  const field = new RegExp(`${mark}(?: *"((?:[^"]|"")*)" *?(?=${mark}|$)|([^${mark}]*))`, 'gu')
+  const field = new RegExp(`${mark}(?: *"([^"]*(?:""[^"]*)*)" *?(?=${mark}|$)|([^${mark}]*))`, 'gu')
   const fieldsOf = (line: string): string[] =>
     line.includes('"')
       ? Array.from(`${between}${line}`.matchAll(field), ([, quoted, plain]) => quoted?.replaceAll('""', '"') ?? plain)

@@ -1,11 +1,12 @@
 import { basename } from 'node:path'
+import { mostRowBytes } from '../../base/files/limits.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { present } from '../../base/present.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { openByteStream } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { fileFault, rowTooLong } from '../files/file-fault.ts'
 import { currentParts } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { Letters, textBytes } from '../files/text-bytes.ts'
@@ -66,10 +67,13 @@ async function readText(path: string, encoding: string | undefined, context: Rea
   const id = (await findReader(path).catch(() => undefined))?.id
   if (id === 'parquet' || id === 'arrow' || id === 'xlsx') throw unnamedColumns(path, `a file in the format ${id}`)
   const pieces: Uint8Array[] = []
-  let length = 0
+  let [length, lineBytes] = [0, 0]
   for await (const piece of textBytes(await openByteStream(path, context), path, 'baskets', encoding)) {
     pieces.push(piece)
     length += piece.length
+    lineBytes = piece.includes(10) || piece.includes(13) ? 0 : lineBytes + piece.length
+    // One JSON list may have all baskets in a single line.
+    if (lineBytes > mostRowBytes && id !== 'json') throw rowTooLong('baskets', path)
     if (length <= mostTextBytes) continue
     const mend = 'save it as a table with one row per item'
     throw fileFault({ area: 'baskets', path, what: 'the text is too long', expected: 'at most 512 MiB', got: 'more', mend })
