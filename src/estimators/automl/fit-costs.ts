@@ -62,5 +62,5 @@ export function fitCost(id: string, size: FitSize): FitCost {
   const { rows, width, filled, outputs } = size
   const own = costs[id]?.(size) ?? { seconds: 5e-10 * rows * outputs * width, bytes: 32 * outputs * width }
   const seconds = rows * (5e-8 * filled + 3e-8 * outputs) + 1.5e-4 * filled
-  return { seconds: own.seconds + seconds, bytes: own.bytes + 8 * rows * filled + 8e3 * filled }
+  return { seconds: own.seconds + seconds, bytes: own.bytes + 8 * rows * filled + 1.2e4 * filled }
 }

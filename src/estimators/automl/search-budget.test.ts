@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
-import { type BudgetRequest, budgetOf } from './search-budget.ts'
+import { type BudgetRequest, budgetOf, largeModelNote } from './search-budget.ts'
 
 function budget([rows, width, classes]: readonly [number, number, number], limits: Partial<BudgetRequest>) {
   const target = Array.from({ length: rows }, (_, row) => `c${row % classes}`)
@@ -29,6 +29,13 @@ it('leaves out a forest that exceeds the memory, also with few classes', () => {
 it('refuses limits that no estimator can keep', () => {
   expect(() => budget([10, 100_000, 2], { seconds: 6 })).toThrow('100,000 columns and 2 classes cannot keep the time limit')
   expect(() => budget([10, 100_000, 2], { memoryBytes: 3e8 })).toThrow('does not fit')
+})
+
+it('warns if the model of one estimator may exceed the memory', () => {
+  const target = Array.from({ length: 4000 }, (_, row) => `c${row % 2000}`)
+  const train = fromArrays({ features: new Float32Array(4000), shape: [4000, 1], target })
+  expect(largeModelNote('random-forest', train, 1e9)).toContain('may exceed the limit')
+  expect(largeModelNote('logistic-regression', train, 1e9)).toBeUndefined()
 })
 
 it('only warns about the time of a named estimator', () => {

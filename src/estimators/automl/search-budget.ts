@@ -69,7 +69,9 @@ export function budgetOf(request: BudgetRequest, note: (text: string) => void): 
   const needs = estimators.map((id) => needOf(id, request))
   const isTight = needs.some(problemOf)
   if (isTight && isBroadTable && !areNamed && train.classes) needs.push(needOf(cheapClassifier, request))
-  if (isBroadTable && Number.isFinite(seconds)) needs.sort((a, b) => a.seconds - b.seconds)
+  // Estimators that are almost as cheap as the cheapest keep their order, because the better ones come first.
+  const cheap = 1.2 * Math.min(...needs.map((need) => need.seconds))
+  if (isBroadTable && Number.isFinite(seconds)) needs.sort((a, b) => Math.max(cheap, a.seconds) - Math.max(cheap, b.seconds))
   const kept = needs.filter((need) => problemOf(need) === undefined)
   // Such rows may be read from the disk in passes, and each run checks its own memory.
   if (kept.length === 0 && !isBroadTable) return {}
@@ -86,8 +88,18 @@ export function budgetOf(request: BudgetRequest, note: (text: string) => void): 
   return { ...chosen, maxTestRows, maxTrials, ...(isTight && isBroadTable && { maxFolds: fewest.folds }) }
 }
 
+/** A run counts the memory of its rows, but a model with many classes or columns may need far more. Returns a warning in that case. */
+export function largeModelNote(id: string, train: Dataset, memoryBytes: number | undefined): string | undefined {
+  if (memoryBytes === undefined || !isBroad(train)) return undefined
+  const { bytes } = needOf(id, { train, refitRows: [train.rows], workers: 1 })
+  if (bytes <= 2 * memoryBytes) return undefined
+  const got = `a need of about ${formatBytes(bytes)} with its default options`
+  const fix = 'use a smaller model, or fewer rows, columns or classes'
+  return faultText(`memory: ${id} may exceed the limit`, `at most ${formatBytes(memoryBytes)}`, got, fix)
+}
+
 /** The time of the smallest search with one estimator, and the memory of its largest fit. */
-function needOf(id: string, { train, refitRows, workers }: BudgetRequest): Need {
+function needOf(id: string, { train, refitRows, workers }: Pick<BudgetRequest, 'train' | 'refitRows' | 'workers'>): Need {
   const width = widthOf(train)
   const sample = isSparse(train.features) ? evenSample(train, 100) : undefined
   const filled = sample ? sparseOf(sample.features)!.values.length / sample.rows : width

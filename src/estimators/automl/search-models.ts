@@ -1,4 +1,5 @@
 /** The driver's side of the search: checks the options, prepares the rows and folds, and runs the system `automl-autofit`. */
+import { isBroad } from './fit-costs.ts'
 import { present } from '../../base/present.ts'
 import { memoryOf } from '../../run/launch/spread.ts'
 import { budgetOf, type SearchBudget } from './search-budget.ts'
@@ -90,6 +91,8 @@ export function limitsOf({ minutes, trials }: SearchOptions): Pick<SearchOptions
 
 /** The search uses a random sample of a table with more rows or values than this. */
 const largest = { rows: 300_000, values: 2 ** 26 } as const
+/** A worker does not respond while it preprocesses, which can take minutes with very many columns. */
+const broadTimeoutMs = 600_000
 const fewestRows = 10
 const sampleStream = 32
 const testStream = 33
@@ -146,6 +149,7 @@ export async function searchModels(
   const run = await fit(
     {
       ...how,
+      ...(isBroad(train) && { timeoutMs: how.timeoutMs ?? broadTimeoutMs }),
       workers: searchRanks({ ...how, workers: searchWorkers(how) }),
       system: 'automl-autofit',
       data: rows,

@@ -1,3 +1,5 @@
+import { memoryOf } from '../../run/launch/spread.ts'
+import { largeModelNote } from '../automl/search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
@@ -17,6 +19,8 @@ export async function fitOne(
   embedded?: Embedded,
 ): Promise<Candidate> {
   const how = { ...others, workers }
+  const warning = largeModelNote(id, all, memoryOf(how))
+  if (warning) listener.onNote(warning)
   const preparation = embedded ? automaticPreparation(all, estimator.takes, embedded) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
