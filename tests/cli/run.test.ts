@@ -296,7 +296,7 @@ describe('tutti compare', () => {
     ])
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(/^\[1\/3\] mlp\/waveform · solo/m)
-    expect(stdout).toMatch(/^mlp\/waveform +600 +bsp +parallel, threads ×2 +accuracy/m)
+    expect(stdout).toMatch(/^mlp\/waveform +600 +bsp +parallel, threads ×2 +test accuracy/m)
     expect(stdout).toMatch(/^Cost +\w/m)
     expect(readFileSync(join(out, 'report.html'), 'utf8')).toContain('<html')
     expect(JSON.parse(readFileSync(join(out, 'results.json'), 'utf8'))).toMatchObject({ form: 'tutti-results' })

@@ -18,9 +18,8 @@ const pca = {
   maxSteps: 5,
   source: 'Pearson 1901',
   scoring: { metric: 'explainedVariance' },
-  // A step of `pca-incremental` is one batch, and it needs all of them.
-  stepsOf: (system: string, data: Dataset, options: object) =>
-    system === 'pca-incremental' ? batchesOf(data.rows, widthOf(data), options).batches : undefined,
+  // An incremental system takes one step for each batch, and needs all of them.
+  stepsOf: (data: Dataset, options: object) => ('batchRows' in options ? batchesOf(data.rows, widthOf(data), options).batches : undefined),
 } as const
 const naiveBayes = { defaultSystems: ['nb-sums', 'nb-sums'], maxSteps: 1, source: 'Maron 1961', scoring: { metric: 'accuracy' } } as const
 const neighbours = {

@@ -194,8 +194,7 @@ function fitSpec(workload: StatisticWorkload, options: WorkloadOptions, data: Da
   const { rows: _, until, train, ...spread } = options
   const system = systemOf(workload, options)
   const systemOptions = { ...recipeOptions(workload, system), ...spread.systemOptions }
-  const found = findSystem(system)
-  const maxSteps = until?.steps ?? workload.stepsOf?.(found.id, data, resolveOptions(found, systemOptions)) ?? workload.maxSteps
+  const maxSteps = until?.steps ?? workload.stepsOf?.(data, resolveOptions(findSystem(system), systemOptions)) ?? workload.maxSteps
   return { ...spread, ...train, system, systemOptions, data, maxSteps }
 }
 

@@ -75,7 +75,7 @@ export interface StatisticWorkload extends WorkloadBase {
   readonly convert?: (data: Dataset) => Dataset
   readonly maxSteps: number
   /** Replaces `maxSteps` for a system whose steps are not passes over all rows. */
-  readonly stepsOf?: (system: string, data: Dataset, systemOptions: Readonly<Record<string, unknown>>) => number | undefined
+  readonly stepsOf?: (data: Dataset, systemOptions: Readonly<Record<string, unknown>>) => number | undefined
   /** Every listed workload has it. */
   readonly scoring?: Scoring
   readonly systemOptions: Readonly<Record<string, unknown>>

@@ -25,7 +25,8 @@ export function casePanel(
   animationOf: AnimationOf,
 ): Markup {
   const { case: of, verdicts, others } = judged
-  const missing = Object.values(missingOf(of, machine, skipped))
+  const isOnlySimulated = skipped.length === 0 && of.cells.every((cell) => cell.paradigm === 'virtual')
+  const missing = isOnlySimulated ? [] : Object.values(missingOf(of, machine, skipped))
   const { title: metric, better } = plottedOf(of)
   const lost = of.cells.some((cell) => cell.runs.every(losesOnPurpose)) ? ' Runs that lose a worker on purpose are excluded.' : ''
   const [progress, meaning] =

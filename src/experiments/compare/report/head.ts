@@ -26,7 +26,7 @@ ${fact('Workloads', workloads.join(', '), true)}
 ${fact('Systems', distinct(configs.map((config) => config.system)).join(', '))}
 ${fact('Fabrics', distinct(configs.map((config) => config.fabric)).join(', '))}
 ${fact('Workers', `${workers.join(', ')}; ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds.join(', ')}`}`)}
-${networks.length > 0 && fact('Simulated network', networks.join('; '))}
+${networks.length > 0 && fact('Network', `${networks.join('; ')} (simulated)`)}
 ${fact('When', period(configs.map((config) => config.startedAt)))}
 ${machines.map((machine, i) => fact(machines.length > 1 ? `Machine ${i + 1}` : 'Machine', machineWords(machine), true))}
 ${fact('Versions', versionWords(configs[0]?.version, machines), true)}

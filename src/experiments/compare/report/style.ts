@@ -62,6 +62,7 @@ td small,th small{display:block;color:var(--faint);font-size:11.5px;line-height:
 .label{text-align:left;max-width:220px;overflow:hidden;text-overflow:ellipsis}
 .status{text-align:left}.status small{white-space:normal;min-width:110px}thead th:last-child{text-align:left}
 .sides thead th:last-child,.matrix thead th:last-child,.check thead th:last-child{text-align:inherit}
+.sides tbody tr:first-child td{white-space:normal}
 .caution{border-left:3px solid var(--distributed);padding-left:10px;margin:0 0 12px}
 .fault{text-align:left;color:var(--soft)}.good{color:var(--good)}.bad{color:var(--bad);font-weight:600}.mixed{color:var(--distributed);font-weight:600}
 .matrix th,.matrix td{text-align:left}.matrix tbody>tr>*{vertical-align:middle}

@@ -42,6 +42,7 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
       }),
     ),
   )
+  if (cells.size === 0 && panel.cells.length > 0) return empty('All of these runs are simulated.')
   if (points.length === 0) return empty(panel.cells.length === 0 ? 'All runs are hidden.' : `No run recorded its ${metric.title}.`)
   const { low, high, logarithmic } = metricDomain(
     points.map((point) => point.metric),
