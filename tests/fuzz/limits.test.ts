@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, expect, it } from 'vitest'
+import { file as onnxFile } from '../onnx-file.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { CappedReader } from './capped-reader.ts'
@@ -35,6 +36,13 @@ it.each<[string, () => string | Buffer, string]>([
   ['open.xlsx', () => workbook('<c>'.repeat(500_000)), 'does not end'],
   ['deep.npy', () => npy(nested, '(1,)', Buffer.alloc(8)), 'the header is damaged'],
   ['short.npy.gz', () => gzipSync(npy("'<f8'", '(1, 200000000)', Buffer.alloc(8))), 'ends too early'],
+  ['line.basket.gz', () => endless('', 'a'), tooLong],
+  ['deep.basket', () => nested, 'more than 1,000 levels'],
+  [
+    'constant.onnx',
+    () => onnxFile({ inputs: { x: ['N', 1, 1] }, nodes: [['ConstantOfShape', ['size'], ['y']]], integers: { size: [2 ** 30] } }),
+    'but the limit is',
+  ],
   ['run.parquet', () => parquet({ int64: Buffer.alloc(16) }, longRun), 'a damaged page'],
 ])('rejects %s', slow, async (name, content, reason) => {
   writeFileSync(join(folder, name), content())

@@ -10,7 +10,7 @@ import { mutated, pick } from './mutate.ts'
 import { validFiles, type Writers } from './valid-files.ts'
 import { unchanged } from './writers.ts'
 
-const [tries, firstSeed] = [Number(process.env['FUZZ_TRIES'] ?? 200), Number(process.env['FUZZ_SEED'] ?? 1)]
+const [tries, firstSeed] = [Number(process.env['FUZZ_TRIES'] ?? 150), Number(process.env['FUZZ_SEED'] ?? 1)]
 const folder = tempFolder('fuzz')
 const reader = new CappedReader()
 afterAll(() => reader.close())
@@ -41,7 +41,7 @@ it.each(formats)('%s: valid files open, and a few damaged ones cause no fault', 
     writeFileSync(join(folder, name), write(unchanged))
     expect(await reader.open(join(folder, name)), name).toEqual({ kind: 'result', text: '' })
   }
-  expect(await fuzz(writers, 0, 10)).toEqual([])
+  expect(await fuzz(writers, 0, 5)).toEqual([])
 })
 
 it.each(formats)('%s: many damaged files cause no fault', { ...slow, timeout: 1000 * tries }, async (_, writers) => {

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import { tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { DecisionTreeClassifier, GaussianNB, nn, Pipeline, StandardScaler } from 'tutti'
 import { onnx } from '../../src/base/files/onnx-proto.ts'
-import { file as onnxFile } from '../onnx-file.ts'
+import { type File, file as onnxFile } from '../onnx-file.ts'
 import { contentOf, files as pyarrowFiles } from '../pyarrow-files.ts'
 import { bytesOf, type Change, npy, olderSafetensors, parquet, workbook, zip } from './writers.ts'
 
@@ -53,7 +53,16 @@ function olderOnnx(bytes: Uint8Array, change: Change): Uint8Array {
   return onnx.ModelProto.encode(model).finish()
 }
 
-const foreign = onnxFile({
+/** Changes the description of a graph, so that the file is still valid protobuf. */
+function changedGraph(graph: File, change: Change): Uint8Array {
+  try {
+    return onnxFile(JSON.parse(change(json(graph)).toString()) as File)
+  } catch {
+    return onnxFile(graph)
+  }
+}
+
+const foreign: File = {
   inputs: { x: ['N', 1, 4, 4] },
   nodes: [
     ['Conv', ['x', 'w'], ['c'], { pads: [0, 0, 0, 0], strides: [1, 1] }],
@@ -70,7 +79,7 @@ const foreign = onnxFile({
     ],
   },
   integers: { shape: [-1, 4], size: [4] },
-})
+}
 
 export const validFiles: Readonly<Record<string, Writers>> = {
   CSV: {
@@ -117,7 +126,8 @@ export const validFiles: Readonly<Record<string, Writers>> = {
   ONNX: {
     'network.onnx': (change) => olderOnnx(savedModels['network.onnx'], change),
     'tree.onnx': (change) => olderOnnx(savedModels['tree.onnx'], change),
-    'foreign.onnx': () => foreign,
+    'pipeline.onnx': (change) => olderOnnx(savedModels['pipeline.onnx'], change),
+    'foreign.onnx': (change) => changedGraph(foreign, change),
   },
   baskets: {
     'items.basket': () => lines(['milk,"bread, white"', 'tea,milk', 'jam']),

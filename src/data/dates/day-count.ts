@@ -35,6 +35,8 @@ export function dayColumn(counts: ArrayLike<unknown>, unit: TimeUnit): Float64Ar
 
 /** Formats days as a date such as `2024-01-31T08:15:00.000Z`, or as a time such as `08:15:00`. {@link daysOf} is the inverse. */
 export function textOfDays(days: number, isTime: boolean): string {
+  // A `Date` ends 100 million days from 1970. Databases write later dates for "never".
+  if (!isTime && !(Math.abs(days) <= 1e8)) return String(days)
   const micros = Math.round(days * dayMicros)
   if (!isTime) {
     const text = new Date(Math.floor(micros / 1000)).toISOString().replace('T00:00:00.000Z', '')

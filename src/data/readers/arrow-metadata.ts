@@ -36,9 +36,15 @@ class Metadata {
     if (length < 0 || bodyBytes < 0) throw new RangeError('a message with a negative length')
     const name = ['none', 'schema', 'dictionary', 'rows'][this.#view.getUint8(kind)]
     if (name === 'schema') this.#checkSchema(content)
-    else for (const number of [1, 2, 4]) this.#list(name === 'dictionary' ? this.#field(content, 1) : content, number)
+    else this.#checkRows(name === 'dictionary' ? this.#field(content, 1) : content)
     this.#list(message, 4)
     return message + length + bodyBytes
+  }
+
+  #checkRows(batch: number): void {
+    const [[firstColumn]] = [1, 2, 4].map((number) => this.#list(batch, number))
+    const rows = this.#field(batch, 0)
+    if (firstColumn && this.#long(firstColumn) > (rows && this.#long(rows))) throw new RangeError('a column that is longer than its table')
   }
 
   #checkSchema(schema: number): void {

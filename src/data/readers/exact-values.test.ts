@@ -87,6 +87,13 @@ it.each([
   expect([...(await read('rows.jsonl', text)).features.values]).toEqual([1, 2])
 })
 
+it('a date beyond the range of Date is read as days', async () => {
+  const { features } = await read('never.npy', npy("[('end', '<M8[D]')]", '(2,)', bytesOf(BigInt64Array.of(1n, 2n ** 31n))), {
+    target: 'none',
+  })
+  expect([...features.values]).toEqual([1, 2 ** 31])
+})
+
 it('Excel may have CDATA, single quotes and empty values', async () => {
   const cells = [`<c t='s'><v>1</v></c>`, '<c t="inlineStr"><is><t><![CDATA[a<&amp;]]></t></is></c>', '<c t="s"><v></v></c>']
   const { categories, features } = await read('a.xlsx', workbook(cells.map((cell) => `<row>${cell}<c r="B"><v>1</v></c></row>`).join('')))

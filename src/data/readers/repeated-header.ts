@@ -48,6 +48,12 @@ interface Rows {
   readonly at: number
 }
 
+/** The fast path: counts the leading cells of a column that are numbers, or texts that are known not to be names. */
+function countValues(cells: Float64Array, words: Uint32Array, isValue: Uint8Array, start: number, step: number, count: number): number {
+  for (let i = 0, cell = start; i < count; i++, cell += step) if (Number.isNaN(cells[cell]) && isValue[words[2 * cell]] !== 1) return i
+  return count
+}
+
 /** Removes the copies of a header from parsed records. For an ordinary row, it looks at one cell. */
 export class HeaderCopies {
   /** The line of the first copy. */
@@ -82,8 +88,8 @@ export class HeaderCopies {
     if (texts !== this.#texts) isValue.fill(0)
     this.#texts = texts
     const { cells, words } = parser.block
-    let kept = first
-    for (let record = first, start = at; record < end; record++, start += width) {
+    let kept = first + countValues(cells, words, isValue, at + probe, width, end - first)
+    for (let record = kept, start = at + (kept - first) * width; record < end; record++, start += width) {
       const mayBeName = Number.isNaN(cells[start + probe]) && isValue[words[2 * (start + probe)]] !== 1
       if (mayBeName && this.#isName(texts, words[2 * (start + probe)]) && this.#isCopy(rows, record, start)) continue
       if (kept < record) {

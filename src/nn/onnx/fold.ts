@@ -83,15 +83,15 @@ export const folds: Readonly<Record<string, Fold>> = {
     const source = need(x)
     return spread(source, broadcastShapes(source.shape, listOf(to), 'Expand').map(Number))
   },
-  Tile: ([x, repeats]) => listOf(repeats).reduce((value, times, dim) => joined(new Array<Static>(times).fill(value), dim), need(x)),
+  Tile: ([x, repeats]) => listOf(repeats).reduce(tiled, need(x)),
   ConstantOfShape: ([shape], attributes) => {
     const value = attributes.tensor('value') ?? known('float32', [1], [0])
     const extents = listOf(shape)
-    return known(value.dtype, extents, new Array<Element>(elementCount(extents)).fill(value.data[0] as Element))
+    return known(value.dtype, extents, new Array<Element>(limited(elementCount(extents))).fill(value.data[0] as Element))
   },
   Range: ([start, limit, delta]) => {
     const [first, end, step] = [start, limit, delta].map((each) => listOf(each)[0] as number) as [number, number, number]
-    const length = Math.max(0, Math.ceil((end - first) / step))
+    const length = limited(Math.max(0, Math.ceil((end - first) / step)))
     return known(
       need(start).dtype,
       [length],
@@ -130,7 +130,7 @@ export const folds: Readonly<Record<string, Fold>> = {
       return taken(
         source,
         dim,
-        Array.from({ length: size }, (_, i) => first + i),
+        Array.from({ length: limited(size) }, (_, i) => first + i),
       )
     })
   },
@@ -237,8 +237,19 @@ function pairs(a: Static, b: Static, dtype: Static['dtype'], compute: (x: Elemen
   return mapped(left, dtype, (element, i) => inType(dtype, compute(element, right[i] as Element)))
 }
 
+/** A few bytes of a file can ask for a constant of any size. The limit admits an attention mask for 8,192 tokens. */
+function limited(elements: number): number {
+  if (elements > 2 ** 26) throw new RangeError(`it makes a constant of ${elements} elements, but the limit is ${2 ** 26}`)
+  return elements
+}
+
+function tiled(value: Static, times: number, dim: number): Static {
+  limited(times * Math.max(1, value.data.length))
+  return joined(new Array<Static>(times).fill(value), dim)
+}
+
 function spread(source: Static, shape: readonly number[]): Static {
-  const data = new Array<Element>(elementCount(shape))
+  const data = new Array<Element>(limited(elementCount(shape)))
   forEachElement(shape, [broadcastStrides(source.shape, shape)], (element, [offset]) => {
     data[element] = source.data[offset as number] as Element
   })

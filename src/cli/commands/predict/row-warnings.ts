@@ -13,6 +13,8 @@ export class RowWarnings {
   readonly #unseen: UnseenWords | undefined
   readonly #drift: DriftCheck | undefined
   readonly #output: Output
+  /** The notes about lines of the file that are not rows. */
+  readonly #skipped = new Set<string>()
 
   /** @param source - The file of the model; undefined for a pretrained one */
   constructor(source: string | undefined, { table, knowsWords }: Predicting, output: Output) {
@@ -26,6 +28,7 @@ export class RowWarnings {
   add(rows: Dataset, file: string | undefined): void {
     this.#unseen?.add(rows)
     this.#drift?.add(rows)
+    for (const { kind, text } of rows.assumed ?? []) if (kind === 'rows') this.#skipped.add(text)
     // `1.200` may be 1.2 or 1200.
     const point = rows.assumed?.find(({ kind }) => kind === 'numbers')
     if (point && file !== undefined) this.#output.note(`${basename(file)}: ${withTableFlags(point.text)}`)
@@ -33,6 +36,7 @@ export class RowWarnings {
 
   /** Prints the warnings about all blocks. @returns those for `--json`; undefined if the model has no profile of its training rows */
   report(): readonly Warning[] | undefined {
+    for (const text of this.#skipped) this.#output.note(text)
     if (this.#unseen?.note !== undefined) this.#output.note(this.#unseen.note)
     const warnings = this.#drift?.warnings()
     for (const warning of warnings ?? []) this.#output.note(warningText(warning))
