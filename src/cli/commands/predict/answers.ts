@@ -32,8 +32,8 @@ export function requireTop(top: number, classes: Answers['classes'] = []): void 
 }
 
 /** Formats a prediction as one CSV line, such as `7,0.998231` or `0.25,-1.5`. */
-export function answerText(answer: Answer, cells: CsvCells): string {
-  return [...Object.values(answer.kept ?? {}).map(cells.text), ...cellsOf(answer, cells)].join(',')
+export function answerText(answer: Answer, cells: CsvCells, keptCells: CsvCells): string {
+  return [...Object.values(answer.kept ?? {}).map(keptCells.text), ...cellsOf(answer, cells)].join(',')
 }
 
 function cellsOf(answer: Answer, cells: CsvCells): readonly (number | string)[] {

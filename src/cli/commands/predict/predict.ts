@@ -107,7 +107,9 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   let id: string | undefined
   const isPrinted = options.output?.startsWith('/dev/') ?? true
   const cells = new CsvCells({ exact: options.exact, isPrinted })
-  const linesOf = (answers: readonly Answer[]): string => answers.map((answer) => answerText(answer, cells)).join('\n')
+  // Only changes of kept cells are reported, because users join tables on them.
+  const keptCells = new CsvCells({ exact: options.exact, isPrinted })
+  const linesOf = (answers: readonly Answer[]): string => answers.map((answer) => answerText(answer, cells, keptCells)).join('\n')
   // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
   const isShown = output.stdout.isTTY === true && isPrinted
   const harmless = (answer: Answer): Answer => (isShown && 'text' in answer ? { text: shownLines(answer.text) } : answer)
@@ -145,7 +147,7 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   }
   if (rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
-  cells.report((text) => output.note(text))
+  keptCells.report((text) => output.note(text))
   const warnings = checks.report()
   if (sink !== undefined) {
     if (id !== undefined) output.note(`--keep ${id} would put that column in front, to identify the rows`)
