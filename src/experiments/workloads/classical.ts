@@ -19,7 +19,8 @@ const pca = {
   source: 'Pearson 1901',
   scoring: { metric: 'explainedVariance' },
   // An incremental system takes one step for each batch, and needs all of them.
-  stepsOf: (data: Dataset, options: object) => ('batchRows' in options ? batchesOf(data.rows, widthOf(data), options).batches : undefined),
+  stepsOf: (data: Dataset, options: Readonly<Record<string, unknown>>) =>
+    'batchRows' in options ? batchesOf(data.rows, widthOf(data), options).batches : undefined,
 } as const
 const naiveBayes = { defaultSystems: ['nb-sums', 'nb-sums'], maxSteps: 1, source: 'Maron 1961', scoring: { metric: 'accuracy' } } as const
 const neighbours = {
