@@ -114,7 +114,7 @@ export function foldsOf(
   requireKind(who, 'cv', cvKind, cv)
   if (weights) {
     requireWeights(who, weights, rows)
-    warnOfUnweighted(model, scorers)
+    warnOfUnweighted(scorers)
   }
   const Splitter = isClassifier ? StratifiedKFold : KFold
   const folds = (typeof cv === 'number' ? new Splitter({ nSplits: cv }) : cv).split(x, y, groups)

@@ -141,10 +141,9 @@ function withUniqueNames(named: readonly (readonly [string, Scorer])[]): Map<str
 }
 
 /** Warns about the scorers that cannot use `sampleWeight`. */
-export function warnOfUnweighted(model: AnyModel, chosen: ReadonlyMap<string, Scorer>): void {
-  const hasTarget = Reflect.get(lastStep(model), 'task') !== 'nothing'
+export function warnOfUnweighted(chosen: ReadonlyMap<string, Scorer>): void {
   for (const [name, scorer] of chosen) {
-    const isWeighted = scorer === byItself ? hasTarget : scorer.length >= 4 && !Object.values(ofGroups).includes(scorer)
+    const isWeighted = scorer.length >= 4 && !Object.values(ofGroups).includes(scorer)
     if (!isWeighted)
       warn(`scoring: ${name} ignores sampleWeight, so only the fits are weighted (pass a function of model, x, y and { sampleWeight })`)
   }
