@@ -47,6 +47,15 @@ it('prints predictions and reports the rest on standard error, and tutti predict
   expect((await tutti('explain', at('run'))).stderr).toContain('got the model of a stream')
 })
 
+it('keeps long ids, and counts the cells that it protects', async () => {
+  writeFileSync(at('ids.jsonl'), '{"id":9007199254740993,"x":NaN,"y":"a"}\n{"id":"@ann","x":2,"y":"b"}\n')
+  const run = (...more: string[]) => tutti('stream', at('ids.jsonl'), '--keep', 'id', '--fabric', 'virtual', '--out', at('ids'), ...more)
+  const { stdout, stderr } = await run()
+  expect(stdout).toContain("1,9007199254740993,,\n2,'@ann,")
+  expect(stderr).toMatch(/^1 cell got an apostrophe.*add --exact\)$/m)
+  expect((await run('--exact', '--force')).stdout).toContain('2,@ann,')
+})
+
 it('prints an error as one line of JSON', async () => {
   const { exitCode, stdout } = await tutti('stream', at('absent.csv'), '--json')
   expect([exitCode, stdout]).toEqual([2, expect.stringMatching(/^\{"error":\{"code":"DATA".*\n$/)])

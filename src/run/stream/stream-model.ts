@@ -12,7 +12,7 @@ import { replaceFile } from '../../base/files/replace-file.ts'
 import { systems } from '../../systems/index.ts'
 import { isStreamSystem, type StreamSystem } from '../../systems/streams/parts/define-stream.ts'
 import { PreparedBlock } from '../../systems/streams/parts/prepared-block.ts'
-import { decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
+import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { predictionAt, type RowPrediction } from './predictions.ts'
 import { categoriesOf, type StreamTable } from './rows/stream-table.ts'
@@ -45,7 +45,12 @@ export class StreamModel {
    * @throws {CheckpointError} if the file contains another kind of model
    */
   static load(path: string, { system }: { readonly system?: StreamSystem } = {}): StreamModel {
-    const { tensors, metadata } = decodeSafetensors(readSaved(path), path)
+    const bytes = readSaved(path)
+    return buildFromSafetensors(bytes, path, () => StreamModel.#decode(bytes, path, system))
+  }
+
+  static #decode(bytes: Uint8Array, path: string, system: StreamSystem | undefined): StreamModel {
+    const { tensors, metadata } = decodeSafetensors(bytes, path)
     const { estimator, system: id = '', options = '{}', table = '{}' } = metadata
     if (estimator !== streamModelKind)
       throw new CheckpointError(

@@ -1,4 +1,5 @@
 /** Collects the first pieces of a source, and finds their format and their rows. */
+import { parseRows } from '../../../base/files/parse-json.ts'
 import { TextHead } from '../../../data/readers/csv-cells.ts'
 import { findLayout } from '../../../data/readers/csv-layout.ts'
 import type { CsvOptions } from '../../../data/readers/csv-options.ts'
@@ -63,7 +64,11 @@ export class FirstRows {
     const jsonLines = lines.filter((line) => /^\s*[{[]/.test(line) && !/^\s*\[[^\]]*\]\s*[,;\t]/.test(line))
     if (/^\s*\[\s*[{[]/.test(text.toString('latin1', 0, 100)))
       throw new DataError("stream: the text is one JSON array — expected one row per line (convert it with jq -c '.[]')")
-    if (2 * jsonLines.length >= lines.length) return sampleOfItems(jsonLines.map(parsed), options.columns)
+    if (2 * jsonLines.length >= lines.length)
+      return sampleOfItems(
+        jsonLines.map((line) => parseLine(line, false)),
+        options.columns,
+      )
     if (options.delimiter === undefined && libsvm.detect(text))
       throw new DataError('stream: the text is in the LIBSVM format — expected CSV or JSON Lines (convert it, or use tutti fit)')
     const layout = findLayout(new TextHead(text, isWhole, new MixedLetters()), options)
@@ -75,11 +80,16 @@ export class FirstRows {
   }
 }
 
-function parsed(line: string): unknown {
+/**
+ * Parses a line of JSON Lines, or returns undefined if it is invalid.
+ * @param isExact - Whether long integers keep all digits, which takes longer
+ */
+export function parseLine(line: string, isExact: boolean): unknown {
   try {
-    return JSON.parse(line)
+    return isExact ? parseRows(line) : JSON.parse(line)
   } catch {
-    return undefined
+    // `parseRows` also accepts the NaN that Python writes.
+    return isExact ? undefined : parseLine(line, true)
   }
 }
 

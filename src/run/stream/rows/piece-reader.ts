@@ -2,7 +2,7 @@ import { excerpt } from '../../../data/files/file-fault.ts'
 import { kinds, shown } from '../../../base/option-checks.ts'
 import { type FileMark, markedBytes, markOf, type Piece } from '../sources/source.ts'
 import { CsvLines, type CsvPlace } from './csv-lines.ts'
-import { cellOf } from './first-rows.ts'
+import { cellOf, parseLine } from './first-rows.ts'
 import type { RowBatch } from './row-batch.ts'
 import { isList, lineLimitOf } from './stream-table.ts'
 
@@ -146,14 +146,9 @@ export class PieceReader {
     for (const [at, text] of lines.entries()) {
       if (this.batch.isComplete) return at
       if (text.trim() === '') continue
-      let item: unknown
-      try {
-        item = JSON.parse(text)
-      } catch {
-        this.batch.reject(this.place.line + at, `the line is not JSON — expected one object or array, got ${excerpt(text)}`)
-        continue
-      }
-      this.#addItem(item, this.place.line + at)
+      const item = parseLine(text, this.batch.table.kept.length > 0)
+      if (item !== undefined) this.#addItem(item, this.place.line + at)
+      else this.batch.reject(this.place.line + at, `the line is not JSON — expected one object or array, got ${excerpt(text)}`)
     }
     return lines.length
   }

@@ -55,6 +55,18 @@ export class RunningPreparation {
 
   /** Checks a row for extreme values. @returns whether it has changed one, so that {@link clipped} must replace the row */
   clip(raw: F64, from: number, target: number, row: number): boolean {
+    const { ranges } = this.extremes
+    const categories = this.#categories
+    const width = categories.length
+    // Almost all rows are within the ranges, so this loop is kept short.
+    for (let j = 0; j < width; j++) {
+      const value = raw[from + j]
+      if ((value < ranges[2 * j] || value > ranges[2 * j + 1]) && categories[j] === 0) return this.#admit(raw, from, target, row)
+    }
+    return (target < ranges[2 * width] || target > ranges[2 * width + 1]) && this.#admit(raw, from, target, row)
+  }
+
+  #admit(raw: F64, from: number, target: number, row: number): boolean {
     const { extremes, clipped } = this
     const { ranges } = extremes
     const width = this.#categories.length
