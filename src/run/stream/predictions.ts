@@ -61,11 +61,9 @@ export function predictionAt({ task, target }: StreamTable, { predictions, detai
 export function streamPredictions(table: StreamTable, predicted: PredictedRows): StreamPrediction[] {
   const { numbers, kept } = predicted
   const keptAt = (row: number) => Object.fromEntries(table.kept.map((field, at) => [table.names[field]!, kept[row]![at]!]))
-  return numbers.map((number, row) => ({
-    row: number,
-    ...(kept.length > 0 && { kept: keptAt(row) }),
-    ...predictionAt(table, predicted, row),
-  }))
+  return numbers.map((number, row) =>
+    Object.assign(kept.length > 0 ? { row: number, kept: keptAt(row) } : { row: number }, predictionAt(table, predicted, row)),
+  )
 }
 
 /** The first line of the predictions as CSV. */

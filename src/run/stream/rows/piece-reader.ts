@@ -168,8 +168,9 @@ export class PieceReader {
       cells[field] = cellOf(item as Record<string, unknown>, names[field]!)
       if (cells[field] !== undefined) numKnown++
     }
-    const keys = Object.keys(item as object)
-    if (keys.length > numKnown && numKnown > 0) batch.noteColumns(keys)
+    let numKeys = 0
+    for (const _ in item as object) numKeys++
+    if (numKeys > numKnown && numKnown > 0) batch.noteColumns(Object.keys(item as object))
     if (features.some(({ field }) => cells[field] !== undefined)) batch.add(cells, line)
     else batch.reject(line, `the row has none of the columns — expected keys such as ${excerpt(features[0]!.name)}`)
   }
