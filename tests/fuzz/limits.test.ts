@@ -21,7 +21,7 @@ const nested = '['.repeat(200_000) + ']'.repeat(200_000)
 const longRun: Change = (page) => (page.length === 9 ? Buffer.concat([page.subarray(0, 7), varint(2 ** 31), Buffer.of(0)]) : page)
 const tooLong = 'the line is too long — expected at most 64 MiB'
 
-it.each<[string, () => string | Buffer, string]>([
+it.each<[string, () => string | Uint8Array, string]>([
   ['first.csv.gz', () => endless('', 'a'), `line 1: ${tooLong}`],
   ['late.csv.gz', () => endless('1,2\n'.repeat(5000), '7'), `line 5001: ${tooLong}`],
   ['quote.csv.gz', () => endless('a,b\n1,"', 'abc\n'), `line 2: ${tooLong}`],
