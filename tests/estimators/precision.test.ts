@@ -69,7 +69,7 @@ it('LogisticRegression gives the less probable class its small probability', asy
     numbers.map((i) => Number(i > 50)),
     { fabric },
   )
-  const far = [-50, 50].map((x) => [x])
+  const far = [-10, 10].map((x) => [x])
   const scores = model.decisionFunction(far)
   const [first, second] = [Math.exp(scores[0]!), Math.exp(-scores[1]!)]
   expect(first).toBeLessThan(1e-20)
