@@ -8,7 +8,7 @@ export { optim } from './nn/optim.ts'
 export { schedule } from './nn/schedule.ts'
 export type { Model } from './nn/model.ts'
 export type { Dataset } from './data/dataset.ts'
-export { autofit, compare, fit, plan, runWorkload, train } from './public.ts'
+export { autofit, compare, crossValidate, crossValScore, fit, plan, runWorkload, train } from './public.ts'
 export type { TrainRun } from './run/train.ts'
 export type { Plan, PlanOptions, PlanSpec, Way } from './run/plan/plan.ts'
 export { type LayersSpec, planLayers } from './run/plan/plan-layers.ts'
@@ -42,8 +42,6 @@ export * from './run/stream/index.ts'
 export * as metrics from './data/metrics/index.ts'
 export * as charts from './estimators/charts/index.ts'
 export {
-  crossValidate,
-  crossValScore,
   GroupKFold,
   holdOut,
   KFold,

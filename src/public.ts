@@ -5,6 +5,7 @@
 import { moveSignal, signalOf, type Stoppable } from './base/abort.ts'
 import { awaitingListeners, withListeners } from './base/callbacks.ts'
 import { autofit as startAutofit } from './estimators/automl/autofit.ts'
+import * as folds from './estimators/model-selection/cross-validate.ts'
 import { compare as startComparison } from './experiments/compare/compare.ts'
 import { plan as startPlan } from './run/plan/plan.ts'
 import { AbortError } from './base/errors.ts'
@@ -93,6 +94,8 @@ export async function runWorkload(
 
 export const autofit = awaitingListeners(startAutofit)
 export const compare = awaitingListeners(startComparison)
+export const crossValidate = awaitingListeners(folds.crossValidate)
+export const crossValScore = awaitingListeners(folds.crossValScore)
 export const plan = awaitingListeners(startPlan)
 
 async function warnIfInterrupted<Run extends RunRecord>(

@@ -47,10 +47,10 @@ export class Listeners {
   }
 }
 
-/** Runs `work`, and then waits for the promises that the options `onEvent` and `onProgress` have returned. */
+/** Runs `work`, and then waits for the promises that the options `onEvent`, `onProgress` and `onFold` have returned. */
 export async function withListeners<Options, Result>(options: Options, work: (options: Options) => Promise<Result>): Promise<Result> {
   const all = (options ?? {}) as Readonly<Record<string, unknown>>
-  const given = ['onEvent', 'onProgress'].filter((name) => typeof all[name] === 'function')
+  const given = ['onEvent', 'onProgress', 'onFold'].filter((name) => typeof all[name] === 'function')
   if (given.length === 0) return await work(options)
   const listeners = new Listeners()
   const watched = given.map((name) => [name, listeners.watch((all[name] as () => unknown).bind(options))])

@@ -1,7 +1,19 @@
 /** A call waits for the promises of its callbacks, also for objects that only have `then`, and rejects if one of them does. */
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { autofit, data, fit as learn, load, LogisticRegression, nn, optim, permutationImportance, stream, train } from '../../dist/index.js'
+import {
+  autofit,
+  crossValidate,
+  data,
+  fit as learn,
+  load,
+  LogisticRegression,
+  nn,
+  optim,
+  permutationImportance,
+  stream,
+  train,
+} from '../../dist/index.js'
 import { slowUnless } from '../slow.ts'
 
 const records = Array.from({ length: 60 }, (_, i) => ({ age: 20 + (i % 9), length: i % 7, stays: i % 9 > 4 ? 'yes' : 'no' }))
@@ -17,6 +29,7 @@ const calls: Readonly<Record<string, (callback: () => unknown) => Promise<unknow
   train: (onEvent) => train({ data: table, model: nn.mlp([2, 2]), ...learning, ...how }, { onEvent }),
   'an estimator': (onEvent) => new LogisticRegression().fit(table, { ...how, onEvent }),
   'an explanation': async (onProgress) => permutationImportance(await new LogisticRegression().fit(table, how), table, { onProgress }),
+  crossValidate: (onFold) => crossValidate(new LogisticRegression(), table, { ...how, cv: 2, onFold }),
   autofit: (onProgress) => autofit(table, { ...how, trials: 1, ensemble: false, onProgress }),
   async generation(onText) {
     await using model = await load('tests/golden/pretrained/gpt2')
