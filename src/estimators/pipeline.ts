@@ -1,3 +1,4 @@
+import { withGroups } from '../run/prepare/group-partition.ts'
 import { throwIfAborted } from '../base/abort.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { changeDataset } from '../data/make-dataset.ts'
@@ -85,7 +86,10 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       rows = transformed(step, rows)
       before.push(step)
     }
-    this.#fitted = { before, last: await last.fit(rows as Dataset, y, how) }
+    const { partition } = how
+    const isByName = partition?.kind === 'byGroup' && typeof partition.column === 'string'
+    const own = isByName ? { ...how, partition: withGroups(partition, tableRows(x), (rows as Dataset).featureNames) } : how
+    this.#fitted = { before, last: await last.fit(rows as Dataset, y, own) }
     return this
   }
 

@@ -1,3 +1,4 @@
+import { optionsForRows } from '../model-selection/groups.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { classNumbers, rowsThatAre, unlabelled } from '../../data/rows/unlabelled.ts'
@@ -122,7 +123,7 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
   async #fitOn(data: Dataset, labels: Int32Array<ArrayBuffer>, how: FitOptions): Promise<Inner> {
     const rows = rowsThatAre('labelled', labels)
     const model = this.options.estimator.clone() as Inner
-    await model.fit(take(withLabels(data, labels), rows), { ...how, ...weightsOf(rows, data.rows, how) })
+    await model.fit(take(withLabels(data, labels), rows), { ...optionsForRows(model, how, rows), ...weightsOf(rows, data.rows, how) })
     return model
   }
 
