@@ -55,7 +55,8 @@ const fewestRows = 200
 async function importanceEffort(model: Pipeline, rows: Dataset, seconds: number): Promise<ImportanceOptions | undefined> {
   const sample = evenSample(rows, fewestRows)
   const started = performance.now()
-  await model.score(sample)
+  // A user's estimator may return a promise.
+  await Promise.resolve(model.score(sample))
   const affordable = Math.floor((sample.rows * 1000 * seconds) / (widthOf(rows) * (performance.now() - started)))
   if (affordable < sample.rows) return undefined
   const maxSamples = Math.min(affordable, rows.rows, 2000)
