@@ -80,7 +80,7 @@ for (const [s, [kind, open]] of Object.entries(sources).entries())
             output: new Writable({ write: (text, _, done) => void later(textsIn(String(text))).then(() => done(), done) }),
           },
         }[receiver]
-        const onEvent = async (event: StreamEvent): Promise<void> => {
+        const onEvent: (event: StreamEvent) => unknown = async (event) => {
           if (event.type !== 'checkpoint') return
           expect(event.rows).toBeLessThanOrEqual(got.length)
           if (cause === 'listener') throw new Error('down')

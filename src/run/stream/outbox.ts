@@ -55,7 +55,7 @@ export class Outbox {
     const own = { numCalled: 0, isWritten: false, ...rows }
     this.#waiting.push(own)
     if (this.#output?.isFile) {
-      if (!own.isWritten) this.#output.write(this.#table, own)
+      if (!own.isWritten) void this.#output.write(this.#table, own)
       own.isWritten = true
     }
     this.sent = this.sent.then(async () => {
