@@ -30,7 +30,7 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener }
 
   const embedded = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
-  const encoder = embedded && Encoder.of(embedded.model, undefined)
+  const encoder = embedded && Encoder.of(embedded.model)
   if (encoder) {
     await listener.onStage?.({ name: 'embed' })
     await embedAhead(encoder, parts.all, embedded.columns, { threads: workers, signal, onProgress: (work) => listener.onWork?.(work) })

@@ -5,9 +5,10 @@ import { ConfigError, errorToJSON } from '../../base/errors.ts'
 import { outputNamed } from '../graph/graph.ts'
 import type { Encoded, EncoderReply, EncoderRequest, EncoderSetup } from '../../data/preprocessing/embedding/encoder-thread.ts'
 import { isOfHead } from '../adapt.ts'
+import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import type { TrainedModel } from './trained-model.ts'
 
-const { source, maxTokens, port, sent } = workerData as EncoderSetup
+const { source, maxTokens, isLegacy, port, sent } = workerData as EncoderSetup
 let encoder: TrainedModel | undefined
 
 function send(reply: EncoderReply): void {
@@ -17,9 +18,12 @@ function send(reply: EncoderReply): void {
 }
 
 async function load(): Promise<TrainedModel> {
-  // The import is late, so that the caller gets its errors, such as a missing package.
-  const { loadPretrained } = await import('./load-pretrained.ts')
-  const loaded = await loadPretrained(source, { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) })
+  // The imports are late, so that the caller gets their errors, such as a missing package.
+  const { readPretrained } = await import('../pretrained/read-pretrained.ts')
+  const { TrainedModel } = await import('./trained-model.ts')
+  const options: PretrainedOptions = { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) }
+  const { model, values, table } = await readPretrained(source, options, isLegacy)
+  const loaded = new TrainedModel(model, values, table)
   const got = otherKind(loaded)
   if (got === undefined) return loaded
   const what = `TextEmbedder: ${loaded.table.origin!.name} gives no text embeddings`

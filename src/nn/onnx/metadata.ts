@@ -52,6 +52,8 @@ export interface TextJSON {
   readonly prompt?: string
   /** Whether a long text loses its start instead of its end. */
   readonly keepsEnd?: boolean
+  /** Whether texts are split and cut as in tutti 0.3.0. */
+  readonly isLegacy?: boolean
   /** The column that had the texts in training. */
   readonly column?: string
 }

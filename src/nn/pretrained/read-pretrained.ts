@@ -9,6 +9,7 @@ import type { Origin } from '../onnx/metadata.ts'
 import { architectures } from './architectures/table.ts'
 import { fromOnnx } from './from-onnx.ts'
 import { openModelFolder } from './hub/model-folder.ts'
+import { legacyFolder } from './legacy-folder.ts'
 import { readSettings, type Settings, useOnnx } from './settings.ts'
 import { warnOfUnusedSettings } from './unused-settings.ts'
 import { Weights } from './weights.ts'
@@ -24,9 +25,14 @@ export interface Pretrained extends Weighted {
   readonly table: Built['table'] & { readonly origin: Origin }
 }
 
-/** @param from - `hf:NAME` or a folder @throws {DataError} if a file is missing or damaged, or the architecture is not supported */
-export async function readPretrained(from: string, options: PretrainedOptions): Promise<Pretrained> {
-  const folder = await openModelFolder(from, options)
+/**
+ * @param from - `hf:NAME` or a folder
+ * @param isLegacy - Whether to read a text encoder as tutti 0.3.0 did
+ * @throws {DataError} if a file is missing or damaged, or the architecture is not supported
+ */
+export async function readPretrained(from: string, options: PretrainedOptions, isLegacy = false): Promise<Pretrained> {
+  const whole = await openModelFolder(from, options)
+  const folder = isLegacy ? await legacyFolder(whole) : whole
   const { origin } = folder
   const config = await readSettings(folder, 'config.json')
   if (await folder.file('adapter_config.json')) {

@@ -55,7 +55,7 @@ async function loadListed(from: string, settings: RunSettings, output: Output, c
 
 /** Prints the licence of the encoder. The workflow then finds it in memory. */
 async function loadEncoder(data: Dataset, { model, columns }: Embedded, output: Output): Promise<void> {
-  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, undefined, onProgress))
+  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, {}, onProgress))
   const names = columns.map((at) => namesInFile(data)(tableOf(data).columns[at]!.name))
   output.note(`model ${originText(facts.origin)}`)
   output.note(shownText(`embedding ${names.join(', ')} as ${facts.width} features${names.length > 1 ? ' each' : ''}`))

@@ -10,10 +10,16 @@ import { BackendError, type ErrorJSON, errorFromJSON } from '../../../base/error
 import { processState } from '../../../base/memory/once-a-process.ts'
 import type { Origin } from '../../origin.ts'
 
+/** How an encoder is read. */
+export interface EncoderOptions {
+  readonly maxTokens?: number | undefined
+  /** Whether to compute the embeddings of tutti 0.3.0 (default: false). */
+  readonly isLegacy?: boolean
+}
+
 /** The `workerData` of the thread. */
-export interface EncoderSetup {
+export interface EncoderSetup extends EncoderOptions {
   readonly source: string
-  readonly maxTokens: number | undefined
   readonly port: MessagePort
   /** One counter, which the thread increments after each message. */
   readonly sent: Int32Array
@@ -38,13 +44,13 @@ export class EncoderThread {
   readonly #sent = new Int32Array(new SharedArrayBuffer(4))
   #isOpen = true
 
-  constructor(source: string, maxTokens: number | undefined) {
+  constructor(source: string, options: EncoderOptions) {
     const entry = new URL('../../../nn/inference/encoder-entry.js', import.meta.url)
     if (!existsSync(entry)) throw bundledFault('nn/inference/encoder-entry.js')
     // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
     processState()
     const { port1, port2: port } = new MessageChannel()
-    const workerData: EncoderSetup = { source, maxTokens, port, sent: this.#sent }
+    const workerData: EncoderSetup = { ...options, source, port, sent: this.#sent }
     this.#port = port1
     this.#worker = new Worker(entry, { workerData, transferList: [port], execArgv: [] })
     this.#worker.on('error', () => undefined).unref()

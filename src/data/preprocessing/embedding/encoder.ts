@@ -4,7 +4,7 @@ import { isMainThread } from 'node:worker_threads'
 import type { DataProgress } from '../../read-context.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import type { Origin } from '../../origin.ts'
-import { type Encoded, EncoderThread } from './encoder-thread.ts'
+import { type Encoded, type EncoderOptions, EncoderThread } from './encoder-thread.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
 
 /** Identifies an encoder in a saved model, which does not contain its weights. */
@@ -16,7 +16,12 @@ export interface EncoderFacts {
   readonly width: number
   /** The first values for {@link probeText}. A folder has no commit, so only they show whether it still has the same model. */
   readonly probe: readonly number[]
+  /** The version of the rules by which the encoder is read. Files of tutti 0.3.0 have none. */
+  readonly version?: number
 }
+
+/** Raise this if a model gets other embeddings, and keep the earlier rules for saved files. */
+const version = 2
 
 const probeText = 'A quiet, moving film about 2 old friends.'
 const probeValues = 16
@@ -36,7 +41,7 @@ export class Encoder {
   readonly facts: EncoderFacts
   /** The name that it was opened with, and its exact version. */
   readonly #keys: readonly string[]
-  readonly #maxTokens: number | undefined
+  readonly #options: EncoderOptions
   readonly #vectors = new Map<string, Float32Array>()
   /** The number of distinct texts in each training column. */
   readonly #reserved = new Map<string, number>()
@@ -47,9 +52,9 @@ export class Encoder {
    * Returns the encoder for `hf:NAME` or a folder, and loads it if necessary.
    * @param onProgress - Receives the progress of downloads
    */
-  static of(name: string, maxTokens: number | undefined, onProgress?: (progress: DataProgress) => void): Encoder {
-    const key = keyOf(name, maxTokens)
-    const encoder = [...encoders].find((each) => each.#keys.includes(key)) ?? new Encoder(name, maxTokens, onProgress)
+  static of(name: string, options: EncoderOptions = {}, onProgress?: (progress: DataProgress) => void): Encoder {
+    const key = keyOf(name, options)
+    const encoder = [...encoders].find((each) => each.#keys.includes(key)) ?? new Encoder(name, options, onProgress)
     encoders.delete(encoder)
     encoders.add(encoder)
     for (const oldest of [...encoders].slice(0, -mostEncoders)) {
@@ -59,13 +64,14 @@ export class Encoder {
     return encoder
   }
 
-  private constructor(name: string, maxTokens: number | undefined, onProgress?: (progress: DataProgress) => void) {
+  private constructor(name: string, options: EncoderOptions, onProgress?: (progress: DataProgress) => void) {
     this.#source = name
-    this.#maxTokens = maxTokens
+    this.#options = options
     const { origin, values } = this.#encode([probeText], defaultThreads(), onProgress)
     this.#source = origin.commit === undefined ? resolve(name) : `${origin.name}@${origin.commit}`
-    this.#keys = [name, this.#source].map((each) => keyOf(each, maxTokens))
-    this.facts = { source: this.#source, origin, width: values.length, probe: [...unitLength(values).subarray(0, probeValues)] }
+    this.#keys = [name, this.#source].map((each) => keyOf(each, options))
+    const probe = [...unitLength(values).subarray(0, probeValues)]
+    this.facts = { source: this.#source, origin, width: values.length, probe, ...(!options.isLegacy && { version }) }
   }
 
   /** Makes room to remember all texts of a training column. */
@@ -108,7 +114,7 @@ export class Encoder {
 
   #encode(texts: readonly string[], threads: number, onProgress?: (progress: DataProgress) => void): Encoded {
     if (this.#thread === undefined) closedWithRun({ close: async () => this.release() })
-    this.#thread ??= new EncoderThread(this.#source, this.#maxTokens)
+    this.#thread ??= new EncoderThread(this.#source, this.#options)
     try {
       return this.#thread.encode(texts, threads, onProgress)
     } catch (error) {
@@ -121,9 +127,9 @@ export class Encoder {
 const weightFiles = ['model.safetensors', 'onnx/model.onnx', 'model.onnx']
 
 /** The key of a folder includes the time of its weights, because a script may save another model there. */
-function keyOf(name: string, maxTokens: number | undefined): string {
-  if (name.startsWith('hf:')) return `${name} ${maxTokens}`
-  return `${resolve(name)} ${maxTokens} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
+function keyOf(name: string, { maxTokens, isLegacy = false }: EncoderOptions): string {
+  if (name.startsWith('hf:')) return `${name} ${maxTokens} ${isLegacy}`
+  return `${resolve(name)} ${maxTokens} ${isLegacy} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
 }
 
 function changedMs(path: string): number | undefined {

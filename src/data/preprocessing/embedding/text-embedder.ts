@@ -27,7 +27,7 @@ const embedding: Rule<TextEmbedderOptions, EncoderFacts> = {
   *learn(column, { model = defaultModel, maxTokens }) {
     yield* []
     const { length } = textsOf(kind, column)
-    const encoder = Encoder.of(model, maxTokens)
+    const encoder = Encoder.of(model, { maxTokens })
     encoder.reserve(column.name, length)
     return encoder.facts
   },
@@ -61,7 +61,7 @@ function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: Tex
     new DataError(faultText(`${kind}: the encoder ${what}`, `the model of the fit in ${facts.source}`, got, 'restore it, or fit again'))
   // A folder that was given by a relative path may have moved together with the project.
   if (isLost && !existsSync(model)) throw fault('is missing', 'no such folder')
-  const encoder = Encoder.of(isLost ? model : facts.source, maxTokens)
+  const encoder = Encoder.of(isLost ? model : facts.source, { maxTokens, isLegacy: facts.version === undefined })
   const { width, probe } = encoder.facts
   // Another processor changes only the last digits.
   if (width === facts.width && probe.every((value, at) => Math.abs(value - facts.probe[at]) < 1e-4)) return encoder
