@@ -97,10 +97,19 @@ describe('groups', () => {
 describe('folds that lack a class', () => {
   const estimator = new GaussianNB()
 
-  it('are refused if their models cannot predict the test rows', async () => {
+  it('are replaced by stratified folds if KFold separates the classes', async () => {
     const cv = new KFold({ nSplits: 3 })
-    for (const model of [new CalibratedClassifierCV({ estimator, cv }), new StackingClassifier({ estimators: [['one', estimator]], cv })])
-      await expect(model.fit(x, sorted)).rejects.toThrow("lack the class '0', so 60 of 60 test rows")
+    for (const model of [new CalibratedClassifierCV({ estimator, cv }), new StackingClassifier({ estimators: [['one', estimator]], cv })]) {
+      const { warnings } = await withWarnings(async () => void (await model.fit(x, sorted)))
+      expect(warnings.join()).toContain('stratified folds are used instead')
+      expect(model.score(x, sorted)).toBe(1)
+    }
+  })
+
+  it('are kept with a warning if they separate groups', async () => {
+    const model = new CalibratedClassifierCV({ estimator, cv: new GroupKFold({ nSplits: 3 }) })
+    const { warnings } = await withWarnings(() => model.fit(x, sorted, { groups: sorted }))
+    expect(warnings.join()).toContain('so 60 of 60 test rows cannot be predicted')
   })
 
   it('give a warning for a class with one row', async () => {

@@ -9,6 +9,7 @@ import type { Member } from '../meta-estimator.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { warn } from '../../data/metrics/warn.ts'
 import { unseenClasses } from '../model-selection/fold-classes.ts'
+import { KFold } from '../model-selection/folds.ts'
 import type { GroupedFitOptions } from '../model-selection/groups.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { ask, fitMember, type Method } from './members.ts'
@@ -29,14 +30,25 @@ const mostUnseen = 0.25
 
 /**
  * @param data - Rows with their target in memory
- * @throws {ConfigError} if there are too few rows, the weights are invalid, or the folds separate the classes
+ * @throws {ConfigError} if there are too few rows, or the weights are invalid
  */
 export function foldsOf(who: string, cv: Splitting, data: Dataset, { sampleWeight: weights, groups }: GroupedFitOptions): Folds {
   if (weights !== undefined) requireWeights(who, weights, data.rows)
   const folds = splitRows(who, cv, data, groups)
-  const unseen = data.classes && unseenClasses(who, { labels: data.target!.values, names: data.classes, weights }, folds)
-  if (unseen && unseen.share > mostUnseen) throw new ConfigError(unseen.message, { option: 'cv' })
-  if (unseen) warn(unseen.message)
+  const classes = { labels: data.target!.values, names: data.classes, weights }
+  const unseen = data.classes && unseenClasses(who, classes, folds)
+  if (!unseen) return folds
+  // Other splitters may keep groups or times apart, which stratified folds would mix.
+  if (unseen.share > mostUnseen && cv.constructor === KFold) {
+    const stratified = rowsOfFolds(stratifiedFolds([...rowsBy<number>(classes.labels).values()], folds.length), folds.length)
+    const remaining = unseenClasses(who, classes, stratified)
+    if ((remaining?.share ?? 0) < unseen.share) {
+      warn(`${who}: KFold leaves a class out of the training rows of a fold, so stratified folds are used instead (use StratifiedKFold)`)
+      if (remaining) warn(remaining.message)
+      return stratified
+    }
+  }
+  warn(unseen.message)
   return folds
 }
 
