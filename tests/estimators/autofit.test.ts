@@ -49,6 +49,7 @@ describe('autofit', () => {
   it('ranks the models above a baseline, and averages them if that is better', { timeout: 60_000 }, async () => {
     const seen: (number | undefined)[] = []
     const best = await autofit(ofValues(), { ...few, onProgress: ({ best }) => seen.push(best) })
+    expect(seen).not.toContain(best.leaderboard.find(({ kind }) => kind === 'baseline')!.score)
     const { leaderboard } = best
     expect(best.metric).toEqual({ name: 'RMSE', better: 'lower' })
     expect(leaderboard[0]).toMatchObject({ kind: 'ensemble', isChosen: true })

@@ -39,7 +39,7 @@ const costs: Readonly<Record<string, (size: FitSize) => FitCost>> = {
   'hist-gradient-boosting'({ rows, width, filled, outputs }) {
     const trees = 100 * (outputs > 2 ? outputs : 1)
     const leaves = rows < 1000 ? 8 : 31
-    return { seconds: trees * (rows * (2e-8 + 2e-9 * filled) + 3e-7 * width * leaves), bytes: 16 * rows * outputs + 2e3 * width * leaves }
+    return { seconds: trees * (rows * (4e-8 + 2e-9 * filled) + 3e-7 * width * leaves), bytes: 16 * rows * outputs + 2e3 * width * leaves }
   },
   'logistic-regression': linear,
   ridge: linear,

@@ -90,14 +90,13 @@ class ModelSearch implements Searcher {
   }
 
   get bestScore(): number | undefined {
-    const best = byLoss(this.#complete).at(0)
-    return best && signed(this.#setup.metric, best.score!)
+    return this.#hasModel ? signed(this.#setup.metric, byLoss(this.#complete)[0].score!) : undefined
   }
 
   next(seconds: number): SearchTrial | undefined {
     const left = this.#secondsLeft(seconds)
     // Without a scored model, the defaults of all families are still tried, even if the time is over.
-    const hasModel = this.#complete.some(({ kind }) => kind !== 'baseline')
+    const hasModel = this.#hasModel
     if (left <= 0 && hasModel) return undefined
     const limit = hasModel && this.#setup.seconds !== undefined ? { limitSeconds: Math.min(left, 1.5 * this.#longestTrial) } : {}
     const unfinished = this.#entries.find(({ asked, wanted, problem }) => asked < wanted && problem === undefined)
@@ -151,6 +150,11 @@ class ModelSearch implements Searcher {
 
   get #complete(): Entry[] {
     return this.#entries.filter(isComplete)
+  }
+
+  /** Whether an entry other than the baseline has all folds. */
+  get #hasModel(): boolean {
+    return this.#complete.some(({ kind }) => kind !== 'baseline')
   }
 
   /** The most time for one trial, in seconds. */

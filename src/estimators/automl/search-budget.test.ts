@@ -8,11 +8,23 @@ function budget([rows, width, classes]: readonly [number, number, number], limit
   const estimators = ['hist-gradient-boosting', 'logistic-regression', 'random-forest']
   const request = { train, refitRows: [rows], estimators, areNamed: false, workers: 2, seconds: 60, memoryBytes: 8e9, ...limits }
   const notes: string[] = []
-  return { ...budgetOf(request, (text) => notes.push(text)), notes }
+  return { ...budgetOf({ hasOwnLimit: true, ...request }, (text) => notes.push(text)), notes }
 }
 
 it('does not restrict an ordinary table', () => {
   expect(budget([1000, 10, 3], { seconds: 0.01, memoryBytes: undefined })).toEqual({ notes: [] })
+})
+
+it('leaves out boosting with few classes only if it clearly exceeds a limit of the user', () => {
+  const of = (limits: Partial<BudgetRequest>) =>
+    budget([3000, 2, 30], { refitRows: [24_000, 30_000], workers: 1, memoryBytes: undefined, ...limits })
+  expect(of({ seconds: 3 })).toMatchObject({ estimators: ['logistic-regression'], maxFolds: 3, notes: [] })
+  expect(of({ seconds: 8 })).toEqual({ notes: [] })
+  expect(of({ refitRows: [1e7], hasOwnLimit: false })).toEqual({ notes: [] })
+  expect(of({ refitRows: [1e7], seconds: 3 })).toMatchObject({
+    estimators: ['logistic-regression'],
+    notes: [expect.stringContaining('cannot keep')],
+  })
 })
 
 it('tries cheap estimators first, and leaves out slow ones', () => {

@@ -32,6 +32,8 @@ export interface BudgetRequest {
   readonly workers: number
   /** Infinite without a limit. */
   readonly seconds: number
+  /** Whether the user has set that limit. */
+  readonly hasOwnLimit: boolean
   readonly memoryBytes: number | undefined
 }
 
@@ -44,6 +46,8 @@ const fewest = { folds: 3, testRows: 150, trials: 20, trialRows: 2500 } as const
 const idleBytes = 250e6
 /** An estimator may need this fraction of the time for its first trials and its final fits. */
 const timeShare = 0.5
+/** With few classes and columns, an estimator is left out only if it exceeds the limit by this factor and by these seconds. */
+const clearlyOver = { factor: 1.5, seconds: 2 } as const
 /** The costs are rough, so a search is refused only if it would exceed its limit by this factor and by these seconds. */
 const hopeless = { factor: 5, seconds: 15 } as const
 /** This classifier needs only one pass over the rows. It joins the default estimators if some of them are left out. */
@@ -57,21 +61,25 @@ const cheapClassifier = 'gaussian-nb'
 export function budgetOf(request: BudgetRequest, note: (text: string) => void): SearchBudget {
   const { train, estimators, areNamed, seconds, memoryBytes, workers } = request
   const isBroadTable = isBroad(train)
-  if (!isBroadTable && memoryBytes === undefined) return {}
+  const needs = estimators.map((id) => needOf(id, request))
+  const mostSeconds = isBroadTable ? timeShare * seconds : ordinarySeconds(needs, request, note)
+  const isSlow = (need: Need): boolean => need.seconds > mostSeconds
+  const limitsMemory = isBroadTable || memoryBytes !== undefined
+  if (!limitsMemory && !needs.some(isSlow)) return {}
   const limitBytes = memoryBytes ?? machineMemory().freeBytes
   const roomBytes = Math.max(limitBytes - idleBytes, limitBytes / 4)
   const problemOf = (need: Need): string | undefined => {
-    if (workers * need.bytes > roomBytes) return `too large for the memory (about ${formatBytes(need.bytes)} for each worker)`
-    // With few classes and columns, the search measures the time on samples instead.
-    if (isBroadTable && need.seconds > timeShare * seconds) return `too slow for the time limit (about ${formatSeconds(need.seconds)})`
+    if (limitsMemory && workers * need.bytes > roomBytes)
+      return `too large for the memory (about ${formatBytes(need.bytes)} for each worker)`
+    if (isSlow(need)) return `too slow for the time limit (about ${formatSeconds(need.seconds)})`
     return undefined
   }
-  const needs = estimators.map((id) => needOf(id, request))
-  const isTight = needs.some(problemOf)
+  // Only the trials of the first estimator have no deadline, so an ordinary table keeps its order and folds unless that one is too slow.
+  const isTight = isBroadTable ? needs.some(problemOf) : isSlow(needs[0])
   if (isTight && isBroadTable && !areNamed && train.classes) needs.push(needOf(cheapClassifier, request))
   // Estimators that are almost as cheap as the cheapest keep their order, because the better ones come first.
   const cheap = 1.2 * Math.min(...needs.map((need) => need.seconds))
-  if (isBroadTable && Number.isFinite(seconds)) needs.sort((a, b) => Math.max(cheap, a.seconds) - Math.max(cheap, b.seconds))
+  if ((isBroadTable || isTight) && Number.isFinite(seconds)) needs.sort((a, b) => Math.max(cheap, a.seconds) - Math.max(cheap, b.seconds))
   const kept = needs.filter((need) => problemOf(need) === undefined)
   // Such rows may be read from the disk in passes, and each run checks its own memory.
   if (kept.length === 0 && !isBroadTable) return {}
@@ -80,12 +88,26 @@ export function budgetOf(request: BudgetRequest, note: (text: string) => void): 
     estimators: kept.map(({ id }) => id),
     skipped: needs.filter((need) => !kept.includes(need)).map((need) => ({ name: need.id, reason: problemOf(need)! })),
   }
+  if (!limitsMemory && !isTight) return chosen
   const outputs = train.classes?.length ?? 1
   const numScores = Math.max(scores.least, Math.min(scores.most, scores.perSecond * seconds, scores.perByte * roomBytes))
   const maxTestRows = Math.max(fewest.testRows, Math.floor(numScores / outputs))
   // A score takes 8 bytes, including its copy in the journal. All of them may take a quarter of the memory.
   const maxTrials = Math.max(fewest.trials, Math.floor(roomBytes / 4 / (8 * outputs * Math.min(train.rows, maxTestRows))))
-  return { ...chosen, maxTestRows, maxTrials, ...(isTight && isBroadTable && { maxFolds: fewest.folds }) }
+  return { ...chosen, maxTestRows, maxTrials, ...(isTight && { maxFolds: fewest.folds }) }
+}
+
+/** The most time that an estimator may need on a table with few classes and columns. Such a search is never refused. */
+function ordinarySeconds(needs: readonly Need[], { seconds, hasOwnLimit }: BudgetRequest, note: (text: string) => void): number {
+  if (!hasOwnLimit) return Number.POSITIVE_INFINITY
+  const most = Math.max(clearlyOver.factor * seconds, seconds + clearlyOver.seconds)
+  const least = Math.min(...needs.map((need) => need.seconds))
+  if (least > most) {
+    const [expected, got] = [`at most ${formatSeconds(seconds)}`, `a need of about ${formatSeconds(least)}`]
+    note(faultText('minutes: the search cannot keep the time limit', expected, got, 'raise --minutes, or use fewer rows'))
+  }
+  // Leaving out an estimator that is almost as cheap as the cheapest would save little.
+  return Math.max(most, clearlyOver.factor * least)
 }
 
 /** A run counts the memory of its rows, but a model with many classes or columns may need far more. Returns a warning in that case. */

@@ -112,6 +112,7 @@ export function planSearch(parts: HeldOut, options: SearchOptions & SpreadOption
     areNamed: options.estimators !== undefined,
     workers: Math.min(searchWorkers(options), availableCores()),
     seconds: 60 * (limitsOf(options).minutes ?? Number.POSITIVE_INFINITY),
+    hasOwnLimit: options.minutes !== undefined,
     memoryBytes: memoryOf(options),
   }
   return { positive: positiveClass(parts.all, options.positive), ...budgetOf(request, note) }

@@ -96,7 +96,7 @@ export class FitDisplay implements WorkflowListener, Disposable {
     const title = `search ×${searchWorkers(this.#options)}`
     this.#progress ??= createProgress(this.#context.output, { title, total, unit: isTimed ? 's' : 'fits' })
     const name = positive === undefined ? metric : `${metric} of '${shownText(positive)}'`
-    const score = best === undefined ? '' : `best ${name} ${formatMetric(metric, best)}`
+    const score = best === undefined ? 'no model has all folds yet' : `best ${name} ${formatMetric(metric, best)}`
     this.#progress.update(isTimed ? Math.min(total, Math.floor(seconds)) : fits, isTimed ? `${formatCount(fits)} fits, ${score}` : score)
   }
 
