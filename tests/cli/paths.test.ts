@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import {
   chmodSync,
   closeSync,
@@ -15,10 +16,12 @@ import {
 import { dirname, join } from 'node:path'
 import { inspect } from 'node:util'
 import type { Command } from 'commander'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createProgram } from '../../dist/cli/program.js'
 import { compare } from '../../dist/experiments/compare/compare.js'
 import * as library from '../../dist/index.js'
+import { hasMpi } from '../contracts/built.ts'
+import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -130,9 +133,31 @@ it('replaces an earlier output in the run folder without a copy, and keeps it pr
 it("keeps the user's files in a new run folder", async () => {
   write('own/config.json', '{"port":80}')
   write('own/summary.json', '[1]')
+  const others = ['fit.json', 'checkpoint/step-5.safetensors']
+  for (const name of others) write(`own/${name}`, 'mine')
   expect((await fitInto(join(home, 'own'))).exitCode).toBe(0)
   const [earlier] = readdirSync(join(home, 'own/earlier'))
   expect(['config', 'summary'].map((name) => read(`own/earlier/${earlier}/${name}.json`))).toEqual(['{"port":80}', '[1]'])
+  expect(others.map((name) => read(`own/earlier/${earlier}/${name}`))).toEqual(['mine', 'mine'])
+})
+
+it("keeps the user's report in the folder of a comparison", slow, async () => {
+  const out = dirname(write('compared/report.html', 'mine'))
+  await tutti('compare', '--workloads', 'ols/linear', '--rows', '1k', '--workers', '1', '--fabrics', 'virtual', '--out', out)
+  expect(read(`compared/earlier/${readdirSync(join(out, 'earlier'))[0]}/report.html`)).toBe('mine')
+})
+
+it.runIf(hasMpi())('leaves no file after SIGTERM during an explanation on MPI', slow, async () => {
+  const many = write('stopped/many.csv', `a,b\n${'1,2\n'.repeat(200_000)}`)
+  const flags = ['-o', join(home, 'stopped/why.csv'), '--method', 'shapley', '--fabric', 'mpi', '--workers', '2']
+  const child = spawn(process.execPath, ['dist/cli/main.js', 'explain', run, many, ...flags])
+  const ended = once(child, 'exit')
+  onTestFinished(() => void child.kill())
+  // Its only child is mpirun.
+  await expect.poll(() => spawnSync('pgrep', ['-P', String(child.pid)]).status, { timeout: 60_000, interval: 200 }).toBe(0)
+  child.kill('SIGTERM')
+  expect((await ended)[0]).toBe(130)
+  expect(readdirSync(dirname(many))).toEqual(['many.csv'])
 })
 
 it('counts the kept cells that it changes, and changes none with --exact', async () => {

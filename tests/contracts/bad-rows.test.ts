@@ -87,3 +87,8 @@ it('warns if no row has a key', async () => {
   await model.predictRows({ age: 23 })
   expect(String(await warning)).toContain('no row has length, which counts as a missing value')
 })
+
+it('takes a key with another letter for another column', async () => {
+  const model = await pipeline()
+  expect(await model.predictRows({ ago: 3, length: 2 })).toEqual(await model.predictRows({ age: null, length: 2 }))
+})

@@ -18,5 +18,5 @@ it('self-training passes the groups of the labelled rows to its classifier', asy
     x.map((_, i) => (i < 24 ? i % 2 : -1)),
     how,
   )
-  expect([...(await model.predict([[1], [11]]))]).toEqual([0, 1])
+  expect([...model.predict([[1], [11]])]).toEqual([0, 1])
 })

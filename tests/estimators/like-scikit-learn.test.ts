@@ -33,9 +33,9 @@ it('weights the scores of clusters', async () => {
   expect(mixture.score([[0], [9]], undefined, { sampleWeight: [2, 1] })).toBeCloseTo(mixture.score([[0], [0], [9]]), 12)
 })
 
-it('rejects weights that would be lost', async () => {
+it('applies or rejects weights that would be lost', async () => {
   const model = await new LogisticRegression({ classWeight: 'balanced' }).fit(x, y)
-  expect(() => model.score(x, y, sampleWeight as never)).toThrow('expected { sampleWeight }')
+  expect(model.score(x, y, sampleWeight as never)).toBe(model.score(x, y, { sampleWeight }))
   await expect(model.fit(x, y, { sampleWeight: [1, 2] })).rejects.toThrow('expected 5 weights')
   await expect(new LogisticRegression({ classWeight: true as never }).fit(x, y)).rejects.toThrow('invalid classWeight')
 })

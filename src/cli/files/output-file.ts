@@ -6,7 +6,7 @@ import { isSameFile } from '../../base/files/local-path.ts'
 import { beforeReplacing, requireWritable } from '../../base/files/replace-file.ts'
 import { unusedPath } from '../../base/files/unused-path.ts'
 import { isFolder, partFiles } from '../../data/files/part-files.ts'
-import { isPretrained } from '../../engine/records/find-model.ts'
+import { findModelToUse, isPretrained } from '../../engine/records/find-model.ts'
 import { runFileNames } from '../../engine/records/run-folder.ts'
 import type { Output } from '../terminal/output.ts'
 
@@ -36,7 +36,7 @@ export function guardOutputFile(target: string, output: Output, files: CommandFi
     throw new ConfigError(`${command}: the run itself writes ${target} — expected another name for --output`)
   const isTarget = (file: string | number): boolean => isSameFile(file, target)
   if (!existsSync(target) || ![standardInput, ...inputs, ...inputs.flatMap(filesWithin)].some(isTarget)) return undefined
-  const named = inputs.filter((input) => !replaceable.includes(input)).flatMap((input) => [input, modelOfRun(input)])
+  const named = inputs.filter((input) => !replaceable.includes(input)).flatMap((input) => [input, ...modelsOf(input)])
   if (writesInPlace || named.some(isTarget))
     throw new ConfigError(`${command}: ${target} is the file that is read — expected another one for the output, got the same`)
   return beforeReplacing(target, () => {
@@ -51,15 +51,16 @@ export function guardOutputFile(target: string, output: Output, files: CommandFi
 const filesOfRun = (dir: string): string[] => runFileNames.map((name) => resolve(dir, name))
 
 /** The model that commands read if they get this folder. */
-function modelOfRun(dir: string): string {
-  const onnx = join(dir, 'model.onnx')
-  return existsSync(onnx) && !isPretrained(dir) ? onnx : join(dir, 'model.safetensors')
+function modelsOf(dir: string): string[] {
+  const found = ['model.onnx', 'model.safetensors'].map((name) => join(dir, name)).filter((file) => existsSync(file))
+  if (found.length < 2) return found
+  return [isPretrained(dir) ? found[1]! : findModelToUse('out', dir)]
 }
 
 /** The files of a pretrained model, of a run, or of a table in parts. */
 function filesWithin(input: string): readonly string[] {
   if (isFolder(input) && isPretrained(input)) return readdirSync(input).map((name) => join(input, name))
-  if (existsSync(modelOfRun(input))) return filesOfRun(input)
+  if (modelsOf(input).length > 0) return filesOfRun(input)
   try {
     return partFiles(input) ?? []
   } catch (error) {

@@ -13,6 +13,8 @@ export function checkOptions(who: string, given: object, known: KnownOptions = c
   if (Array.isArray(given) || ArrayBuffer.isView(given))
     throw new ConfigError(`${who}: the options cannot be read — expected { ${Object.keys(known).join(', ')} }, got a list`)
   for (const [name, value] of Object.entries(given)) {
+    if (name === 'average' && value === null)
+      warn(`${who}: average: null gives the default average (for the score of each class, call precisionRecallFscoreSupport)`)
     // The `score` of an asynchronous estimator passes its signal on with the weights.
     if (value === undefined || value === null || name === 'signal') continue
     try {

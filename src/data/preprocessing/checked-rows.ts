@@ -39,7 +39,10 @@ export function checkedRows<Rows>(rows: Rows, like: Like): Rows {
     } else for (const [name, cell] of Object.entries(cells)) requireCell(cell, row, name)
   }
   if (!absent?.length) return rows
-  warn(shownText(`predict: no row has ${listed(absent)}, which counts as a missing value (write null to avoid this warning)`))
+  const unknown = Object.keys(rows[0] as Row).filter((key) => !namesOf(columns).has(key.normalize()))
+  const similar = nearestName(absent[0], unknown)
+  const fix = `${similar === undefined ? '' : `rename ${similar} if it is ${absent[0]}, or `}write null to avoid this warning`
+  warn(shownText(`predict: no row has ${listed(absent)}, which counts as a missing value (${fix})`))
   // A table has a column if any of its rows has the key.
   return [{ ...(rows[0] as Row), ...Object.fromEntries(absent.map((name) => [name, null])) }, ...(rows as TableRows[]).slice(1)] as Rows
 }
@@ -79,10 +82,11 @@ function absentKeys(cells: Row, row: number, columns: readonly ColumnInfo[], nee
   return absent
 }
 
-/** Other digits or a longer name, as in `q2` for `q1` or `userId` for `user`, mean another column. */
+/** Other digits, other letters or a longer name mean another column: `q2` for `q1`, `weight` for `height`, or `userId` for `user`. */
 function isMisspelled(key: string, name: string): boolean {
   const [a, b] = [key, name].map((text) => text.toLowerCase().replaceAll(/[\s_-]/g, ''))
   if (a === b) return true
+  if (a.length === b.length && [...a].sort().join() !== [...b].sort().join()) return false
   return a.replaceAll(/\D/g, '') === b.replaceAll(/\D/g, '') && Math.abs(a.length - b.length) < 2 && nearestName(a, [b]) !== undefined
 }
 

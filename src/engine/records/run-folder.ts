@@ -81,7 +81,8 @@ export class RunFolder {
    */
   clear(how: 'keep' | 'remove'): void {
     const isThere = (name: string): boolean => existsSync(join(this.dir, name))
-    if (isThere(files.config) ? hasForeignConfig(this.dir) : how === 'keep') this.#keepForeign()
+    if (isThere(files.config) ? hasForeignConfig(this.dir) : how === 'keep')
+      this.keepForeign([...Object.values(files), ...learned, ...this.#foreignCompanions()])
     if (!isThere(files.config)) return
     const models = learned.filter(isThere)
     const others = [...Object.values(files), ...companions].filter(isThere)
@@ -100,14 +101,22 @@ export class RunFolder {
     if (models.length > 0) this.#setAside(models)
   }
 
-  /** A folder without a record may have files of the user with the names that a run writes. */
-  #keepForeign(): void {
-    const names = [...Object.values(files), ...learned].filter((name) => {
+  /** A run that was killed before its first step leaves its own companions. A fit may write its file before its run begins. */
+  #foreignCompanions(): readonly string[] {
+    if (existsSync(join(this.dir, files.metrics))) return []
+    const fit = join(this.dir, 'fit.json')
+    const state = existsSync(fit) ? objectIn(readFileSync(fit, 'utf8')) : undefined
+    return companions.filter((name) => name !== 'fit.json' || !(state?.['flags'] ?? state?.['script']))
+  }
+
+  /** Moves files of the user that have the names of results to `earlier/`, with a warning. */
+  keepForeign(written: readonly string[]): void {
+    const names = written.filter((name) => {
       const found = statSync(join(this.dir, name), { throwIfNoEntry: false })
-      return found?.isFile() && found.size > 0
+      return found?.isDirectory() ? name === 'checkpoint' && readdirSync(join(this.dir, name)).length > 0 : (found?.size ?? 0) > 0
     })
     if (names.length > 0)
-      process.emitWarning(`out: ${names.join(', ')} belonged to no run, and moved to ${this.#setAside(names)}`, 'TuttiWarning')
+      process.emitWarning(`out: ${names.join(', ')} would be overwritten, and moved to ${this.#setAside(names)}`, 'TuttiWarning')
   }
 
   /** The first of the files gives the time for the name of the new folder. @returns that folder */

@@ -19,7 +19,7 @@ export interface WorkOptions
   /** Aborts the computation. */
   readonly signal?: AbortSignal
   /** Called after each step, which is one column or some rows. */
-  readonly onProgress?: (event: { readonly done: number; readonly total: number }) => void
+  readonly onProgress?: (event: { readonly done: number; readonly total: number }) => unknown
 }
 
 /** The rules of {@link WorkOptions}. */

@@ -15,7 +15,10 @@ export function brokerAddress(url: string): string {
 }
 
 /** Removes the user and the password from any address in a text, such as an argument of a command. */
-export const withoutLogin = (text: string): string => withoutSecrets(text.replace(/(amqps?:\/*).*@/is, '$1'))
+export function withoutLogin(text: string): string {
+  const plain = text.replace(/(amqps?:\/*).*@/is, '$1')
+  return plain.includes('://') ? withoutSecrets(plain) : plain
+}
 
 /** The options of a system as they may be saved. */
 export function withoutLogins(options: Readonly<Record<string, unknown>>): Record<string, unknown> {

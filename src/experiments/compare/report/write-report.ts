@@ -2,6 +2,8 @@ import { existsSync, statSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { requireLocalPath } from '../../../base/files/local-path.ts'
+import { RunFolder } from '../../../engine/records/run-folder.ts'
 import { ConfigError, StorageError } from '../../../base/errors.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { writeError } from '../../../base/files/replace-file.ts'
@@ -78,11 +80,13 @@ export function buildReport(
  * @throws {StorageError} if the disk is full
  */
 export async function writeReport(records: readonly RunRecord[], options: WriteReportOptions): Promise<WrittenReport> {
+  requireLocalPath('report', options.out)
   const { html, results } = buildReport(records, await readScript(options.clientScript), { ...options, folder: options.out })
   const reportPath = join(options.out, 'report.html')
   const resultsPath = join(options.out, 'results.json')
   try {
     await mkdir(options.out, { recursive: true })
+    if (!existsSync(reportPath) || !existsSync(resultsPath)) new RunFolder(options.out).keepForeign(['report.html', 'results.json'])
     await writeFile(reportPath, html)
     await writeFile(resultsPath, `${JSON.stringify(results, null, 2)}\n`)
   } catch (error) {
