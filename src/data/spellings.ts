@@ -18,6 +18,13 @@ export function findSpelling(word: string, has: (word: string) => boolean): stri
   return spellingsOf(word).find(has)
 }
 
+/** Like {@link findSpelling}, but then also tries the text without outer spaces, and a boolean for 0 or 1, as the readers do. */
+export function findCategory(word: string, has: (word: string) => boolean): string | undefined {
+  const trimmed = word.trim()
+  const found = findSpelling(word, has) ?? (trimmed === word ? undefined : findSpelling(trimmed, has))
+  return found ?? truths[flagOf(trimmed) ?? -1]?.find(has)
+}
+
 /** Like {@link truthOf}, but also for the numbers 0 and 1. */
 export function flagOf(word: string): number | undefined {
   return truthOf(word) ?? (/^[01](\.0+)?$/.test(word) ? Number(word) : undefined)

@@ -8,7 +8,8 @@ import { requireNumbers } from '../data/require-numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { BackendError, DataError, ShapeError } from '../base/errors.ts'
 import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metadata.ts'
-import { type ColumnInfo, matchColumns, type TableRows, tableOf } from '../data/preprocessing/table.ts'
+import { matchedTable } from '../data/preprocessing/matched-table.ts'
+import type { ColumnInfo, TableRows } from '../data/preprocessing/table.ts'
 import type { messages } from '../base/files/onnx-proto.ts'
 import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
 import { classNames } from './class-names.ts'
@@ -69,6 +70,8 @@ export class OnnxModel {
   readonly #givesPositions: boolean
   readonly #outputs: readonly string[]
   readonly #checks: readonly OnnxCheck[]
+  /** The columns with the categories that the graph knows. */
+  readonly #known: readonly ColumnInfo[]
   #columns: readonly ColumnInfo[] | undefined
   #session: Promise<InferenceSession> | undefined
 
@@ -87,6 +90,8 @@ export class OnnxModel {
       const { input: _, ...known } = columns.find((column) => inputOf(column) === input) ?? { name: input! }
       return { ...known, width: Number(width?.dimValue ?? 1) || 1, holdsWords: this.#elements[at] === textKind }
     })
+    const categories = model.producerName === 'tutti' ? categoriesOf(graph) : undefined
+    this.#known = this.columns.map((column, at) => (column.words ? { ...column, words: categories?.get(this.#names[at]) ?? [] } : column))
     this.takesColumns =
       inputs.length > 1 ||
       inputs.every(({ name: input }) => columns.some((column) => inputOf(column) === input)) ||
@@ -250,15 +255,15 @@ export class OnnxModel {
       return { [this.#names[0]]: this.#numbers(0, values, [data.rows, only.width]) }
     }
     // The columns of a dataset without names are matched by position.
-    const like = { columns: this.columns, isNamed: true }
-    const table = tableOf(isDataset(given) ? changeDataset(given, { test: undefined }) : checkedRows(given as TableRows, like))
-    const matched = matchColumns(table, like)
-    const shape = [table.rows, 1]
+    const like = { columns: this.#known, isNamed: true }
+    const rows = isDataset(given) ? changeDataset(given, { test: undefined }) : checkedRows(given as TableRows, like)
+    const matched = matchedTable(rows, like)
+    const shape = [matched.rows, 1]
     const names = this.inputs.map(({ name }) => name)
     return Object.fromEntries(
       this.inputs.map(({ holdsWords }, at) => {
         const name = this.#names[at]
-        const values = matched.read(at, 0, table.rows)
+        const values = matched.read(at, 0, matched.rows)
         const { words = [] } = matched.columns[at]
         if (holdsWords) return [name, { type: 'string', values: Array.from(values, (code) => words[code] ?? ''), shape }]
         requireNumbers(what, values, 1, { missing: true, large: this.#elements[at] !== floatKind, names }, { column: at })
@@ -281,6 +286,18 @@ const unreadable = (path: string, got: string, cause: unknown): DataError =>
   new DataError(`onnx: cannot read ${path} — expected an ONNX file, got ${got}`, { path }, cause)
 
 const inputOf = ({ name, input = name }: ColumnJSON): string => input
+
+/** The categories of each input, as `lowerPreparation` writes them. Texts with the code NaN mark missing values. */
+function categoriesOf(graph: messages.IGraphProto): ReadonlyMap<string, readonly string[]> {
+  const categories = new Map<string, readonly string[]>()
+  for (const { opType, input, attribute } of graph.node ?? []) {
+    if (opType !== 'LabelEncoder') continue
+    const [keys, codes] = ['keys_strings', 'values_floats'].map((key) => attribute?.find(({ name }) => name === key))
+    const words = (keys?.strings ?? []).filter((_, at) => !Number.isNaN(codes?.floats?.[at])).map((bytes) => Buffer.from(bytes).toString())
+    categories.set(input![0], words)
+  }
+  return categories
+}
 
 /** Removes `ZipMap` nodes, so that the probabilities are a tensor. A map output cannot be read as numbers. */
 function withoutMaps(graph: messages.IGraphProto): void {

@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { slow } from '../slow.ts'
 import { runCommand } from './start-command.ts'
 
 let home: string
@@ -42,6 +43,17 @@ describe('a user’s table', () => {
     expect(stdout.match(/^(column \d|target)/gm)).toEqual(['column 0', 'column 2', 'target'])
     const fit = ['fit', '--estimator', 'ridge', '--data', file, '--target', '0', '--task', 'values', '--out', join(home, 'unnamed')]
     expect((await runCommand(fit)).stdout).toMatch(/^column 2 +\d/m)
+  })
+
+  it('run partitions the rows by a text column', slow, async () => {
+    const file = join(home, 'regions.csv')
+    const rows = Array.from({ length: 300 }, (_, i) => `${i % 7},${['north', 'south', 'west'][i % 3]},${i % 2 ? 'yes' : 'no'}\n`)
+    await writeFile(file, `age,region,ill\n${rows.join('')}`)
+    const flags = '--model mlp:4 --steps 2 --system fl-fedavg --partition by-group:region'.split(' ')
+    const run = (clients: number) =>
+      runCommand(['run', '--data', file, ...flags, '--set', `clients=${clients}`, '--out', join(home, `clients-${clients}`)])
+    expect(await run(3)).toMatchObject({ exitCode: 0 })
+    expect((await run(4)).stderr).toContain('too few groups — expected at least 4, got 3')
   })
 
   it('run trains on it, and predict accepts its raw rows', async () => {

@@ -53,11 +53,15 @@ export async function currentParts(path: string): Promise<readonly string[] | un
 /** Of several paths to one file, this keeps the most direct one, so that a link such as `latest` does not change the order of the rows. */
 function distinctFiles(files: readonly string[]): readonly string[] {
   const linksIn = (path: string): number => (dirname(path) === path ? 0 : Number(lstatSync(path).isSymbolicLink()) + linksIn(dirname(path)))
+  // Hard links differ only in their names.
+  const detours = (path: string): number => linksIn(path) + path.split(/latest|current|newest/i).length
   const byTarget = new Map<string, string>()
   for (const file of files) {
-    const target = realpathSync.native(file)
+    const { dev, ino, nlink } = statSync(file, { bigint: true })
+    // Some network file systems have no unique inode numbers.
+    const target = nlink > 1n && ino > 0n ? `${dev}:${ino}` : realpathSync.native(file)
     const other = byTarget.get(target)
-    if (other === undefined || (linksIn(other) - linksIn(file) || extname(file).length - extname(other).length) > 0)
+    if (other === undefined || (detours(other) - detours(file) || extname(file).length - extname(other).length) > 0)
       byTarget.set(target, file)
   }
   return [...byTarget.values()]
@@ -65,13 +69,17 @@ function distinctFiles(files: readonly string[]): readonly string[] {
 
 const trainWord = /^train(ing)?(set|data)?$/i
 const testWord = /^(test(ing)?|val(id(ation|ate)?)?|dev|eval(uation)?|holdout|heldout)(set|data)?$/i
+const clearTestWord = /(?<![a-z])(test|valid(ation)?)(?![a-z])/i
+/** A folder such as `dept=dev`, whose key is not a name for a split. */
+const otherKey = /(?<![^/\\])(?![^/\\=]*(split|set|fold|part|stage|phase))[^/\\=]+=[^/\\]*[/\\]/gi
+
+const has = (word: RegExp, name: string): boolean => name.split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/).some((each) => word.test(each))
 
 /** Names a file of training rows and one of test or validation rows, if there are both. */
 export function trainAndTest(files: readonly string[]): string | undefined {
   let common = dirname(files[0] ?? '')
   while (common !== dirname(common) && !files.every((file) => file.startsWith(`${common}${sep}`))) common = dirname(common)
   const names = files.map((file) => relative(common, file))
-  const has = (word: RegExp, name: string): boolean => name.split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/).some((each) => word.test(each))
   const train = names.find((name) => has(trainWord, name))
   const test = train && names.find((name) => has(testWord, name) && !has(trainWord, name))
   return test && `${train} and ${test}`
@@ -81,6 +89,10 @@ export function trainAndTest(files: readonly string[]): string | undefined {
 function refuseTestRows(path: string, files: readonly string[]): void {
   const got = trainAndTest(files)
   if (got === undefined) return
+  // Words such as `dev` and `training` have other meanings too. In doubt, the reader joins the files and adds a note.
+  const names = files.map((file) => relative(path, file))
+  const areSplits = names.map((name) => name.replaceAll(otherKey, '')).every((name) => has(trainWord, name) || has(testWord, name))
+  if (!areSplits && !names.some((name) => clearTestWord.test(name))) return
   const mend = 'name the training file, or a pattern for the files to join'
   throw fileFault({
     area: 'data',

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { matchedTable } from './matched-table.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from './table.ts'
@@ -41,4 +43,26 @@ test.each([
     const expected = outcome(() => matchColumns(tableOf(rows), like, needed), needed)
     expect(outcome(() => matchedTable(rows, like, needed), needed)).toEqual(expected)
   }
+})
+
+function valuesOf(column: ColumnInfo, given: readonly unknown[]): number[] {
+  const rows = given.map((cell) => ({ [column.name]: cell }))
+  return [...matchedTable(rows, { columns: [column], isNamed: true }).read(0, 0, rows.length)]
+}
+
+test.each([
+  [{ words: ['a', 'a ', 'b', ' c'] }, ['a ', ' a', ' b\t', 'c', ' NA', ' ', 'd'], [1, 0, 2, 3, NaN, NaN, 4]],
+  [{ words: [] }, [' ?', 'a', 'a '], [0, 1, 2]],
+  [{ words: ['false', 'true'] }, ['1', ' FALSE', 0], [1, 0, 0]],
+  [{}, [' 2 ', ' NA ', ' ', 'true '], [2, NaN, NaN, 1]],
+])('texts match %j exactly, or else without outer spaces', (column, given, expected) => {
+  expect(valuesOf({ name: 'a', ...column }, given)).toEqual(expected)
+})
+
+test('a Date in a column of numbers gives a warning', async () => {
+  // The warnings of earlier tests arrive first.
+  await setImmediate()
+  const warning = once(process, 'warning')
+  expect(valuesOf({ name: 'shoeSize' }, [new Date('1970-01-03')])).toEqual([2])
+  expect(String(await warning)).toContain('column shoeSize had numbers in training')
 })

@@ -5,9 +5,10 @@ import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../dates
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
-import { findSpelling, truthOf } from '../spellings.ts'
+import { warn } from '../metrics/warn.ts'
+import { findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
+import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
@@ -273,6 +274,11 @@ const numbersOfWords = remembered(
   (words: readonly string[]): ReadonlyMap<string, number> => new Map(words.map((word, number) => [word, number])),
 )
 
+/** Training on plain rows keeps outer spaces, but the readers remove them. This finds such a category by its trimmed text. */
+const paddedWords = remembered(
+  (words: readonly string[]) => new Map(words.filter((word) => word !== word.trim()).map((word) => [word.trim(), word])),
+)
+
 function asWords(
   own: ColumnInfo,
   known: readonly string[],
@@ -282,8 +288,10 @@ function asWords(
   const numbers = numbersOfWords(known)
   const others = new Map(missing.map((text) => [text, Number.NaN]))
   const has = (word: string): boolean => numbers.has(word) || others.has(word)
+  // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
+  const isKnown = (word: string): boolean => known.length > 0 && (numbers.has(word) || missing.includes(word))
   const numberOf = (word: string): number => {
-    const spelling = findSpelling(word, has)
+    const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim())
     if (spelling !== undefined) return numbers.get(spelling) ?? others.get(spelling)!
     others.set(word, words.push(word) - 1)
     return words.length - 1
@@ -316,15 +324,18 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
       })
     }
   }
+  if (own.date && !column.date)
+    warn(shownText(`data: column ${name} had numbers in training, so its dates count as days since 1970-01-01 (give numbers instead)`))
   if (!words) {
     // Only markers that the reader of these rows did not know can still appear as numbers.
     const gaps = numbersIn(column.missing?.filter((text) => !own.missing?.includes(text)))
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
-  const numbers = words.map((word) => (word.trim() === '' || missing.includes(word) ? Number.NaN : meaningOf(word, column)))
+  const isMissing = (word: string): boolean => missing.includes(word) || missing.includes(word.trim())
+  const numbers = words.map((word) => (isMissing(word) ? Number.NaN : meaningOf(word.trim(), column)))
   return (code, row) => {
     const value = numbers[code]
-    if (!Number.isNaN(value) || missing.includes(words[code])) return value
+    if (!Number.isNaN(value) || isMissing(words[code])) return value
     const [what, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['text', 'numbers']
     const got = `'${words[code]}' in row ${row}`
     throw new DataError(

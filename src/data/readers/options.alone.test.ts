@@ -103,7 +103,7 @@ const ofSheets: Cases = {
   header: { value: false, with: { categorical: [0, 1, 2] } },
   columns: [
     { value: ['a', 'b', 'c', 'd'], with: { header: true } },
-    { value: ['a'], rejected: 'columns' },
+    { value: ['a'], with: { header: true } },
   ],
 }
 

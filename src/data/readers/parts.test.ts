@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { linkSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
 import { tableFromArrays, tableToIPC } from '@uwdata/flechette'
@@ -152,6 +152,7 @@ describe('untidy parts', () => {
   it('count once, whatever links lead to them', async () => {
     const folder = folderOf({ 'v1/a.csv': 'x,y\n1,a\n', 'v2/a.csv': 'x,y\n2,b\n' })
     symlinkSync('v2', join(folder, 'latest'))
+    linkSync(join(folder, 'v2/a.csv'), join(folder, 'latest.csv'))
     symlinkSync('v2/a.csv', join(folder, 'current'))
     for (const path of [folder, join(folder, '*/*.csv')]) expect([...(await readFile(path)).features.values]).toEqual([1, 2])
   })
@@ -161,6 +162,37 @@ describe('untidy parts', () => {
     await expect(readFile(folder)).rejects.toThrow(`got train-0.csv and ${name}.csv`)
     expect((await readFile(join(folder, '*'))).assumed!.at(-1)!.text).toContain('may learn from test rows')
     expect((await readFile(join(folder, 'train*'), { target: 'y' })).assumed).toBeUndefined()
+  })
+
+  it.each(['dept=dev dept=training', 'dev training sales'])('in the folders %s are joined', async (text) => {
+    const names = text.split(' ')
+    const folder = folderOf(Object.fromEntries(names.map((name) => [`${name}/0.csv`, 'x,y\n1,a\n'])))
+    expect((await readFile(folder)).rows).toBe(names.length)
+  })
+
+  it('get a note if the target has yes and no beside 0 and 1', async () => {
+    const { assumed } = await readFile(folderOf({ '0.csv': 'x,y\n1,yes\n2,no\n', '1.csv': 'x,y\n1,1\n2,0\n' }))
+    expect(assumed!.at(-1)!.text).toContain('0, 1, no, yes: each is a separate class')
+  })
+
+  it('may have more columns than names', async () => {
+    const table = await readCsv(fileOf('0.csv', 'a,b,y\n1,2,u\n'), { columns: ['p'], header: true })
+    expect([table.featureNames, ...table.features.values]).toEqual([['p', 'x1'], 1, 2])
+  })
+
+  it.each([2, 1200])('of %i rows may have booleans or 0 and 1 in a feature', async (rows) => {
+    const numbers = Array.from({ length: rows }, (_, row) => row % 2)
+    const writers = {
+      csv: (f: readonly (number | boolean)[]) => `f,y\n${lines(rows, (row) => `${f[row]},5`)}`,
+      arrow: (f: readonly (number | boolean)[]) => tableToIPC(tableFromArrays({ f: [...f], y: numbers }), {})!,
+    }
+    for (const [ending, write] of Object.entries(writers))
+      for (const name of ['0', '2']) {
+        const whole = await readFile(folderOf({ [`1.${ending}`]: write(numbers), [`${name}.${ending}`]: write(numbers.map(Boolean)) }))
+        expect([...whole.features.values]).toEqual([...numbers, ...numbers])
+        await expectRange(whole, rows, 2 * rows)
+      }
+    await expect(readCsv(fileOf('0.csv', writers.csv([...numbers.slice(1).fill(7), true])))).rejects.toThrow('is not a number')
   })
 
   it('may lack all dates at first, and have booleans or 0 and 1 as the target', async () => {

@@ -49,6 +49,17 @@ it.each([
   ['{"order":1,"item":"tea","tags":[1]}\n', { basket: 'order', item: 'item' }, ['tea']],
   ['order,tea,jam\nA,1,0\nB,1,1\nTotal,2,1\n', {}, ['tea', 'jam|tea']],
   ['85A,71,84B\n22,0\n21,,23,24\n', {}, ['71|84B|85A', '0|22', '21|23|24']],
+  ['tea,jam,egg\ntea,NA,NA\nrye,NA,NA\n', {}, ['egg|jam|tea', 'NA|tea', 'NA|rye']],
+  ['tea,jam,egg\nrye,-,-\nnut,oil,-\n', {}, ['egg|jam|tea', '-|rye', '-|nut|oil']],
+  ['11,12,13,14\n11,0,0,0\n14,12,0,0\n', {}, ['11|12|13|14', '0|11', '0|12|14']],
+  ['a,b,c\nf,n,t\nx,y,f\n', {}, ['a|b|c', 'f|n|t', 'f|x|y']],
+  ['tea,jam\n1,0\n1,0\n', {}, ['tea', 'tea']],
+  ['tea,jam\nJ,N\nN,J\nJ,J\nJ,\n', {}, ['tea', 'jam', 'jam|tea', 'tea']],
+  ['tea,jam\non,off\noff,on\n', {}, ['tea', 'jam']],
+  ['id,tea,jam\n1,x,o\n2,o,o\n3,o,x\n', {}, ['tea', '', 'jam']],
+  ['tea,jam\nsold,\nsold,sold\n', {}, ['tea', 'jam|tea']],
+  ['tea,jam,egg\n2,0,4\n3,1,2\n2,0,3\n', {}, ['egg|tea', 'egg|jam|tea', 'egg|tea']],
+  ['tea,jam,cup\nY,N,Y\nY,N,N\nY,N,Y\nN,Y,no tea\nN,Y,no tea\n', {}, ['tea', 'tea', 'tea', 'jam', 'jam']],
 ])('splits the lines of %j', async (text, options, baskets) => {
   expect(await read('lines.txt', text, options)).toEqual(baskets)
 })
@@ -79,6 +90,7 @@ it.each([
   ['order,item\n1,a\n', { basket: 'order' }, /needs two columns — .* got no item/],
   ['order,item\n1,a\n', { basket: 'order', item: 0 }, /got order for both/],
   ['tea,jam\n1,0\n0,1\n1,maybe\n', {}, /basket 3 has an invalid cell for jam — .* got 'maybe'/],
+  ['tea,jam\ntak,nie\ntak,tak\n', {}, /unknown flags — .* got 'nie' and 'tak' \(write 1 if/],
 ])('rejects %j', async (text, options, message) => {
   await expect(read('wrong.txt', text, options)).rejects.toThrow(message)
 })

@@ -4,6 +4,8 @@ import type { Assumption } from '../assumption.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
+import { warn } from '../metrics/warn.ts'
+import { truthOf } from '../spellings.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
@@ -41,6 +43,8 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   readonly amounts: ReadonlySet<number>
   /** Columns that were detected as numeric because all their values are percentages. */
   readonly percents: ReadonlySet<number>
+  /** Numeric columns in which `true` and `false` mean 1 and 0. */
+  readonly flags?: ReadonlySet<number>
   /** The date columns, with the order of their parts. */
   readonly dates: ReadonlyMap<number, DateOrder>
   /** Text columns whose sampled values are mostly dates. The decision is made after all rows have been read. */
@@ -51,16 +55,19 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
 /** Restores the columns that were detected from other files, to read this file in the same way. */
 export function settledColumns(area: string, path: string, plain: PlainColumns): TableColumns {
   const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
-  return { ...plain, ...sets, area, path, perhapsDates: new Set(), assumed: [] }
+  // The first reading has already rejected booleans in other columns.
+  const flags = new Set(plain.roles.flatMap((role, column) => (role === 'numeric' ? [column] : [])))
+  return { ...plain, ...sets, area, path, flags, perhapsDates: new Set(), assumed: [] }
 }
 
 /** Parses a text according to the type of its column. Returns NaN if it is not a valid value. */
-export function valueIn({ amounts, percents, dates, point }: TableColumns, column: number, text: string): number {
+export function valueIn({ amounts, percents, flags, dates, point }: TableColumns, column: number, text: string): number {
   const order = dates.get(column)
   if (order) return daysInColumn(text, order)
   if (percents.has(column)) return isPercent(text) ? numberOf(text.replace(percent, ''), point) : Number.NaN
   if (amounts.has(column) && text.endsWith('-') && isBookedNegative(text)) return -numberOf(text.slice(0, -1), point)
-  return (amounts.has(column) ? amountOf : numberOf)(text, point)
+  const value = (amounts.has(column) ? amountOf : numberOf)(text, point)
+  return Number.isNaN(value) && flags?.has(column) ? (truthOf(text) ?? value) : value
 }
 
 /** Whether a text is a negative number as accounting programs write it: `(12.50)` or `12.50-`. */
@@ -102,6 +109,8 @@ const milliseconds = /^1\d{12}$/
 /** A number that needs no note: it has no leading zeros, and is too small for `milliseconds`. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
+const isFlag = (text: string): boolean => text === '0' || text === '1' || text === '0.0' || text === '1.0' || truthOf(text) !== undefined
+
 /** A mostly numeric column with this many distinct texts is read as categories. */
 const mostWords = 10
 
@@ -114,7 +123,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const { area, path, width, names, rows, point, days } = sample
   // The last column may be a target, which needs no name.
   if (names && names.length < width - 1)
-    throw new ConfigError(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
+    warn(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
   const selected = options.select?.(width, names)
   if (selected) {
     const roles = Array.from({ length: width }, (_, column): ColumnRole => (selected.includes(column) ? 'categorical' : 'ignored'))
@@ -184,6 +193,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   }
   const dates = new Map<number, DateOrder>()
   const perhapsDates = new Set<number>()
+  const flags = new Set<number>()
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
   const categories = [...(options.categories ?? [])]
   const roles = columns.map((texts, column): ColumnRole => {
@@ -217,6 +227,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
         assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${dateColumn(present, options).note}` })
       return 'numeric'
     }
+    if (present.every(isFlag)) flags.add(column)
     // Most columns are like this, and one test is cheaper than all that follow.
     if (!words?.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return 'numeric'
     if (!told && !words?.has(column) && areMostlyDates(present)) {
@@ -248,7 +259,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     noteUnits(column, present)
     return 'categorical'
   })
-  return { area, path, names, point, roles, amounts: new Set([...numeric, ...percents]), percents, dates, perhapsDates, assumed }
+  return { area, path, names, point, roles, amounts: new Set([...numeric, ...percents]), percents, flags, dates, perhapsDates, assumed }
 }
 
 /** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */
@@ -286,7 +297,7 @@ export function idNote(names: readonly string[] | undefined, column: number): As
 
 /** Formats a column as the user would write it in an option. */
 export function named(names: readonly string[] | undefined, column: number): string {
-  return names ? `'${names[column]}'` : String(column)
+  return names?.[column] === undefined ? String(column) : `'${names[column]}'`
 }
 
 function labelColumn(label: TableOptions['target'], kept: readonly number[], columnOf: (column: string | number) => number): number {

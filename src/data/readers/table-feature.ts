@@ -1,6 +1,5 @@
 import { getHeapStatistics } from 'node:v8'
 import type { NumericArray } from '../../base/memory/dtype.ts'
-import { listed } from '../../base/text/fault-text.ts'
 import type { Assumption } from '../assumption.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { fileFault } from '../files/file-fault.ts'
@@ -98,20 +97,21 @@ export function factsOf(
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const found = perhapsDates.has(column) ? dateColumn(texts, options) : undefined
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}` }] : []
-  if (texts.length > 2 && withOneSpelling(texts) !== texts) {
-    const text = `${nameOfColumn(names, column)} has ${listed(texts)}: each is a separate category (write the booleans in one way)`
-    notes.push({ kind: 'numbers', column, text })
-  }
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
     const text = `${nameOfColumn(names, column)} has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds`
     notes.push({ kind: 'precision', column, text })
   }
-  return found?.days ? { numbers: found.days, words: undefined, date: found.order, notes } : { ...sorted(texts), date: undefined, notes }
+  if (found?.days) return { numbers: found.days, words: undefined, date: found.order, notes }
+  const spelled = withOneSpelling(texts)
+  return { ...sorted(spelled, spelled === texts ? texts : new Set(spelled)), date: undefined, notes }
 }
 
 /** Sorts the names, and returns the sorted position of each original name. */
-function sorted(names: readonly string[]): { readonly words: readonly string[]; readonly numbers: Float64Array } {
-  const words = [...names].sort()
+function sorted(
+  names: readonly string[],
+  distinct: Iterable<string> = names,
+): { readonly words: readonly string[]; readonly numbers: Float64Array } {
+  const words = [...distinct].sort()
   const rank = new Map(words.map((name, position) => [name, position]))
   return { words, numbers: Float64Array.from(names, (name) => rank.get(name)!) }
 }

@@ -10,7 +10,7 @@ import { excerpt, fileFault } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
-import { findSpelling } from '../spellings.ts'
+import { findCategory } from '../spellings.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
 import { idNote, missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
@@ -166,6 +166,7 @@ export class Table {
     const notes = [
       ...assumed,
       ...this.#unlabelled(labelled?.classes),
+      ...this.#mixedClasses(labelled?.classes),
       ...facts.flatMap((each) => each.notes),
       ...this.#unusedOrder([...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
       ...ids.map(({ column }) => idNote(names, column)),
@@ -177,7 +178,7 @@ export class Table {
       target: labelled?.target,
       targetName: labelled && names?.[this.labelColumn],
       classes: labelled?.classes,
-      featureNames: names && this.#features.map(({ column }) => names[column]),
+      featureNames: names && this.#features.map(({ column }, at) => names[column] ?? `x${at}`),
       columnNumbers: names ? undefined : this.#features.map(({ column }) => column),
       categories: facts.some(({ words }) => words) ? facts.map(({ words }) => words ?? null) : undefined,
       dates: facts.some(({ date }) => date) ? facts.map(({ date }) => date ?? null) : undefined,
@@ -273,7 +274,7 @@ export class Table {
         codes.set(text, codes.size)
         return codes.size - 1
       }
-      const spelling = findSpelling(text, (each) => codes.has(each))
+      const spelling = findCategory(text, (each) => codes.has(each))
       if (spelling !== undefined) return codes.get(spelling)!
       const expected = `one of ${listed([...codes.keys()])}`
       throw this.#fault(
@@ -336,6 +337,13 @@ export class Table {
     const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
     const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
     return [{ kind: 'unlabelled', column: this.labelColumn, text }]
+  }
+
+  /** A note if the target seems to have two spellings of yes and no. */
+  #mixedClasses(classes: readonly string[] = []): Assumption[] {
+    if (classes.length <= 2 || !classes.every((name) => /^([01]|true|false|yes|no)$/i.test(name))) return []
+    const text = `${this.#nameOf(this.labelColumn)} has ${listed(classes)}: each is a separate class (write yes and no in one way)`
+    return [{ kind: 'numbers', column: this.labelColumn, text }]
   }
 
   /** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */
