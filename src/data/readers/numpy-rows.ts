@@ -14,13 +14,7 @@ import { LabelColumn } from './label-column.ts'
 import type { ArchiveArrays, StoredMatrix } from './numpy-archive.ts'
 import type { StoredArray } from './numpy-array.ts'
 import { partFault, type Parts } from './parts.ts'
-import type { TableOptions } from './table-options.ts'
-
-/** Options for arrays with separate labels. */
-export interface ArrayOptions extends TableOptions {
-  /** The dtype of regression targets in a separate array (default: that of the option `dtype`, or float32). */
-  readonly labelsDtype?: 'float32' | 'float64'
-}
+import type { ArrayOptions } from './table-options.ts'
 
 /** Opens the arrays of one part. */
 export type OpenArrays = (file: string) => Promise<ArchiveArrays & AsyncDisposable>

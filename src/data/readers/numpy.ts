@@ -12,10 +12,10 @@ import type { ReadContext } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { type ArchiveArrays, archiveArrays } from './numpy-archive.ts'
 import { type NumpyArray, openArray, type StoredArray } from './numpy-array.ts'
-import { type ArrayOptions, denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
+import { denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
 import { partFault, Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
-import { numbersAmong, tableOptions } from './table-options.ts'
+import { type ArrayOptions, numbersAmong, tableOptions } from './table-options.ts'
 
 /** Options for reading NumPy files. The column options apply to structured arrays, and to 2-D arrays whose `target` is a column. */
 export interface NumpyOptions extends ArrayOptions {

@@ -101,3 +101,9 @@ export function withTargetAs<O extends object>(name: 'target' | 'label', area: s
   const entries = Object.entries(options).map((entry) => (entry[0] === 'target' || entry[0] === 'label' ? [name, target] : entry))
   return Object.fromEntries(entries) as O
 }
+
+/** Options for arrays with separate labels. */
+export interface ArrayOptions extends TableOptions {
+  /** The dtype of regression targets in a separate array (default: that of the option `dtype`, or float32). */
+  readonly labelsDtype?: 'float32' | 'float64'
+}
