@@ -47,6 +47,15 @@ it('prints predictions and reports the rest on standard error, and tutti predict
   expect((await tutti('explain', at('run'))).stderr).toContain('got the model of a stream')
 })
 
+it('counts the rows that it leaves out, and tutti predict names new categories', slow, async () => {
+  const lines = rows.slice(0, 600).map(({ a, colour }, row) => `${colour},shop${row % 60},${row === 300 ? 1e6 : a}\n`)
+  writeFileSync(at('shops.csv'), `colour,shop,y\n${lines.join('')}`)
+  expect((await tutti('stream', at('shops.csv'), '--out', at('shops'))).stderr).toContain('leave out 1 row with extreme values')
+  // The stream has seen shop59, although it has no code of its own.
+  writeFileSync(at('asked.csv'), 'colour,shop\nRed,shop1\nred,shop59\n')
+  expect((await tutti('predict', at('shops'), at('asked.csv'))).stderr).toMatch(/^1 of 2 rows .*: colour has the new category 'Red'$/m)
+})
+
 it('keeps long ids, and counts the cells that it protects', async () => {
   writeFileSync(at('ids.jsonl'), '{"id":9007199254740993,"x":NaN,"y":"a"}\n{"id":"@ann","x":2,"y":"b"}\n')
   const run = (...more: string[]) => tutti('stream', at('ids.jsonl'), '--keep', 'id', '--fabric', 'virtual', '--out', at('ids'), ...more)

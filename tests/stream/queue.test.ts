@@ -1,6 +1,7 @@
 /** `stream` on a queue of a real RabbitMQ. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Writable } from 'node:stream'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { stream, type StreamPrediction } from '../../dist/index.js'
@@ -74,6 +75,26 @@ describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
       const spec = { ...how, ...(queue.includes('limit') && { rows: count }), ...(run > 0 && { resume: out }), out, onPrediction }
       await stream({ source: rabbit.url, queue, ...spec, signal: stop.signal }).catch((error: Error) => expect(error.message).toBe('down'))
     }
+    expect(ids.sort((a, b) => a - b)).toEqual([...rows.keys()])
+  })
+
+  it.each(['file.csv', 'file.jsonl', 'Node stream'])('writes each row once to a %s, in runs that stop at random rows', async (queue) => {
+    await publish(queue, numbered, 'quorum')
+    const [random, out] = [rng(4, queue.length), join(folder, `to ${queue}`)]
+    let [written, numRows] = ['', 0]
+    const write = (text: Buffer, _: unknown, done: () => void): void => {
+      written += text.toString()
+      done()
+    }
+    for (let run = 0; numRows < 300; run++) {
+      const count = Math.min(300 - numRows, 3 + random.integer(40))
+      const [end, stop] = [numRows + count, new AbortController()]
+      const output = queue === 'Node stream' ? new Writable({ write }) : join(folder, queue)
+      const limits = { ...(run % 2 === 0 ? { rows: count } : { signal: stop.signal }), ...(run > 0 && { resume: out }) }
+      await stream({ source: rabbit.url, queue, ...how, ...limits, out, output, onPrediction: () => ++numRows === end && stop.abort() })
+      if (typeof output === 'string') written = readFileSync(output, 'utf8')
+    }
+    const ids = Array.from(written.matchAll(/(?:^\d+,|"id":")(\d+)/gm), ([, id]) => Number(id))
     expect(ids.sort((a, b) => a - b)).toEqual([...rows.keys()])
   })
 

@@ -53,6 +53,23 @@ describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
       }
   })
 
+  it('recovers after many extreme values', slow, async () => {
+    const clean = await learn(rows, spec)
+    const faults: Readonly<Record<string, readonly [start: number, end: number, value: (at: number) => number]>> = {
+      'a bad start': [0, 5, () => 1e6],
+      'a long bad start': [0, 100, (at) => 1e6 * noise[at]![2]],
+      'a burst': [2000, 2015, (at) => 1e6 + at],
+      'an outage': [2000, 2300, () => -9999],
+    }
+    for (const column of name === 'values' ? ['heat', 'y'] : ['heat'])
+      for (const [fault, [start, end, value]] of Object.entries(faults)) {
+        const source = rows.map((row, at) => (at >= start && at < end ? { ...row, [column]: value(at) } : row))
+        const { score, notes } = await learn(source, spec)
+        expect(notes.at(-1), fault).toMatch(new RegExp(`^${column} had extreme values .* have stopped`))
+        expect(score, `${fault} in ${column}`).toBeGreaterThan(clean.score - 0.03)
+      }
+  })
+
   it('learns the same in other units', slow, async () => {
     const clean = await learn(rows, spec)
     for (let seed = 0; seed < 4; seed++) {
@@ -88,6 +105,30 @@ it('leaves rare flags, sparse amounts, long tails and trends alone', async () =>
     y,
   }))
   expect((await learn(source)).notes).toEqual([])
+})
+
+it('keeps the range of levels that alternate, of slow waves and of large values that keep coming', slow, async () => {
+  const source = noise.map(([a, b, y], at) => ({
+    level: 1000 * (Math.floor(at / 700) % 2) + a,
+    wave: 1000 * Math.sin(at / 900) + b,
+    large: b > 2.3 ? 1000 + a : a,
+    y,
+  }))
+  expect((await learn(source)).notes.join()).not.toContain('have stopped')
+})
+
+it('counts the rows that it leaves out, and does not take them for drift', slow, async () => {
+  const exact = noise.map(([heat, wind, c]) => ({ heat, wind, y: 3 * heat + 0.05 * c }))
+  const { run } = await learn(exact.with(700, { ...exact[700]!, y: -9999 }).with(3000, { ...exact[3000]!, heat: 1e9 }))
+  expect(run).toMatchObject({ drifts: 0, extremeRows: 2 })
+})
+
+it('accepts the dates of the next season, and shows an extreme date as a date', slow, async () => {
+  const dateOf = (at: number): string => (at === 250 ? '9999-12-31' : `${2007 + Math.floor(at / 100)}-11-1${at % 10}`)
+  const { notes } = await learn(values.slice(0, 300).map((row, at) => ({ day: dateOf(at), ...row })))
+  expect(notes.filter((note) => note.includes('extreme'))).toEqual([
+    expect.stringContaining('9999-12-31 in row 251, far outside 2007-11-10 to 2009-11-19'),
+  ])
 })
 
 it('does not scale up rounding errors', async () => {

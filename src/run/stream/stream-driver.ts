@@ -170,8 +170,10 @@ export class StreamDriver {
     const predicted = { numbers: batch.numbers, kept: batch.kept, predictions: results.predictions, details: results.details }
     this.outbox.send(withoutRows(predicted, start.openLine?.predicted ?? []))
     this.#finished = step
-    for (const extreme of results.extremes)
-      warn(extremeText(extreme, (table.features[extreme.column] ?? table.target)!.name, this.#numberOf(extreme.row, batch)))
+    for (const extreme of results.extremes) {
+      const { name, date } = (table.features[extreme.column] ?? table.target)!
+      warn(extremeText(extreme, name, this.#numberOf(extreme.row, batch), date !== undefined))
+    }
     this.#counts = { rows, badRows, drifts: this.#counts.drifts + results.drifts.length }
     const action = systemOptions['onDrift'] as 'report' | 'reset'
     for (const row of results.drifts) spec.onEvent?.({ type: 'drift', row: batch.numbers[row]!, action })

@@ -113,6 +113,8 @@ export type StreamEvent =
 /** The result of `stream`: its record, its last state and its model. */
 export interface StreamRun extends RunRecord, StreamProgress {
   readonly model: StreamModel
+  /** For values: the number of rows that were predicted, but neither learned nor scored, because they have an extreme value. */
+  readonly extremeRows: number
   /** `source`: it has no more rows. `rows`: the limit was reached. `output`: its reader has closed it. */
   readonly endedBy: 'source' | 'rows' | 'signal' | 'output'
   readonly dir?: string

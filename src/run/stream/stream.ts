@@ -113,11 +113,15 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   const { table } = reader.batch
   const { task } = table
   const metric = streamMetrics[task]
+  const dates = [...table.features, table.target].flatMap((column, at) => (column?.date ? [at] : []))
   const live: RawShape = { task, categories: categoriesOf(table) }
   const how = Object.fromEntries(Object.entries(spec).filter(([option]) => option in spreadOptions))
   // The workers load no rows, because the driver sends them during the run.
   const { job, described } = await planRoles(system, how, {
-    ...{ spread: spreadOf(spec, system), options: systemOptions, input: { live }, maxSteps: Number.MAX_SAFE_INTEGER },
+    ...{ spread: spreadOf(spec, system), options: systemOptions, maxSteps: Number.MAX_SAFE_INTEGER },
+    input: { live: { ...live, dates } },
+    // The fingerprints of older checkpoints lack `dates`.
+    matched: { live },
     described: {
       workload: `stream/${basename(name)}`,
       samplesPerStep: undefined,
@@ -167,7 +171,8 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
     throw new DataError(
       shownText(`stream: every row of ${name} is bad — expected the columns ${listed(features)} (the model is unchanged)`),
     )
-  return { ...record, ...progress, model: driver.modelOf(state), endedBy, ...(spec.out !== undefined && { dir: spec.out }) }
+  const extremeRows = state['stream:extremeRows']?.values[0] ?? 0
+  return { ...record, ...progress, extremeRows, model: driver.modelOf(state), endedBy, ...(spec.out !== undefined && { dir: spec.out }) }
 }
 
 function opener(spec: StreamSpec, { name }: Source, tasks: readonly StreamTask[], note: (message: string) => void): OpenReader {

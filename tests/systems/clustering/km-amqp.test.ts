@@ -11,6 +11,7 @@ import { type RabbitMq, skipsRabbitMq, startRabbitMq } from '../../rabbitmq.ts'
 import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { bytesExcept, bytesIn } from '../traffic.ts'
+import { longTask } from './long-task.ts'
 
 const folder = tempFolder('km-amqp')
 const [n, d, k, chunks] = [320, 3, 4, 8]
@@ -91,6 +92,11 @@ describe.skipIf(skipsRabbitMq)('with RabbitMQ', slow, () => {
     expect(redelivered(result)).toBeGreaterThanOrEqual(1)
     expect(redelivered(result)).toBeLessThanOrEqual(ranks.length)
     expect(resultOf(result)).toEqual(resultOf(whole))
+  })
+
+  it('keeps its connections during a task that lasts for many heartbeats', async () => {
+    const { state } = await run('none', { system: longTask, workers: 2, systemOptions: { broker: `${rabbit.url}?heartbeat=1` } })
+    expect([...state['outcome']!.values]).toEqual([7, 0])
   })
 
   it('ends if the leader is lost', async () => {

@@ -30,6 +30,8 @@ export interface Predicting extends AsyncDisposable {
   readonly table: ModelTable
   /** False if the model does not list its categories (default: true). */
   readonly knowsWords?: boolean
+  /** The positions of the columns of which the model lists only the first categories. */
+  readonly partlyListed?: readonly number[]
   readonly input: InputWidth
   /** Set if the model reads files in its own way. Its progress counts rows, and its blocks have the columns of `--keep`. */
   readRows?(file: string, flags: ReadingFlags, context: ReadContext, note: (line: string) => void): AsyncGenerator<AnyRows>

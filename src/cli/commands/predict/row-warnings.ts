@@ -17,9 +17,9 @@ export class RowWarnings {
   readonly #skipped = new Set<string>()
 
   /** @param source - The file of the model; undefined for a pretrained one */
-  constructor(source: string | undefined, { table, knowsWords }: Predicting, output: Output) {
+  constructor(source: string | undefined, { table, knowsWords, partlyListed }: Predicting, output: Output) {
     const profile = source === undefined ? undefined : readProfile(source)
-    this.#unseen = table.preparation && knowsWords !== false ? new UnseenWords(table.preparation.fitted) : undefined
+    this.#unseen = table.preparation && knowsWords !== false ? new UnseenWords(table.preparation.fitted, partlyListed) : undefined
     this.#drift = profile && new DriftCheck(profile)
     this.#output = output
   }

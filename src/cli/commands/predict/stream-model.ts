@@ -9,7 +9,7 @@ import { selectColumns } from './select-columns.ts'
 /** Opens the model that `tutti stream` saved. */
 export function openStreamModel(model: StreamModel, { top }: Asked): Predicting {
   if (top > 1) throw new ConfigError(`predict: the model of a stream gives only its best class — expected --top 1, got ${top}`)
-  const { features: columns, isNamed, task } = model.table
+  const { features: columns, isNamed, task, maxCategories } = model.table
   const answerOf = ({ prediction, probability }: Prediction): Answer =>
     task === 'classification'
       ? { classes: [{ class: prediction ?? '', ...(probability !== undefined && { probability }) }] }
@@ -17,7 +17,7 @@ export function openStreamModel(model: StreamModel, { top }: Asked): Predicting 
   return {
     name: model.system.id,
     table: { preparation: selectColumns(columns, isNamed) },
-    knowsWords: false,
+    partlyListed: columns.flatMap(({ words }, at) => (words?.length === maxCategories - 1 ? [at] : [])),
     input: { name: 'x', width: columns.length, dtype: 'float64' },
     answer: async (rows) => (await model.predictRows(rows as Dataset)).map(answerOf),
     [Symbol.asyncDispose]: () => model.close(),

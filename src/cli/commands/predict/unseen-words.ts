@@ -13,6 +13,7 @@ const namedWords = 3
 export class UnseenWords {
   readonly #fitted: Fitted
   readonly #used: ReadonlySet<number>
+  readonly #partlyListed: ReadonlySet<number>
   /** New categories by column. */
   readonly #words = new Map<string, Set<string>>()
   /** Columns with missing values that had none in training. */
@@ -20,7 +21,8 @@ export class UnseenWords {
   #rows = 0
   #unseenRows = 0
 
-  constructor(fitted: Fitted) {
+  constructor(fitted: Fitted, partlyListed: readonly number[] = []) {
+    this.#partlyListed = new Set(partlyListed)
     this.#fitted = fitted
     this.#used = new Set(fitted.parts.flatMap(({ columns }) => columns))
   }
@@ -49,6 +51,7 @@ export class UnseenWords {
       }
       // New categories get codes after those from training.
       for (const [i, at] of columns.entries()) {
+        if (this.#partlyListed.has(at)) continue
         const known = this.#fitted.columns[at]!.words?.length ?? Number.POSITIVE_INFINITY
         for (const [row, value] of read[i]!.values.entries()) if (value >= known) note(read[i]!, value, row)
       }

@@ -46,15 +46,20 @@ export class StreamDisplay {
   }
 
   showEnd(run: StreamRun): void {
-    const { rows, badRows, drifts, score, windowScore, kappa, endedBy, dir, summary } = run
+    const { rows, badRows, extremeRows, drifts, score, windowScore, kappa, endedBy, dir, summary } = run
+    const seconds = summary.totalSeconds
     this.#progress?.close()
     if (this.#output.json) {
-      this.#output.event({ type: 'end', rows, badRows, drifts, score, windowScore, kappa, endedBy, seconds: summary.totalSeconds, dir })
+      this.#output.event({ type: 'end', rows, badRows, extremeRows, drifts, score, windowScore, kappa, endedBy, seconds, dir })
       return
     }
     const bad = badRows === 0 ? '' : ` (${formatCount(badRows)} bad)`
-    const speed = `${formatCount(rows / summary.totalSeconds)} rows/s`
+    const speed = `${formatCount(rows / seconds)} rows/s`
     this.#output.note(`${counted(rows, 'row')}${bad}, ${speed}${this.#scores(run)}, ${counted(drifts, 'drift')}`)
+    if (extremeRows > 0)
+      this.#output.note(
+        `the model and the scores leave out ${counted(extremeRows, 'row')} with extreme values (--set clip=false keeps all rows)`,
+      )
     this.#output.note(`the model and the record are in ${dir}`)
   }
 

@@ -82,10 +82,12 @@ export class CsvLines {
           this.#parser = this.#newParser()
           return line + lineBreaksIn(own)
         }
-        const isSpread = (r + 1 < numRecords ? records[2 * r + 3]! : parser.line) > line + 1 && lineBreaksIn(own) > 0
+        const nextLine = r + 1 < numRecords ? records[2 * r + 3]! : parser.line
+        const lineBreaks = nextLine > line + 1 ? lineBreaksIn(own) : 0
+        const isSpread = lineBreaks > 0
         for (; isSpread && cursor.line < line; cursor.line++) cursor.at = bytes.indexOf(newline, cursor.at) + 1
         const isWide = count > width && own.slice(width).some((cell) => cell !== '')
-        if (count < width || isWide || (isSpread && !closesQuotes(bytes, cursor.at, this.#format))) {
+        if (count < width || isWide || lineBreaks >= mostQuotedLines || (isSpread && !closesQuotes(bytes, cursor.at, this.#format))) {
           batch.reject(firstLine + line - 1, isSpread ? strayQuote : `wrong number of fields — expected ${width}, got ${count}`)
           if (isSpread) return line
           continue

@@ -65,6 +65,16 @@ describe('CSV', () => {
     expect(read(head, single)).toEqual(read(head, [bytes(rest)]))
   })
 
+  it.each(['\n', '\r\n', '\r'])('allows 100 lines in a quoted field, however they arrive, with the line end %j', (end) => {
+    for (const count of [100, 101, 200]) {
+      const lines = ['2,"open,a', ...Array<string>(count - 2).fill('3,plain,b'), '4,closed",a'].map((line) => line + end)
+      for (const pieces of [lines, [lines.join('')]]) {
+        const { numbers, bad } = read(head.replaceAll('\n', end), pieces.map(bytes))
+        expect([numbers.length, bad.length]).toEqual(count === 100 ? [2, 0] : [count, 1])
+      }
+    }
+  })
+
   it('rejects a long line without storing it', () => {
     const long = Array.from({ length: 40 }, () => bytes('9'.repeat(mostLineBytes / 16)))
     const { numbers, bad } = read(head, [...long, bytes(',plain,a\n2,plain,b\n')])

@@ -22,6 +22,8 @@ export interface RawShape {
   readonly task: StreamTask
   /** For each column, its number of categories; 0 for numbers. */
   readonly categories: readonly number[]
+  /** The positions of the columns with dates. The target follows the last feature. */
+  readonly dates?: readonly number[]
 }
 
 /** Raw rows. Categories and classes are codes, and missing values are NaN. */

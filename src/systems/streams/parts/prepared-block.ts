@@ -1,6 +1,6 @@
 import { DataError } from '../../../base/errors.ts'
 import { isSupervised, type StreamBlock } from './block.ts'
-import type { Extreme } from './extreme-values.ts'
+import { type Extreme, needsRestart } from './extreme-values.ts'
 import { RunningPreparation, type StreamTakes } from './running-preparation.ts'
 import { requireMemory } from '../../../base/memory/machine.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
@@ -18,8 +18,10 @@ export class PreparedBlock implements StreamBlock {
   readonly details: F64
   readonly preparation: RunningPreparation
   readonly shape: StreamShape
-  /** The extreme values to report. A block ends with the row that reveals one among the first values of a column. */
+  /** The extreme values to report. A block ends with the row that reveals one in the statistics. */
   extremes: Extreme[] = []
+  /** The number of rows that are neither learned nor scored, because they have an extreme value. */
+  extremeRows = 0
   readonly #clips: boolean
   /** The mean and the standard deviation of the targets before each row. It is empty if targets are not standardised. */
   readonly #units: F64
@@ -28,9 +30,9 @@ export class PreparedBlock implements StreamBlock {
   readonly #needsAllValues: boolean
 
   /** @param capacity - The largest number of rows */
-  constructor({ task, categories }: RawShape, takes: StreamTakes, options: StreamShape['options'], capacity: number) {
+  constructor({ task, categories, dates }: RawShape, takes: StreamTakes, options: StreamShape['options'], capacity: number) {
     const taken = options['prepare'] === false ? 'codes and gaps' : takes
-    this.preparation = new RunningPreparation(taken, categories)
+    this.preparation = new RunningPreparation(taken, categories, dates)
     const { width } = this.preparation
     this.shape = { task, width, categories: takes === 'codes and gaps' ? categories : new Array<number>(width).fill(0), options }
     requireMemory(8 * capacity * width, `${capacity} rows of ${width} features`, undefined, 'lower blockRows or maxCategories')
@@ -56,18 +58,24 @@ export class PreparedBlock implements StreamBlock {
     const width = this.#rawWidth
     this.rows = end - start
     this.extremes = []
+    this.extremeRows = 0
     for (let row = 0; row < this.rows; row++) {
       const from = (start + row) * width
       let target = hasTargets && learns ? raw.targets[start + row] : Number.NaN
       const isLearned = hasTargets ? !Number.isNaN(target) : learns
       const isClipped = isLearned && this.#clips && preparation.clip(raw.features, from, hasValues ? target : Number.NaN, this.first + row)
-      if (isClipped && hasValues) target = preparation.clipped[width]
+      // The squared error of even a clipped feature would move the model so far that the next rows look like drift.
+      const isLeftOut = isClipped && hasValues
+      if (isLeftOut) {
+        target = Number.NaN
+        this.extremeRows++
+      }
       preparation.convert(
         isClipped ? preparation.clipped : raw.features,
         isClipped ? 0 : from,
         features,
         row * preparation.width,
-        isLearned,
+        isLearned && !isLeftOut,
       )
       targets[row] = target
       if (units.length > 0) {
@@ -77,7 +85,7 @@ export class PreparedBlock implements StreamBlock {
       }
       if (preparation.extremes.found.length === 0) continue
       this.extremes = this.extremes.concat(preparation.takeExtremes())
-      if (this.extremes.some(({ action }) => action === 'forgotten')) this.rows = row + 1
+      if (this.extremes.some(needsRestart)) this.rows = row + 1
     }
     if (this.#needsAllValues && features.subarray(0, this.rows * preparation.width).includes(Number.NaN))
       throw new DataError('stream: a value is missing — expected numbers, because prepare is false (fill missing values, or set prepare)')

@@ -12,9 +12,11 @@ import { type StreamCode, type StreamLearner, type StreamSite, type StreamOption
 const keptDrifts = 100
 /** A model that has learned an extreme value starts again, if it has seen at most this many rows. */
 const youngRows = 200
+/** After many extreme values, the model starts again. A tree that began well stays after this many rows, because its splits still hold. */
+const youngTreeRows = 2000
 
-/** The positions in the counters: rows, classes, drifts, and whether a reset is pending. */
-const [seen, known, drifts, pending] = [0, 1, 2, 3] as const
+/** The positions in the counters: rows, classes, drifts, whether a reset is pending, and rows left out for extreme values. */
+const [seen, known, drifts, pending, leftOut] = [0, 1, 2, 3, 4] as const
 
 /** Where `process` writes the outcome of raw rows. */
 export interface Outputs {
@@ -35,7 +37,7 @@ export class Prequential {
   readonly #block: PreparedBlock
   readonly #scores: RunningScores
   readonly #detector: DriftDetector
-  readonly #counters = new Float64Array(4)
+  readonly #counters = new Float64Array(5)
   /** The row numbers of the last drifts, from 1, as a ring. */
   readonly #driftRows = new Float64Array(keptDrifts)
   /** The predictions and details of a block, for one all-reduce. */
@@ -90,6 +92,7 @@ export class Prequential {
       if (hasClasses && block.classes === 0) block.predictions.fill(Number.NaN)
       this.#score(raw.targets, start, outputs)
       counters[seen] += block.rows
+      counters[leftOut] += block.extremeRows
       if (block.extremes.length > 0) this.#handleExtremes(start, outputs)
       if (counters[pending] === 0 || this.rows % blockRows !== 0) continue
       block.preparation.extremes.restart()
@@ -110,6 +113,7 @@ export class Prequential {
     const numbers = Object.entries({ ...this.scores, classes: this.#counters[known] }).filter(([, value]) => Number.isFinite(value))
     const arrays = {
       ...Object.fromEntries(numbers.map(([name, value]) => [name, Float64Array.of(value)])),
+      ...(this.#counters[leftOut] > 0 && { extremeRows: Float64Array.of(this.#counters[leftOut]) }),
       preparation: this.#block.preparation.state,
       drifts: this.#driftRows.slice(0, count).sort(),
     }
@@ -168,13 +172,16 @@ export class Prequential {
     const { extremes, first, shape, preparation } = this.#block
     for (const extreme of extremes) outputs?.extremes.push({ ...extreme, row: start + extreme.row - first })
     if (shape.task === 'anomalies') return
+    const target = preparation.clipped.length - 1
     for (const extreme of outputs || this.#site.rank > 0 ? [] : extremes) {
-      const name = extreme.column === preparation.clipped.length - 1 ? 'the target' : `column ${extreme.column}`
+      const name = extreme.column === target ? 'the target' : `column ${extreme.column}`
       warn(`stream: ${extremeText(extreme, name, extreme.row + 1)}`)
     }
-    if (this.rows > youngRows || !extremes.some(({ action }) => action === 'forgotten')) return
-    this.#reset()
-    if (shape.task === 'regression') this.#scores.sums.fill(0)
+    const hasBadStart = this.rows <= youngRows && extremes.some(({ action }) => action === 'forgotten')
+    const narrowed = extremes.filter(({ action }) => action === 'narrowed')
+    const isGrownTree = this.#code.takes === 'codes and gaps' && this.rows > youngTreeRows && narrowed.every(({ count }) => count > 0)
+    if (hasBadStart || (narrowed.length > 0 && !isGrownTree)) this.#reset()
+    if (shape.task === 'regression' && (hasBadStart || narrowed.some(({ column }) => column === target))) this.#scores.sums.fill(0)
   }
 
   /** The detector restarts too, because it would take the errors of the new model for drift. */

@@ -1,5 +1,5 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { type Extreme, ExtremeValues } from './extreme-values.ts'
+import { type Extreme, ExtremeValues, needsRestart } from './extreme-values.ts'
 
 /**
  * The features that a learner takes.
@@ -33,8 +33,11 @@ export class RunningPreparation {
   readonly #takes: StreamTakes
   readonly #categories: Int32Array
 
-  /** @param categories - For each raw column, its number of categories; 0 for numbers */
-  constructor(takes: StreamTakes, categories: readonly number[]) {
+  /**
+   * @param categories - For each raw column, its number of categories; 0 for numbers
+   * @param dates - The columns whose values are days
+   */
+  constructor(takes: StreamTakes, categories: readonly number[], dates: readonly number[] = []) {
     this.#takes = takes
     this.#categories = Int32Array.from(categories, (count) => Math.min(count, mostCategories))
     this.width = takes === 'scaled' ? this.#categories.reduce((sum, count) => sum + Math.max(1, count), 0) : categories.length
@@ -44,7 +47,7 @@ export class RunningPreparation {
       this.#starts.push(words)
     }
     this.state = new Float64Array(words + ExtremeValues.words(categories.length))
-    this.extremes = new ExtremeValues(this.state.subarray(words))
+    this.extremes = new ExtremeValues(this.state.subarray(words), categories.length, dates)
     this.clipped = new Float64Array(categories.length + 1)
   }
 
@@ -55,15 +58,24 @@ export class RunningPreparation {
 
   /** Checks a row for extreme values. @returns whether it has changed one, so that {@link clipped} must replace the row */
   clip(raw: F64, from: number, target: number, row: number): boolean {
+    const { extremes, clipped } = this
+    const hasChanged = this.#isOutside(raw, from, target) && this.#admit(raw, from, target, row)
+    if (!extremes.recent.wantsRow()) return hasChanged
+    const width = this.#categories.length
+    for (let j = 0; j <= width; j++) extremes.review(j, hasChanged ? clipped[j] : j < width ? raw[from + j] : target, row)
+    return hasChanged
+  }
+
+  #isOutside(raw: F64, from: number, target: number): boolean {
     const { ranges } = this.extremes
     const categories = this.#categories
     const width = categories.length
     // Almost all rows are within the ranges, so this loop is kept short.
     for (let j = 0; j < width; j++) {
       const value = raw[from + j]
-      if ((value < ranges[2 * j] || value > ranges[2 * j + 1]) && categories[j] === 0) return this.#admit(raw, from, target, row)
+      if ((value < ranges[2 * j] || value > ranges[2 * j + 1]) && categories[j] === 0) return true
     }
-    return (target < ranges[2 * width] || target > ranges[2 * width + 1]) && this.#admit(raw, from, target, row)
+    return target < ranges[2 * width] || target > ranges[2 * width + 1]
   }
 
   #admit(raw: F64, from: number, target: number, row: number): boolean {
@@ -86,8 +98,7 @@ export class RunningPreparation {
   /** Call it after each row. It restarts the statistics that already contain an extreme value, and returns the values to report. */
   takeExtremes(): Extreme[] {
     const found = this.extremes.found.splice(0)
-    for (const { column, action } of found) {
-      if (action !== 'forgotten') continue
+    for (const { column } of found.filter(needsRestart)) {
       if (column === this.#categories.length) this.state.fill(0, 0, numberWords)
       else this.state.fill(0, this.#starts[column], this.#starts[column + 1])
     }
