@@ -1,10 +1,13 @@
 /** However a stream is interrupted, each row gets exactly one prediction: the same as without the interruption. queue.test.ts covers queues. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { rng } from '../../dist/base/rng.js'
 import { stream, type StreamEvent, type StreamPrediction, type StreamSpec } from '../../dist/index.js'
 import { slow, slowUnless } from '../slow.ts'
@@ -18,7 +21,9 @@ const jsonLines = rows.map((row) => `${JSON.stringify(row)}\n`)
 const textOf = ({ row, class: name, probability }: StreamPrediction): string => `${row} ${name} ${probability}`
 const textsIn = (lines: string): string[] => lines.split('\n').flatMap((line) => (line ? [textOf(JSON.parse(line))] : []))
 const expected: string[] = []
-const whole = await stream({ ...how, source: rows, onPrediction: (each) => expected.push(textOf(each)) })
+const wholeFile = join(folder, 'whole.csv')
+const whole = await stream({ ...how, source: rows, output: wholeFile, onPrediction: (each) => expected.push(textOf(each)) })
+const expectedCsv = readFileSync(wholeFile, 'utf8')
 
 function fileOf(name: string, content: string | Uint8Array): string {
   writeFileSync(join(folder, name), content)
@@ -50,7 +55,7 @@ const sources: Readonly<Record<string, (name: string) => StreamSpec>> = {
   lines: () => ({ source: waitingCursorOf([header, ...rows.map((row) => linesOf([row]))]) }),
   bytes: () => ({ source: cursorOf(jsonLines.map((line) => Buffer.from(line))) }),
 }
-const receivers = ['callback', 'thenable', 'file and callback', 'Node stream'] as const
+const receivers = ['callback', 'thenable', 'file and callback', 'Node stream', 'CSV file'] as const
 const causes = ['receiver', 'signal', 'rows', 'listener'] as const
 
 for (const [s, [kind, open]] of Object.entries(sources).entries())
@@ -75,6 +80,7 @@ for (const [s, [kind, open]] of Object.entries(sources).entries())
           callback: { onPrediction },
           thenable: { onPrediction: (each: StreamPrediction) => ({ then: (...ends: []) => later([textOf(each)]).then(...ends) }) },
           'file and callback': { onPrediction, output: file },
+          'CSV file': { onPrediction, output: `${out}.out.csv` },
           'Node stream': {
             format: 'jsonl' as const,
             output: new Writable({ write: (text, _, done) => void later(textsIn(String(text))).then(() => done(), done) }),
@@ -92,8 +98,34 @@ for (const [s, [kind, open]] of Object.entries(sources).entries())
       }
       expect(got).toEqual(expected)
       if (receiver === 'file and callback') expect(textsIn(readFileSync(file, 'utf8'))).toEqual(expected)
+      if (receiver === 'CSV file') expect(readFileSync(`${out}.out.csv`, 'utf8')).toBe(expectedCsv)
       expect((await stream({ source: [], resume: out })).model.state).toEqual(whole.model.state)
     })
+
+it.for(['standard output', 'a CSV file'])('standard input to %s', slow, async (receiver) => {
+  const [random, out, isFile] = [rng(7, receiver.length), join(folder, receiver), receiver === 'a CSV file']
+  const command = [fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url)), 'stream', '-', '--fabric', 'virtual']
+  const output = isFile ? ['-o', `${out}.csv`, '--json'] : []
+  const predictionsIn = (csv: string): string[] => csv.split('\n').filter((line) => /^\d/.test(line))
+  let got: string[] = []
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGINT', undefined] as const) {
+    const child = spawn(process.execPath, [...command, ...output, got.length === 0 ? '--out' : '--resume', out])
+    onTestFinished(() => void child.kill('SIGKILL'))
+    let printed = ''
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      printed += text
+      if (signal && !child.killed && /^\d|"checkpoint"/m.test(printed)) child.kill(signal)
+    })
+    // The writer continues after the last prediction. Before a signal, it stops at a random byte.
+    const text = header + linesOf(rows.slice(got.length))
+    child.stdin.on('error', () => {})
+    if (signal) child.stdin.write(text.slice(0, 20_000 + random.integer(40_000)))
+    else child.stdin.end(text)
+    expect(await once(child, 'close')).toEqual([signal ? 130 : 0, null])
+    got = isFile ? predictionsIn(readFileSync(`${out}.csv`, 'utf8')) : [...got, ...predictionsIn(printed)]
+  }
+  expect(got).toEqual(predictionsIn(expectedCsv))
+})
 
 it('calls nothing after it has resolved, and delivers the rest after a resume', slow, async () => {
   const [out, stop] = [join(folder, 'stuck'), new AbortController()]

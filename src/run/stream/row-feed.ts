@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import { within } from '../../fabric/within.ts'
 import { FirstRows } from './rows/first-rows.ts'
 import type { PieceReader } from './rows/piece-reader.ts'
 import type { Piece, Source } from './sources/source.ts'
@@ -9,6 +10,8 @@ const [mostRows, mostValues] = [4096, 2 ** 17]
 const leastRows = 32
 /** How long the first rows are collected from a source that cannot say when it is idle, in ms. */
 const samplingMs = 100
+/** How long a stopped feed waits for a piece that it has already asked for, in ms. */
+const lastPieceMs = 100
 
 /** Creates the reader from the first rows, or returns undefined to wait for more. It must throw if `isLast` and there are none. */
 export type OpenReader = (first: FirstRows, isWhole: boolean, isLast: boolean) => PieceReader | undefined
@@ -29,6 +32,7 @@ export class RowFeed {
   readonly #open: OpenReader
   readonly #first = new FirstRows()
   readonly #onPiece: (piece: Piece) => void
+  readonly #pumped: Promise<void>
   #reader: PieceReader | undefined
   #resolveOpened: (reader: PieceReader | undefined) => void = () => {}
   #sampling: NodeJS.Timeout | undefined
@@ -44,7 +48,7 @@ export class RowFeed {
     this.#reader = reader
     this.hasNews = reader !== undefined && reader.batch.rows > 0
     this.opened = reader ? Promise.resolve(reader) : new Promise((resolve) => (this.#resolveOpened = resolve))
-    this.#pump().catch((error: unknown) => this.interrupt(error))
+    this.#pumped = this.#pump().catch((error: unknown) => this.interrupt(error))
   }
 
   /** Stops reading. Rows that were read are still delivered. */
@@ -67,6 +71,13 @@ export class RowFeed {
     }
     this.error ??= error
     this.stop(this.error)
+  }
+
+  /** Call it after a stop. An iterator cannot take back the piece that it is fetching, but a queue can. */
+  async awaitLastPiece(): Promise<void> {
+    if (this.#source.queue) return
+    await setImmediate()
+    await within(lastPieceMs, this.#pumped)
   }
 
   /** Call it when the workers take no more rows. */

@@ -130,6 +130,7 @@ export class StreamDriver {
     // A step without rows removes the predictions from the checkpoint that were delivered since.
     const isOutdated = spec.out !== undefined && this.#bookmarkedWaitingRow !== this.outbox.firstWaitingRow
     await feed.wait(this.#isUnsaved || isOutdated ? Math.max(0, this.#saveAtMs - performance.now()) : undefined)
+    if (feed.hasEnded && !feed.hasNews) await feed.awaitLastPiece()
     if (feed.hasOpenLine && !feed.hasNews) this.#readOpenLine()
     if (feed.hasEnded && !feed.hasNews && !isOutdated) {
       feed.close()
