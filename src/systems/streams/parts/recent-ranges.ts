@@ -5,7 +5,7 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 
 /** One in this many rows is sampled. A prime number avoids the usual periods of data. */
-const sampleRows = 31
+const sampleRows = 101
 /** The recent range is tiny if it stays below this fraction of the doubted width while the value changes at least `leastChanges` times. */
 const [tiny, leastChanges] = [0.1, 200]
 /** The mean must lie within this fraction of the doubted width. So trends stay, and so do columns that alternate between two levels. */

@@ -58,12 +58,15 @@ export class RunningPreparation {
 
   /** Checks a row for extreme values. @returns whether it has changed one, so that {@link clipped} must replace the row */
   clip(raw: F64, from: number, target: number, row: number): boolean {
-    const { extremes, clipped } = this
     const hasChanged = this.#isOutside(raw, from, target) && this.#admit(raw, from, target, row)
-    if (!extremes.recent.wantsRow()) return hasChanged
+    if (this.extremes.recent.wantsRow()) this.#review(raw, from, target, row, hasChanged)
+    return hasChanged
+  }
+
+  #review(raw: F64, from: number, target: number, row: number, hasChanged: boolean): void {
+    const { extremes, clipped } = this
     const width = this.#categories.length
     for (let j = 0; j <= width; j++) extremes.review(j, hasChanged ? clipped[j] : j < width ? raw[from + j] : target, row)
-    return hasChanged
   }
 
   #isOutside(raw: F64, from: number, target: number): boolean {
