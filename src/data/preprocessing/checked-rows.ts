@@ -90,7 +90,7 @@ function isMisspelled(key: string, name: string): boolean {
   return a.replaceAll(/\D/g, '') === b.replaceAll(/\D/g, '') && Math.abs(a.length - b.length) < 2 && nearestName(a, [b]) !== undefined
 }
 
-/** An object with a text of its own, such as a date or a decimal of a database, is a single value. */
+/** An object with its own `toString`, such as a date or a decimal of a database, is a single value. */
 function requireCell(cell: unknown, row: number, column: string): void {
   if (cell === null || (typeof cell !== 'object' && typeof cell !== 'function')) return
   if (kinds.object.fits(cell) && !ArrayBuffer.isView(cell) && typeof cell.toString === 'function' && cell.toString !== {}.toString) return

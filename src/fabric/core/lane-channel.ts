@@ -1,6 +1,6 @@
 import type { Lane } from '../control/lane.ts'
 
-/** The part of a channel that is the same for all ranks with a thread of their own. */
+/** The part of a channel that is the same for all ranks with their own thread. */
 export abstract class LaneChannel {
   readonly rank: number
   readonly size: number
