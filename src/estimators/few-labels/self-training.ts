@@ -123,7 +123,12 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
   async #fitOn(data: Dataset, labels: Int32Array<ArrayBuffer>, how: FitOptions): Promise<Inner> {
     const rows = rowsThatAre('labelled', labels)
     const model = this.options.estimator.clone() as Inner
-    await model.fit(take(withLabels(data, labels), rows), { ...optionsForRows(model, how, rows), ...weightsOf(rows, data.rows, how) })
+    // A classifier that needs no groups gets them unchanged, and reports them.
+    await model.fit(take(withLabels(data, labels), rows), {
+      ...how,
+      ...optionsForRows(model, how, rows),
+      ...weightsOf(rows, data.rows, how),
+    })
     return model
   }
 
