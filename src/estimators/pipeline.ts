@@ -21,6 +21,7 @@ import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type ModelNotes, packModel, unpackModel } from './nested-files.ts'
 import type { GroupedFitOptions } from './model-selection/groups.ts'
+import { LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
 import { registerModels } from './registry.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 
@@ -246,7 +247,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 }
 
-registerModels(Pipeline, ...knownModels)
+registerModels(Pipeline, LegacyEmbedder, ...knownModels)
 
 const listOfSteps: Kind = {
   expected: "a list such as ['auto', new LinearRegression()], the last one an estimator",

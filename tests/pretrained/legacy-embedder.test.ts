@@ -1,8 +1,11 @@
 /** A saved `TextEmbedder` keeps its embeddings. The files of tutti 0.3.0 have no version, and that release ignored many settings. */
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { TextEmbedder } from '../../dist/index.js'
+import { autofit, data, loadEstimator, TextEmbedder } from '../../dist/index.js'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { reviewsCsv } from './embedding-rows.ts'
 import { changedFiles, farthest, tinyEncoder } from './tiny-encoders.ts'
 
 const folder = tempFolder('legacy-embedder')
@@ -27,6 +30,31 @@ it.each<Record<string, object>>([
   expect(farthest(vectorsOf(savedByRelease(model)), plain)).toBeLessThan(1e-6)
   expect(farthest(vectorsOf(fitted), plain)).not.toBeLessThan(1e-4)
   expect(vectorsOf(new TextEmbedder().fromJSON(fitted.toJSON()))).toEqual(vectorsOf(fitted))
+})
+
+it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () => {
+  const [file, out] = [join(folder, 'reviews.csv'), join(folder, 'search')]
+  writeFileSync(file, reviewsCsv(60))
+  const rows = await data.readCsv(file)
+  const options = { embedColumns: ['text'], estimators: ['logistic-regression'], trials: 3, workers: 1 }
+  const interrupt = async (more: object): Promise<void> => {
+    const stop = new AbortController()
+    const run = autofit(rows, {
+      ...options,
+      ...more,
+      signal: stop.signal,
+      onEvent: ({ type }) => void (type === 'checkpoint' && stop.abort()),
+    })
+    await expect(run).rejects.toThrow(/abort|interrupt/i)
+  }
+  await interrupt({ embed: tinyEncoder(), out })
+  // In that release, `autofit` did not write this file.
+  rmSync(join(out, 'fit.json'))
+  const embed = changedFiles(folder, 'bert', { 'tokenizer_config.json': { model_max_length: 4 } })
+  await interrupt({ embed, resume: out })
+  await autofit(rows, { ...options, embed, resume: out })
+  const { model } = await autofit(rows, { ...options, embed: tinyEncoder() })
+  expect(await loadEstimator(out).predictProba(rows)).toEqual(await model.predictProba(rows))
 })
 
 it('accepts the folders of 0.3.0, and cuts long texts as it did', slow, () => {

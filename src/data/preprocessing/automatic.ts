@@ -1,6 +1,6 @@
 import { isRowId } from '../row-id.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
-import { TextEmbedder } from './embedding/text-embedder.ts'
+import { LegacyEmbedder, TextEmbedder } from './embedding/text-embedder.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
@@ -21,6 +21,8 @@ export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 export interface Embedded {
   readonly model: string
   readonly columns: readonly number[]
+  /** Whether the encoder is read as in tutti 0.3.0. */
+  readonly isLegacy?: boolean
 }
 
 /**
@@ -40,7 +42,7 @@ export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled', e
 /** The steps for embedded columns. An embedding is not standardised, because that would give its noise as much weight as its signal. */
 export function embeddingSteps(takes: Taken, embedded: Embedded | undefined): ColumnSteps[] {
   if (!embedded) return []
-  const embedder = new TextEmbedder({ model: embedded.model })
+  const embedder = new (embedded.isLegacy ? LegacyEmbedder : TextEmbedder)({ model: embedded.model })
   return [['embeddings', takes === 'shares' ? [embedder, new MinMaxScaler({ clip: true })] : embedder, embedded.columns]]
 }
 

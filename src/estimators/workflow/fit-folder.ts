@@ -15,7 +15,7 @@ import type { Pipeline } from '../pipeline.ts'
 import { confusionChart } from '../trust/report/classes.ts'
 import { reportPage } from '../trust/report/page.ts'
 import { describeRows } from './describe-rows.ts'
-import { type FitState, fitStateFile, hasCheckpoint, readFitState } from './fit-state.ts'
+import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
 import type { Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
 
@@ -39,6 +39,8 @@ export class FitFolder {
   /** The options for the run whose record the folder gets. */
   readonly record: RecordOptions
   readonly file: FittedFile
+  /** Whether the workflow resumes a fit of tutti 0.3.0. */
+  readonly isLegacy: boolean
   readonly #dir: string
   readonly #table: Dataset
   readonly #options: WorkflowOptions
@@ -67,6 +69,7 @@ export class FitFolder {
     if (hasFinished)
       listener.onNote(`resume: the fit in ${resume} has finished, so a new one starts (load its model instead, to save time)`)
     this.#isOwn = resume !== undefined && !hasFinished && resolve(resume) === resolve(dir)
+    this.isLegacy = !hasFinished && isLegacyFit(resume)
     const startsAgain = resume === undefined || hasFinished || (isStopped && !hasCheckpoint(resume))
     this.record = startsAgain ? { out: dir, overwrite: overwrite || this.#isOwn } : { out: dir, overwrite, resume }
   }
@@ -168,7 +171,8 @@ export class FitFolder {
   /** A full disk is not reported here, because saving the model reports it. */
   #saveState(fitted: FitState['fitted']): void {
     const { flags } = this.#options
-    const text = `${JSON.stringify({ ...(flags ? { flags } : { script: this.#script() }), plan: this.#plan, fitted }, undefined, 2)}\n`
+    const state: FitState = { ...(flags ? { flags } : { script: this.#script() }), isLegacy: this.isLegacy, plan: this.#plan, fitted }
+    const text = `${JSON.stringify(state, undefined, 2)}\n`
     writeFailure(() => replaceFile(join(this.#dir, fitStateFile), new TextEncoder().encode(text)))
   }
 

@@ -8,6 +8,8 @@ export const fitStateFile = 'fit.json'
 
 /** The progress of an unfinished workflow. */
 export interface FitState {
+  /** See {@link isLegacyFit}. The files of tutti 0.3.0 lack this field. */
+  readonly isLegacy?: boolean
   /** The flags, if `tutti fit` started it. */
   readonly flags?: object
   /** The options as JSON, if `autofit` started it. */
@@ -21,6 +23,13 @@ export interface FitState {
 export function readFitState(dir: string): FitState | undefined {
   const path = join(dir, fitStateFile)
   return existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
+}
+
+/** Whether tutti 0.3.0 started the unfinished fit in a folder. The rest of that fit needs the embeddings of that version. */
+export function isLegacyFit(dir: string | undefined): boolean {
+  if (dir === undefined) return false
+  const state = readFitState(dir)
+  return state?.isLegacy ?? (state !== undefined || hasCheckpoint(dir))
 }
 
 /** Whether a run can resume from this folder. */

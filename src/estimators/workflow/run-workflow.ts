@@ -29,8 +29,10 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener }
 
-  const embedded = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
-  const encoder = embedded && Encoder.of(embedded.model)
+  const isLegacy = folder?.isLegacy === true
+  const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
+  const embedded = chosen && { ...chosen, isLegacy }
+  const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
   if (encoder) {
     await listener.onStage?.({ name: 'embed' })
     await embedAhead(encoder, parts.all, embedded.columns, { threads: workers, signal, onProgress: (work) => listener.onWork?.(work) })

@@ -12,13 +12,19 @@ import { originText } from '../../../engine/records/origin-text.ts'
 import { takesUnlabelled } from '../../../estimators/few-labels/partly-labelled.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
 import { requireRoom } from '../../../estimators/workflow/fit-one.ts'
+import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { showLoading, checkEarly, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 
 /** Loads the dataset of `tutti fit`, and the encoder of `--embed`. It prints how the columns are used. */
-export async function loadForFit(from: string, settings: RunSettings, options: WorkflowOptions, output: Output): Promise<Dataset> {
+export async function loadForFit(
+  from: string,
+  settings: RunSettings,
+  { resume, ...options }: WorkflowOptions,
+  output: Output,
+): Promise<Dataset> {
   const { estimator: id } = options
   const classes = id === undefined ? {} : estimatorClasses(id)
   const check: RoomCheck = (sample, factor) => requireRoom(sample, factor, options)
@@ -32,7 +38,7 @@ export async function loadForFit(from: string, settings: RunSettings, options: W
     await noteAssumptions(data, settings.task, output, isTable(data) ? data : undefined, id === undefined, embedded?.columns)
     if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   }
-  if (embedded) await loadEncoder(data, embedded, output)
+  if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)
   return data
 }
 
@@ -54,8 +60,8 @@ async function loadListed(from: string, settings: RunSettings, output: Output, c
 }
 
 /** Prints the licence of the encoder. The workflow then finds it in memory. */
-async function loadEncoder(data: Dataset, { model, columns }: Embedded, output: Output): Promise<void> {
-  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, {}, onProgress))
+async function loadEncoder(data: Dataset, { model, columns, isLegacy = false }: Embedded, output: Output): Promise<void> {
+  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, { isLegacy }, onProgress))
   const names = columns.map((at) => namesInFile(data)(tableOf(data).columns[at]!.name))
   output.note(`model ${originText(facts.origin)}`)
   output.note(shownText(`embedding ${names.join(', ')} as ${facts.width} features${names.length > 1 ? ' each' : ''}`))

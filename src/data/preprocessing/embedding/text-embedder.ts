@@ -19,7 +19,7 @@ export interface TextEmbedderOptions {
 const kind = 'TextEmbedder'
 const defaultModel = 'hf:sentence-transformers/all-MiniLM-L6-v2'
 
-const embedding: Rule<TextEmbedderOptions, EncoderFacts> = {
+const embeddingRule = (isLegacy: boolean): Rule<TextEmbedderOptions, EncoderFacts> => ({
   kind,
   takesTexts: true,
   costlyWidth: ({ width }) => width,
@@ -27,7 +27,7 @@ const embedding: Rule<TextEmbedderOptions, EncoderFacts> = {
   *learn(column, { model = defaultModel, maxTokens }) {
     yield* []
     const { length } = textsOf(kind, column)
-    const encoder = Encoder.of(model, { maxTokens })
+    const encoder = Encoder.of(model, { maxTokens, isLegacy })
     encoder.reserve(column.name, length)
     return encoder.facts
   },
@@ -52,7 +52,9 @@ const embedding: Rule<TextEmbedderOptions, EncoderFacts> = {
   lower() {
     throw new ConfigError(`${kind}: text embeddings cannot be written as ONNX, which has no tokenizer (use a .safetensors file)`)
   },
-}
+})
+
+const embedding = embeddingRule(false)
 
 /** @throws {DataError} if the encoder is missing, or is not the one of the fit */
 function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: TextEmbedderOptions): Encoder {
@@ -84,5 +86,12 @@ export class TextEmbedder extends Transformer {
   /** The name, the commit and the licence of the encoder. */
   get origin_(): Origin {
     return this.facts<EncoderFacts>()[0].origin
+  }
+}
+
+/** Computes the embeddings of tutti 0.3.0, to resume a fit of that version. It is saved as a {@link TextEmbedder}. */
+export class LegacyEmbedder extends Transformer {
+  constructor(options: Pick<TextEmbedderOptions, 'model'>) {
+    super([{ rule: embeddingRule(true), options }], { model: kinds.text })
   }
 }
