@@ -1,7 +1,10 @@
 /** Callbacks of the user may return a promise, or any object with `then`. A query of Prisma or Knex starts only when `then` is called. */
+import { errorToJSON } from './errors.ts'
 
-/** After an abort, unfinished callbacks delay the end by at most this long, in ms. */
+/** The longest wait for unfinished callbacks after an abort, or for the next listener to finish, in ms. */
 const graceMs = 2000
+
+const warn = (text: string): void => process.emitWarning(`callback: ${text}`, 'TuttiWarning')
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
@@ -12,6 +15,9 @@ export class Listeners {
   readonly #pending = new Set<Promise<unknown>>()
   readonly #onFailure: (() => void) | undefined
   #failure: { readonly error: unknown } | undefined
+  #timer: NodeJS.Timeout | undefined
+  /** True from a timeout of {@link settle} until all promises have finished. */
+  #hasGivenUp = false
 
   /** @param onFailure - Stops the work after an error (default: the next call of a listener throws the error) */
   constructor(onFailure?: () => void) {
@@ -26,7 +32,7 @@ export class Listeners {
         if (!isThenable(result)) return
         const pending: Promise<unknown> = Promise.resolve(result)
           .catch((error: unknown) => this.#fail(error))
-          .then(() => this.#pending.delete(pending))
+          .then(() => this.#finish(pending))
         this.#pending.add(pending)
       } catch (error) {
         if (!this.#onFailure) throw error
@@ -35,13 +41,35 @@ export class Listeners {
     }
   }
 
-  /** Waits for all promises. @throws the first error of a listener */
+  /**
+   * Waits for the promises while they keep finishing. A listener may wait for the call itself, so a wait without a limit could hang.
+   * @throws the first error of a listener
+   */
   async settle(signal: AbortSignal | undefined): Promise<void> {
-    if (this.#pending.size > 0) await withGrace(Promise.all(this.#pending), signal)
+    if (this.#pending.size > 0 && !this.#hasGivenUp) await this.#wait(signal)
     if (this.#failure) throw this.#failure.error
   }
 
+  async #wait(signal: AbortSignal | undefined): Promise<void> {
+    const timeout = new Promise((resolve) => (this.#timer = setTimeout(resolve, graceMs)))
+    await withGrace(Promise.race([Promise.all(this.#pending), timeout]), signal)
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    this.#hasGivenUp = this.#pending.size > 0
+    if (this.#hasGivenUp && !signal?.aborted)
+      warn(
+        `a promise is still pending after ${graceMs / 1000} s, so the call continues without it (await it yourself, or do not return it)`,
+      )
+  }
+
+  #finish(promise: Promise<unknown>): void {
+    this.#pending.delete(promise)
+    this.#timer?.refresh()
+    if (this.#pending.size === 0) this.#hasGivenUp = false
+  }
+
   #fail(error: unknown): void {
+    if (this.#hasGivenUp && !this.#failure) warn(`a promise failed after the call had stopped waiting — ${errorToJSON(error).message}`)
     this.#failure ??= { error }
     this.#onFailure?.()
   }

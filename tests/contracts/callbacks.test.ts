@@ -1,6 +1,6 @@
 /** A call waits for the promises of its callbacks, also for objects that only have `then`, and rejects if one of them does. */
 import { setImmediate } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import {
   autofit,
   crossValidate,
@@ -14,7 +14,7 @@ import {
   stream,
   train,
 } from '../../dist/index.js'
-import { slowUnless } from '../slow.ts'
+import { slow, slowUnless } from '../slow.ts'
 
 const records = Array.from({ length: 60 }, (_, i) => ({ age: 20 + (i % 9), length: i % 7, stays: i % 9 > 4 ? 'yes' : 'no' }))
 const table = data.fromRecords(records, { target: 'stays' })
@@ -36,6 +36,21 @@ const calls: Readonly<Record<string, (callback: () => unknown) => Promise<unknow
     return await model.predictRows('the', { tokens: 4, onText })
   },
 }
+
+it.each(['stream', 'fit', 'generation'])('%s ends if a callback awaits the call, and reports its late error', slow, async (name) => {
+  const warnings: string[] = []
+  const onWarning = ({ message }: Error) => warnings.push(message)
+  process.on('warning', onWarning)
+  onTestFinished(() => void process.off('warning', onWarning))
+  const call: Promise<unknown> = calls[name]!(async () => {
+    await setImmediate()
+    await call
+    throw new Error('the database is down')
+  })
+  await call
+  await setImmediate()
+  expect(warnings).toEqual([expect.stringContaining('still pending'), expect.stringContaining('the database is down')])
+})
 
 describe.each(Object.entries(calls))('%s', (name, call) => {
   const mark = slowUnless(['stream', 'data.generate', 'fit'].includes(name))
