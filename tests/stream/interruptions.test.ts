@@ -150,6 +150,19 @@ it('takes only the items that it needs from an iterator', async () => {
   expect([...source]).toHaveLength(rows.length - 100)
 })
 
+it('warns of an item that arrives after the stop, and hands it over', async () => {
+  const stop = new AbortController()
+  async function* source(): AsyncGenerator<unknown> {
+    yield* rows.slice(0, 30)
+    stop.abort()
+    await run
+    yield rows[30]
+  }
+  const run = stream({ ...how, source: source(), signal: stop.signal })
+  expect((await run).rows).toBe(30)
+  expect(await once(process, 'warning')).toMatchObject([{ name: 'TuttiWarning', item: rows[30] }])
+})
+
 it('reads all of a new file that has the same long header', async () => {
   const [out, long] = [join(folder, 'long'), 'a'.repeat(2000) + header]
   await stream({ ...how, source: fileOf('monday.csv', long + linesOf(rows.slice(0, 30))), out })

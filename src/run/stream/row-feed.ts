@@ -110,7 +110,10 @@ export class RowFeed {
     for (let count = 1; !this.hasEnded; count++) {
       const { done, value: piece } = await pieces.next()
       // A piece that arrives after a stop is still read, because an iterator cannot take it back.
-      if (this.#isClosed || (this.hasEnded && !this.#reader)) return
+      if (this.#isClosed || (this.hasEnded && !this.#reader)) {
+        if (!done) this.#source.onDropped?.(piece)
+        return
+      }
       if (done) break
       this.#onPiece(piece)
       if (this.#reader) this.#read(this.#reader, piece)

@@ -37,12 +37,21 @@ export function iterableSource(iterable: RowIterable, name: string, rows?: numbe
     saysIdle: false,
     continues: false,
     mostRows: Array.isArray(iterable) ? undefined : rows,
+    onDropped: (piece) => warnOfDropped(piece, name),
     async [Symbol.asyncDispose]() {
       if (iterable instanceof Readable) iterable.destroy()
       // An iterator that waits for its next item would never finish this call.
       Promise.resolve(items.return?.()).catch(() => {})
     },
   }
+}
+
+/** The run may have resolved already, so this is a warning of the process and not an event. */
+function warnOfDropped(piece: Piece, name: string): void {
+  const item = piece.kind === 'item' ? piece.item : 'bytes' in piece ? Buffer.from(piece.bytes).toString() : ''
+  if (item === '') return
+  const message = `stream: an item of ${name} arrived after the stop, so it was neither predicted nor learned (send it again)`
+  process.emitWarning(Object.assign(new Error(message), { name: 'TuttiWarning', item }))
 }
 
 /** Yields raw bytes as UTF-8 without a byte-order mark, and unpacks gzip. @throws {DataError} if they are not text */

@@ -50,4 +50,6 @@ export interface Source extends AsyncDisposable {
   /** The number of rows that the run needs, if the source cannot take back those that are read beyond them. */
   readonly mostRows?: number | undefined
   readonly queue?: QueueControl
+  /** Reports a piece that arrived too late for a stopped run, if the source cannot send it again. */
+  onDropped?(piece: Piece): void
 }
