@@ -35,6 +35,6 @@ export function isRowId(
 }
 
 /** Whether a column name suggests an id: `id`, `customer_id` and `customerId` do, but `paid` does not. */
-function isIdName(name: string): boolean {
+export function isIdName(name: string): boolean {
   return /^(index|row|number|unnamed.*)$|(^|[_\s.-])(id|key|uuid|guid|no|nr)$/i.test(name) || /[a-z]I[dD]$/.test(name)
 }

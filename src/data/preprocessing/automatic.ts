@@ -17,6 +17,9 @@ const mostCategories = 100
  */
 export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 
+/** Linear models take `sparse` input. */
+export type ModelInput = Taken | 'sparse'
+
 /** The text columns that become embeddings, by their positions, and the name of the encoder. */
 export interface Embedded {
   readonly model: string
@@ -29,7 +32,7 @@ export interface Embedded {
  * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
  * encodes categories into at most 100 columns each, where the rarest categories share one column.
  */
-export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
+export function automaticPreparation(rows: TableRows, takes: ModelInput = 'scaled', embedded?: Embedded): ColumnTransformer {
   const table = tableOf(rows)
   const ids = new Set(idColumns(table))
   const places = (holdsWords: boolean): number[] =>
@@ -40,14 +43,14 @@ export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled', e
 }
 
 /** The steps for embedded columns. An embedding is not standardised, because that would give its noise as much weight as its signal. */
-export function embeddingSteps(takes: Taken, embedded: Embedded | undefined): ColumnSteps[] {
+export function embeddingSteps(takes: ModelInput, embedded: Embedded | undefined): ColumnSteps[] {
   if (!embedded) return []
   const embedder = new (embedded.isLegacy ? LegacyEmbedder : TextEmbedder)({ model: embedded.model })
   return [['embeddings', takes === 'shares' ? [embedder, new MinMaxScaler({ clip: true })] : embedder, embedded.columns]]
 }
 
 /** The steps of {@link automaticPreparation} for the numeric and the categorical columns at these positions. */
-export function preparationSteps(takes: Taken, numbers: readonly number[], words: readonly number[]): ColumnSteps[] {
+export function preparationSteps(takes: ModelInput, numbers: readonly number[], words: readonly number[]): ColumnSteps[] {
   if (takes === 'codes' || takes === 'codes and gaps')
     return [
       ['numbers', takes === 'codes' ? new SimpleImputer({ strategy: 'median' }) : 'passthrough', numbers],
