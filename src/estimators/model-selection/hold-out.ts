@@ -35,6 +35,8 @@ export interface HeldOut {
   readonly train: Dataset
   /** The held-out rows. They are absent if the share is 0, or if there are fewer than 5 rows. */
   readonly test?: Dataset
+  /** The weight of each row of the parts, and the column that had them. */
+  readonly weights?: Readonly<{ column: string; all: Float64Array; train: Float64Array; test: Float64Array | undefined }>
   /**
    * Divides the rows of `train` for cross-validation, by the same rule. There are fewer than `nSplits` folds (default: 5) if the rows or
    * groups do not allow more.
@@ -61,7 +63,7 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
   const isWhole = rule.share === 0 || rows < fewestRows
   const testRows = Math.min(rows - 1, Math.max(1, Math.round(rule.share * rows)))
   if (rule.kind === 'by') {
-    const column = placeOf(data, rule.column)
+    const column = placeOf(data, rule.column, 'split')
     const all = withoutColumn(data, column)
     const chosen = isWhole ? undefined : groupRows(data, column, testRows, seed)
     const folds = (nSplits = 5): readonly Fold[] => {
@@ -114,19 +116,20 @@ function lastRows(rows: number, count: number): RowSet {
 }
 
 /** Finds a feature column by its name. In a file without a header, the name is its number in the file, from 0. */
-function placeOf(data: Dataset, name: string): number {
+export function placeOf(data: Dataset, name: string, option: 'split' | 'weight'): number {
+  const [kind, content, given] = option === 'split' ? ['by', 'groups', `by:${name}`] : ['the option', 'weights', name]
   const width = widthOf(data)
   if (data.features.shape.length !== 2 || width < 2)
     throw new ConfigError(
-      `split: by does not apply to ${data.name} — expected a table with a column of groups and at least one other feature`,
+      `${option}: ${kind} does not apply to ${data.name} — expected a table with a column of ${content} and at least one other feature`,
     )
   const names = data.featureNames ?? (data.columnNumbers ?? Array.from({ length: width }, (_, at) => at)).map(String)
   const at = names.findIndex((each) => each.normalize() === name.normalize())
   if (at >= 0) return at
   const nearest = nearestName(name, names)
-  const what = name === data.targetName ? `split: ${name} is the target` : `split: unknown column '${name}'`
-  const fix = nearest === undefined || name === data.targetName ? 'name the column of the groups' : `did you mean ${nearest}?`
-  throw new ConfigError(faultText(what, `one of ${listed(names)}`, `by:${name}`, fix))
+  const what = name === data.targetName ? `${option}: ${name} is the target` : `${option}: unknown column '${name}'`
+  const fix = nearest === undefined || name === data.targetName ? `name the column of the ${content}` : `did you mean ${nearest}?`
+  throw new ConfigError(faultText(what, `one of ${listed(names)}`, given, fix))
 }
 
 /** Visits the value of a column in each row. All missing values form one group. */
