@@ -21,12 +21,20 @@ type BuiltIn = Extract<Instances<(typeof exported)[Capitalize<string> & keyof ty
 export type SavedEstimator = (LoadedEstimator & OfClassifier) | (LoadedEstimator & OfClassifier & BuiltIn) | Pipeline
 
 /**
+ * Every estimator must be assignable to the result of {@link loadEstimator}, so these members are optional. Only `any` allows their use
+ * without a check.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: see above
+type MaybeOfClassifier = { readonly [Name in keyof OfClassifier]?: any }
+
+/**
  * Loads any saved estimator or pipeline of this package: `loadEstimator('model.safetensors').predict(rows)`.
+ * For exact types of `classes_` and `predictProba`, cast the result to its class, or use `load(path, { kind: 'estimator' })`.
  * @param path - The file, or the output folder of `tutti fit`
  * @throws {DataError} if the file cannot be read
  * @throws {CheckpointError} if the file does not contain an estimator
  */
-export function loadEstimator(path: string): SavedEstimator {
+export function loadEstimator(path: string): (LoadedEstimator & MaybeOfClassifier) | Pipeline {
   if (/\.onnx$/i.test(path))
     throw new ConfigError(`load: ${path} is an ONNX file — expected one that ends in .safetensors (read ONNX files with OnnxModel.read)`)
   return modelFromBytes(readSaved(path), path) as SavedEstimator

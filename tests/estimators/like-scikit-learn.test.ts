@@ -52,10 +52,13 @@ it('gives a loaded model the types of a classifier, and allows casts to other cl
   const path = join(folder, 'model.safetensors')
   const saved = await new DummyClassifier().fit(x, y)
   saved.save(path)
-  const model = loadEstimator(path)
-  expect(model.classes_.map((label, at) => [label, model.predictProba([[1]])[at]])).toEqual([
+  let model = loadEstimator(path)
+  expect([...model.classes_].map((label, at) => [label, model.predictProba([[1]])[at]])).toEqual([
     [0, 0.6],
     [1, 0.4],
   ])
   expect((model as KMeans).nFeaturesIn_).toBe(1)
+  // The variable accepts an estimator without `decisionFunction`.
+  model = saved
+  expect(model.classes_).toEqual([0, 1])
 })
