@@ -170,11 +170,9 @@ export class RoleSaver {
 function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
   const hash = job.learns ?? job.programHash
-  const ofFile =
-    'environment' in job.input && job.formerHashes ? '; a checkpoint of 0.3.0 also needs the unchanged file of its environment' : ''
   if (saved.programHash !== hash && !job.formerHashes?.includes(saved.programHash))
     throw new CheckpointError(
-      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it${ofFile})`,
+      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it)`,
       { expected: saved.programHash, got: hash },
     )
   if (saved.state.seed !== job.seed)

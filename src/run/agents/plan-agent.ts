@@ -16,6 +16,7 @@ import { spreadOf, workersOf } from '../launch/spread.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit, systemsWhose } from './check-agent.ts'
+import { repairedPlan } from './repaired-plan.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -85,11 +86,14 @@ export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Prom
   const { programHash, state } = readManifest(resume)
   const spaces = spacesWithBounds(found.environment)
   if ((state['spaces'] ?? spaces) !== spaces) throw refusalOf(resume)('an environment with', state['spaces'], spaces, 'start a new run')
-  if (agent.formerly === undefined) return plan
-  const former = await planWith(spec, options, found, chosen as RoleSystem, agent.formerly)
   const fits = ({ job }: AgentPlan): boolean => job.programHash === programHash || job.formerHashes?.includes(programHash) === true
-  return fits(former) && !fits(plan) ? former : plan
+  if (fits(plan)) return plan
+  const former = agent.formerly && (await planWith(spec, options, found, chosen as RoleSystem, agent.formerly))
+  if (former && fits(former)) return former
+  return isFile(found.reference) && state['spaces'] === undefined ? repairedPlan(plan, spec.resume!, resume) : plan
 }
+
+const isFile = (reference: FoundEnvironment['reference']): boolean => typeof reference === 'object' && 'sha256' in reference
 
 /** The facts about an environment that must not change during a run. */
 function spacesWithBounds(environment: EnvironmentInfo): string {
@@ -118,11 +122,10 @@ async function planWith(
   const input: AgentInput = { environment: reference, model: model.toJSON(), ...players, ...evaluationOf(spec, agent, environment) }
   const recorded = { maxSteps, environment: environment.id, evaluateEvery: input.evaluateEvery }
   const spaces = spacesWithBounds(environment)
-  const isFile = typeof reference === 'object' && 'sha256' in reference
   const plan = await planRoles(chosen, spec, {
     ...{ spread: spreadOf({ ...spec, workers }, system), options, input, maxSteps, remembered: { spaces } },
     // The user may repair the file before the run resumes.
-    ...(isFile && { matched: { ...input, environment: spaces }, formerlyMatched: input }),
+    ...(isFile(reference) && { matched: { ...input, environment: spaces }, formerlyMatched: input }),
     ...(target !== undefined && { stopAt: { metric: target, better: 'higher' } }),
     described: {
       workload: workload ?? `${system.id}/${environment.id}`,
