@@ -13,6 +13,9 @@ export interface Tensor<D extends DType = DType> {
 /** The dtypes of features. A model with int32 input reads them as ids and never normalises them. Other models read them as numbers. */
 export type FeatureDType = 'float32' | 'uint8' | 'float64' | 'int32'
 
+/** The type that the user gave to a column, with the reader option of the same name. It overrides every guess. */
+export type DeclaredType = 'numeric' | 'categorical' | 'text'
+
 /** The dtypes of targets. */
 export type TargetDType = 'int32' | 'float32' | 'float64'
 
@@ -80,8 +83,10 @@ export interface Dataset {
   readonly categories?: readonly (readonly string[] | null)[]
   /** For each feature column: the format of its dates, or `null` for other columns. Dates are stored as days since 1970-01-01. */
   readonly dates?: readonly (DateOrder | null)[]
-  /** For each feature column: whether the caller declared it as numbers with extra characters, such as `$1,200`. */
+  /** For each feature column: whether its numbers may have extra characters, such as `$1,200`. */
   readonly amounts?: readonly boolean[]
+  /** For each feature column: the type that the caller gave to it, or `null` if the type was detected. */
+  readonly declared?: readonly (DeclaredType | null)[]
   /** The texts that mark a missing value, if the caller gave them to the reader. */
   readonly missingTexts?: readonly string[]
   /** The decimal separator of the file, if it is a comma. */

@@ -24,5 +24,7 @@ export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, 
   const { source, test, assumed, scaled, targetName, dates, amounts, missingTexts, decimal, columnNumbers } = dataset
   const names = { name, targetName, classes, featureNames, columnNumbers, vocabulary, categories, dates, amounts, missingTexts, assumed }
   const own = { ...names, decimal, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
-  return makeDataset({ ...own, ...changes }, knownHash)
+  // The declared types do not apply to new columns.
+  const declared = 'featureNames' in changes && 'features' in changes ? undefined : dataset.declared
+  return makeDataset({ ...own, declared, ...changes }, knownHash)
 }

@@ -75,7 +75,7 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   const options = {
     ...present({ target, rows }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
-    ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat() }),
+    ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: settings.text?.flat() }),
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
     ...present({ decimal, dtype, dates }),
     ...('unlabelled' in known ? { unlabelled } : {}),

@@ -113,16 +113,17 @@ const reading = {
   ignore: { value: 'a,b', doc: 'columns to leave out: names, or numbers from 0', parse: parseCells, repeatable: true },
   numeric: {
     value: 'a,b',
-    doc: 'columns of numbers with extra characters, such as $1,200 or 30% (read as 1200 and 30)',
+    doc: 'columns to use as numbers, even if they look like ids or codes; $1,200 is read as 1200',
     parse: parseCells,
     repeatable: true,
   },
   categorical: {
     value: 'a,b',
-    doc: 'columns to read as categories; all others must be numbers or dates (default: detected)',
+    doc: 'columns to read as categories, in addition to the detected ones',
     parse: parseCells,
     repeatable: true,
   },
+  text: { value: 'a,b', doc: 'columns of free text, in addition to the detected ones', parse: parseCells, repeatable: true },
   missingValues: {
     value: 'a,b',
     doc: 'texts that mean a missing value, like an empty field (default: ?, NA, NaN, null, None)',

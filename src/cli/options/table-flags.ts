@@ -7,7 +7,7 @@ import { flagOf } from '../terminal/output.ts'
  */
 export function withTableFlags(text: string): string {
   return text
-    .replaceAll(/\b(numeric|categorical|ignore): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g, (_, option: string, list: string) => {
+    .replaceAll(/\b(numeric|categorical|text|ignore): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g, (_, option: string, list: string) => {
       const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => cell(name ?? all))
       return `${flagOf(option)} ${argument(names.join(','))}`
     })

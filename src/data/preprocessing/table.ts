@@ -1,6 +1,6 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
 import { columnStrip } from './column-strip.ts'
-import { type Dataset, isDataset } from '../dataset.ts'
+import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
 import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
@@ -28,6 +28,8 @@ export interface ColumnInfo {
   readonly decimal?: ','
   /** The texts that marked a missing value, in addition to the usual ones. */
   readonly missing?: readonly string[]
+  /** The type that the user gave to the column. It overrides every guess. */
+  readonly declared?: DeclaredType
 }
 
 /** A column with the values of some rows. A missing value is NaN. */
@@ -86,12 +88,13 @@ function tableOfDataset(dataset: Dataset): Table {
   const width = widthOf({ features })
   const { scale, shift } = normalize
   const lazy = lazyOf(features)
-  const arePlain = !(categories ?? dates ?? amounts ?? missing ?? decimal)
+  const arePlain = !(categories ?? dates ?? amounts ?? missing ?? decimal ?? dataset.declared)
   const names = featureNames ? uniqueNames(featureNames) : placeNames(width)
   const described = (column: string, at: number): ColumnInfo => {
-    const [words, date, isAmount] = [categories?.[at], dates?.[at], amounts?.[at]]
+    const [words, date, isAmount, declared] = [categories?.[at], dates?.[at], amounts?.[at], dataset.declared?.[at]]
     const ofNumbers = { ...(isAmount && { isAmount }), ...(decimal && !words && !date && { decimal }) }
-    return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...(missing && { missing }) }
+    const given = { ...(missing && { missing }), ...(declared && { declared }) }
+    return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...given }
   }
   const columns = arePlain ? plainColumns(names) : names.map(described)
   const strip = lazy && width > wideColumns ? columnStrip(lazy, width) : undefined

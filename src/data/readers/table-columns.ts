@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import type { Assumption } from '../assumption.ts'
+import type { DeclaredType } from '../dataset.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
@@ -143,7 +144,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     dropped.add(last)
   const namedLabel = typeof options.target === 'number' ? columnOf(options.target) : undefined
   const { categorical = 'auto' } = options
-  const words = categorical === 'auto' ? undefined : listed(categorical)
+  const words = new Set([...listed(categorical === 'auto' ? [] : categorical), ...listed(options.text)])
+  const isClosed = categorical !== 'auto' && (categorical.length === 0 || typeof options.dates === 'object')
   const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
   if (isIndex && namedLabel !== 0 && !words?.has(0)) {
     dropped.add(0)
@@ -235,7 +237,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       return 'categorical'
     }
     if (numeric.has(column) || arePercents(column, present)) return 'numeric'
-    if (words) return words.has(column) ? 'categorical' : 'numeric'
+    if (words.has(column)) return 'categorical'
+    if (isClosed) return 'numeric'
     const others = present.filter((text) => Number.isNaN(numberOf(text, point)))
     if (others.length * 2 <= present.length) {
       if (present.length > 0 && present.every((text) => milliseconds.test(text))) {
@@ -281,6 +284,17 @@ function doubt(
       mend: `decimal: '${other}' reads them as numbers, ${otherwise}`,
     }
   return undefined
+}
+
+/** The columns whose type the options set. */
+export function declaredTypes(
+  { area, width, names }: Pick<TableSample, 'area' | 'width' | 'names'>,
+  options: TableOptions,
+): ReadonlyMap<number, DeclaredType> {
+  const declared = new Map<number, DeclaredType>()
+  for (const type of ['categorical', 'text', 'numeric'] as const)
+    for (const name of options[type] === 'auto' ? [] : (options[type] ?? [])) declared.set(columnIndex(area, name, width, names), type)
+  return declared
 }
 
 /** Describes a column for a message, such as `column 3 (price)`. */

@@ -5,7 +5,7 @@ import type { DateOrder } from '../dates/date-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { withOneSpelling } from '../spellings.ts'
 import { dateColumn } from './date-column.ts'
-import { columnIndex, named, nameOfColumn, type TableColumns } from './table-columns.ts'
+import { declaredTypes, named, nameOfColumn, type TableColumns } from './table-columns.ts'
 import type { TableOptions } from './table-options.ts'
 
 /** A column that becomes a feature. */
@@ -46,15 +46,15 @@ const entryBytes = 128
 export class CategoryLimit {
   readonly #features: readonly Feature[]
   readonly #columns: TableColumns
-  /** Columns that the option `categorical` lists. */
-  readonly #listed: ReadonlySet<number>
+  /** Columns that have a declared type. */
+  readonly #listed: ReadonlyMap<number, unknown>
   #freeBytes = getHeapStatistics().heap_size_limit / 2
 
-  constructor(features: readonly Feature[], columns: TableColumns, { categorical }: TableOptions) {
+  constructor(features: readonly Feature[], columns: TableColumns, options: TableOptions) {
     const { area, roles, names } = columns
     this.#features = features
     this.#columns = columns
-    this.#listed = new Set(typeof categorical === 'object' ? categorical.map((each) => columnIndex(area, each, roles.length, names)) : [])
+    this.#listed = declaredTypes({ area, names, width: roles.length }, options)
   }
 
   /** Counts a new category. @param size - Number of categories in its column @throws {DataError} if the heap limit is reached */

@@ -15,11 +15,13 @@ export interface TableOptions extends ReadOptions {
   /** Columns to leave out, by name or number. */
   readonly ignore?: readonly (string | number)[]
   /**
-   * Columns to read as categories, by name or number. All others must contain numbers or dates (default: `auto`, which selects columns
-   * where fewer than half of the first 1000 fields are numbers, and columns that mix numbers with many different codes).
+   * Columns to read as categories, by name or number, in addition to the detected ones. An empty list turns the detection off (default:
+   * `auto`, which selects columns where fewer than half of the first 1000 fields are numbers, and columns that mix numbers with codes).
    */
   readonly categorical?: 'auto' | readonly (string | number)[]
-  /** Columns of numbers with extra characters, by name or number: `$1,200` is read as 1200, and `30%` as 30. */
+  /** Columns of free text, by name or number. They are stored like categories, and the automatic preprocessing uses their words. */
+  readonly text?: readonly (string | number)[]
+  /** Columns of numbers, by name or number. They may have extra characters: `$1,200` is read as 1200, and `30%` as 30. */
   readonly numeric?: readonly (string | number)[]
   /** For each feature column: the name of each category code, such as those of the training file. Any other category is an error. */
   readonly categories?: readonly (readonly string[] | null)[]
@@ -73,6 +75,7 @@ export const tableOptions: KnownOptions = {
   target: column,
   ignore: columns,
   categorical: { expected: `'auto' or ${columns.expected}`, fits: (value) => value === 'auto' || columns.fits(value) },
+  text: columns,
   numeric: columns,
   categories: {
     expected: 'an array with the names of the categories, or null, for each column',

@@ -13,7 +13,16 @@ import { isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
-import { idNote, missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
+import {
+  declaredTypes,
+  idNote,
+  missingLabels,
+  missingWords,
+  nameOfColumn,
+  refusesNumbers,
+  type TableColumns,
+  valueIn,
+} from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
 import { numbersAmong, type TableOptions } from './table-options.ts'
@@ -158,8 +167,10 @@ export class Table {
     const facts = this.#features.map((feature) => factsOf(feature, this.#columns, options))
     const features = this.#values.finish([this.width], codeReplacer(facts))
     const valueAt = valueReader(features)
-    const ids = this.#features.filter(({ column }, i) =>
-      isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
+    const types = declaredTypes({ ...this.#columns, width: this.#columns.roles.length }, options)
+    const declared = this.#features.map(({ column }) => types.get(column) ?? null)
+    const ids = this.#features.filter(
+      ({ column }, i) => !declared[i] && isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
     )
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
     const labelled = this.label.rows > 0 ? this.label.finish(dtype, areGrades) : undefined
@@ -185,6 +196,7 @@ export class Table {
       amounts: this.#features.some(({ column }) => amounts.has(column))
         ? this.#features.map(({ column }) => amounts.has(column))
         : undefined,
+      declared: declared.some(Boolean) ? declared : undefined,
       missingTexts: options.missingValues,
       decimal: point === ',' ? point : undefined,
       missingValues: this.#missingCount > 0 ? this.#missingCount : undefined,

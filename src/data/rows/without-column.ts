@@ -30,6 +30,7 @@ export function withoutColumn(dataset: Dataset, column: number): Dataset {
     categories: anyOthers(categories),
     dates: anyOthers(dates),
     amounts: anyOthers(amounts),
+    declared: anyOthers(dataset.declared),
     missingValues: countMissing({ features: narrow, missingValues }),
     scaled: scaled && { mean: others(scaled.mean)!, std: others(scaled.std)! },
     source: undefined,

@@ -41,6 +41,7 @@ export function keepColumns(rows: Dataset, kept: readonly number[]): Dataset {
     categories: some(rows.categories),
     dates: some(rows.dates),
     amounts: some(rows.amounts),
+    declared: some(rows.declared),
     scaled: rows.scaled && { mean: some(rows.scaled.mean)!, std: some(rows.scaled.std)! },
     source: undefined,
     test: undefined,
