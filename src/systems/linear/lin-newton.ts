@@ -22,6 +22,9 @@ const leastBend = 1e-8
 /** Newton's method is close to the optimum after a step that gains less than this fraction of the objective. */
 const leastGain = 1e-4
 
+/** The gains of the steps are assumed to shrink by at least this fraction in each step. */
+const leastDecay = 1e-3
+
 /** A gradient below this fraction of the first one is only rounding, as after the exact step for a squared loss. */
 const leastGradient = 1e-12
 
@@ -104,15 +107,18 @@ export const linNewton = defineRoleSystem({
       }
       /** The decrease of the objective in the last step, scaled up if the step was shortened. */
       let gain = kept?.[3] ?? 0
+      let gainBefore = kept?.[4] ?? Number.POSITIVE_INFINITY
+      // The steps of softmax ignore the other classes, so their gains fall only like a geometric series. This is its sum.
+      const gainLeft = (): number => (loss === 'softmax' && gain > 0 ? gain / Math.max(leastDecay, 1 - gain / gainBefore) : gain)
       // A wide column dominates the first gradient, so a small fraction of it can still be far from the optimum.
       const hasConverged = (): boolean => {
-        const isLevel = gain <= Math.max(options.tol, leastGain) * value
+        const isLevel = gainLeft() <= Math.max(options.tol, leastGain) * value
         return howFarOff() <= (isLevel ? options.tol : Math.min(options.tol, leastGradient)) * start
       }
       const saved = (): State => ({
         ...objective.state(w),
         'weights:now': { shape: [w.length], values: w },
-        'search:bend': { shape: [4], values: Float64Array.of(bend, firstBend, start, gain) },
+        'search:bend': { shape: [5], values: Float64Array.of(bend, firstBend, start, gain, gainBefore) },
       })
 
       const origin = new Float64Array(w.length)
@@ -122,8 +128,11 @@ export const linNewton = defineRoleSystem({
         const before = value
         const moves = yield* newtonStep(site, objective, broken(), { l1, bend, positive: options.positive })
         origin.set(w)
+        gainBefore = gain
         let isDown = false
-        for (let share = 1; share > 1e-9 && !isDown; share /= 2) {
+        // If no row has curvature, only the penalty limits the step, which can then be too long by many powers of ten.
+        const isFarTooLong = (): boolean => value > (1 + leastGain) * before
+        for (let share = 1; !isDown && share > (isFarTooLong() ? 1e-30 : 1e-9); share /= 2) {
           for (let at = 0; at < w.length; at++) w[at] = origin[at] + share * moves[at]
           if (loss === 'softmax' && l1 > 0 && !options.positive)
             for (let at = 0; at < weightsAlone.length; at += lanes) centreClasses(w.subarray(at, at + outputs), l1, objective.l2)

@@ -19,6 +19,9 @@ const vectors = 4 + 2 * rule.history
 /** Indexes of scalars: whether a point was evaluated, the accepted objective, its slope along the next step, and the scale of `tol`. */
 const word = { phase: 0, value: 1, slope: 2, scale: words - 1 } as const
 
+/** Below this objective, a logistic model separates the classes almost perfectly. */
+const separated = 0.01
+
 /** @param hasProducts - Whether the caller needs a Gram matrix */
 export function layOutSearch(shape: RoleShape, allocate: Allocate, hasProducts: boolean): SearchMemory {
   const search = allocate('float64', words + vectors * weightsOf(shape), 'search')
@@ -58,10 +61,15 @@ export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: O
   const steepest = (): number => objective.steepness(others[1])
   const value = (): number => (scalars[word.phase] === 0 ? Number.POSITIVE_INFINITY : scalars[word.value])
   const state = (): State => objective.state(lbfgsAccepted(slots))
+  const isPenalisedLogistic = objective.l2 > 0 && (objective.loss === 'logistic' || objective.loss === 'softmax')
   // Without a penalty, the objective of separable classes falls towards 0 for ever.
   const least = objective.l2 > 0 ? 0 : options.tol
   // Narrow columns and a small objective have small gradients far from the optimum. The expected gain does not depend on the units.
   const promisesGain = (): boolean => -scalars[word.slope] > options.tol * Math.max(value(), least)
+  // Separated rows have lost the curvature that the preconditioner assumes, so the expected gain is far too small.
+  // The curvature of the penalty remains, and limits the gain to |g|² / 2λ. This bound is loose, so it gets a wider tolerance.
+  const mayHideGain = (): boolean =>
+    isPenalisedLogistic && value() < separated && kernels.dot(others[1], others[1]) / (2 * objective.l2) > 10 * options.tol * value()
   if (resumed) memory.search.set(resumed['search:points'].values as F64)
   return {
     startAt(point) {
@@ -75,9 +83,10 @@ export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: O
       return lbfgsHasMoved(slots)
     },
     value,
-    isBelow: (before) => before - value() > 64 * Number.EPSILON * Math.max(1, Math.abs(value())),
+    isBelow: (before) => before - value() > 64 * Number.EPSILON * Math.max(isPenalisedLogistic ? 0 : 1, Math.abs(value())),
     // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
-    isSteep: () => steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1) || promisesGain(),
+    isSteep: () =>
+      steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1) || promisesGain() || mayHideGain(),
     state,
     saved: () => ({ ...state(), 'search:points': { shape: [memory.search.length], values: memory.search } }),
   }

@@ -84,9 +84,10 @@ function moveTogether({ curvature: H, slope: rest, from, l1 }: PenalisedQuadrati
   const moving = Array.from({ length: last }, (_, j) => j).filter(isMoving)
   for (let isBlocked = true; isBlocked && moving.length > 0; ) {
     const count = moving.length
-    const step = Float64Array.from(moving, (j) => -(rest[j] + l1 * Math.sign(from[j] + delta[j])))
+    const downhill = Float64Array.from(moving, (j) => -(rest[j] + l1 * Math.sign(from[j] + delta[j])))
     const own = Float64Array.from({ length: count * count }, (_, at) => H[moving[Math.floor(at / count)] * size + moving[at % count]])
-    solvePositive(own, count, [step], 1e-14)
+    const step = solveDamped(own, downhill)
+    if (!step) return
     let [share, stopped] = [1, -1]
     for (const [i, j] of moving.entries()) {
       const now = from[j] + delta[j]
@@ -102,6 +103,17 @@ function moveTogether({ curvature: H, slope: rest, from, l1 }: PenalisedQuadrati
     isBlocked = stopped >= 0
     if (isBlocked) moving.splice(stopped, 1)
   }
+}
+
+/** Dependent columns, such as one-hot categories, make the matrix singular. Its diagonal is then raised, or the solution would overflow. */
+function solveDamped(matrix: F64, right: F64): F64 | undefined {
+  const { length } = right
+  for (const damping of [0, 1e-12, 1e-9, 1e-6]) {
+    const [damped, solution] = [matrix.slice(), right.slice()]
+    for (let i = 0; i < length; i++) damped[i * length + i] *= 1 + damping
+    if (solvePositive(damped, length, [solution], 1e-14)) return solution
+  }
+  return undefined
 }
 
 function shrunk(value: number, by: number, positive: boolean): number {
