@@ -5,6 +5,7 @@ import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
+import { correctTiffColours } from './tiff-colours.ts'
 
 /** The formats that can be read, for errors. */
 export const imageFormats = 'PNG, JPEG, WebP, TIFF or GIF'
@@ -34,7 +35,7 @@ export async function storedPixels(file: string, size?: readonly [height: number
   try {
     const image = sharp(bytes, decoding).removeAlpha()
     const space = bytes[0] === pngMark ? 'srgb' : (await image.metadata()).space
-    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, space)
+    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, space, bytes)
   } catch (error) {
     throw unreadable(file, error)
   }
@@ -58,7 +59,7 @@ export async function resizedPixels(file: string, resize: ImageResize): Promise<
     const [height, width] = [Math.min(upright.height, mostDetail * scaled[0]), Math.min(upright.width, mostDetail * scaled[1])]
     if (upright.height * upright.width > mostExactPixels) image.resize(width, height, { fit: 'fill' })
     if (hasAlpha) image.flatten({ background: 'white' })
-    const whole = await pixelsOf(image, space)
+    const whole = await pixelsOf(image, space, bytes)
     const data = new Uint8Array(3 * resize.size[0] * resize.size[1])
     imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaled)(whole.data, data)
     return { data, height: resize.size[0], width: resize.size[1] }
@@ -81,7 +82,7 @@ async function bytesOf(path: string): Promise<Uint8Array> {
   }
 }
 
-async function pixelsOf(image: Image, space: string): Promise<ColourImage> {
+async function pixelsOf(image: Image, space: string, file: Uint8Array): Promise<ColourImage> {
   const isPrint = space === 'cmyk'
   // sharp hangs or gives wrong colours if it processes Lab pixels before it converts them.
   if (space.startsWith('lab')) image.pipelineColourspace('srgb')
@@ -90,6 +91,7 @@ async function pixelsOf(image: Image, space: string): Promise<ColourImage> {
     .toColourspace(isPrint ? 'cmyk' : 'srgb')
     .raw({ depth: 'uchar' })
     .toBuffer({ resolveWithObject: true })
+  correctTiffColours(file, data)
   return { data: isPrint ? screenColours(data) : data, height: info.height, width: info.width }
 }
 

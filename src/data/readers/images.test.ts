@@ -18,6 +18,11 @@ const lab =
   'eNrtzDEKgDAQBMA9IyIWooXaiLXkFbb5ja+w8tHuyRX+wSWzZAm5KyWjBdABVsPYdsaib0xlCYn3xSR2f/c00X16jP83M8W7z8yfPUv0oQfWzx68O/ycRxYRERER' +
   'EZEfegCSEwFY'
 
+/** 4 × 2 pixels of the same colour, as an uncompressed TIFF in YCbCr colours, and deflated. */
+const yCbCr =
+  'eNrz9NRi4GBgYOBhYGBkYWAEsliAmBHKZgJhRmYGZiA9D4iZgWyQOAizQdlsQCwIVX8FiEWh4iA9YkjmiEPZEkAsg2SOEBMzWJ4R' +
+  'CEWYWMHmLWGAAA4wZICq/A+lGwjwAzOuYEUA6swUhQ=='
+
 describe('images', () => {
   const folder = tempFolder('images')
   it('reads the images outside the classes as unlabelled only on request', async () => {
@@ -82,11 +87,11 @@ describe('images', () => {
     expect((await readFile(join(folder, 'broken'), { rows: 2 })).rows).toBe(2)
   })
 
-  it('converts a TIFF in Lab colours', async () => {
-    await mkdir(join(folder, 'lab'))
-    await writeFile(join(folder, 'lab/a.tif'), inflateSync(Buffer.from(lab, 'base64')))
+  it.each(Object.entries({ lab, yCbCr }))('converts a TIFF in %s colours', async (name, file) => {
+    await mkdir(join(folder, name))
+    await writeFile(join(folder, name, 'a.tif'), inflateSync(Buffer.from(file, 'base64')))
     for (const options of [{}, { size: 8 }]) {
-      const { values } = (await readFile(join(folder, 'lab'), options)).features
+      const { values } = (await readFile(join(folder, name), options)).features
       for (const [plane, level] of [200, 30, 40].entries()) expect(Math.abs(values[(plane * values.length) / 3] - level)).toBeLessThan(5)
     }
   })
