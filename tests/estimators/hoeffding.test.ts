@@ -9,6 +9,7 @@ import { data, metrics } from '../../dist/index.js'
 import { fixedPoint, HalfSpaceForest } from '../../src/systems/streams/parts/half-space-forest.ts'
 import { slow } from '../slow.ts'
 import { awkwardTable, streamTable } from './stream-tables.ts'
+import { withWarnings } from './with-warnings.ts'
 
 interface Grown {
   readonly kind: string
@@ -34,6 +35,19 @@ const learned = (options: object, { x, y }: ReturnType<typeof streamTable>) =>
   new HoeffdingTreeClassifier(options).partialFit(x, y, { classes: [...new Set(y)] })
 
 describe('HoeffdingTreeClassifier', () => {
+  it('warns once of extreme values, also in blocks of one row', async () => {
+    const y = Array.from({ length: 60 }, (_, row) => row % 2)
+    const x = y.map((label, row) => [label, row === 40 || row === 50 ? 1e6 : Math.sin(row)])
+    const expected = [expect.stringContaining('column 1 has the extreme value 1000000 in row 41')]
+    const tree = new HoeffdingTreeClassifier()
+    const { warnings } = await withWarnings(async () => {
+      for (const [row, values] of x.entries()) await tree.partialFit([values], [row % 2], { classes: [0, 1] })
+    })
+    expect(warnings).toEqual(expected)
+    expect((await withWarnings(() => tree.fit(x, y, virtual))).warnings).toEqual(expected)
+    expect((await withWarnings(() => tree.fit(x.slice(0, 40), y.slice(0, 40), virtual))).warnings).toEqual([])
+  })
+
   const eager = { nominalAttributes: [3, 4], tau: 0.3, gracePeriod: 50 }
   const awkward = awkwardTable(4000)
 

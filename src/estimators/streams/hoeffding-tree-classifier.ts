@@ -17,6 +17,7 @@ import type { Given } from '../given.ts'
 import { blocksOf, type Rows, type Target, withTargetInMemory } from '../matrix.ts'
 import type { PartialFitOptions } from '../partial-fit.ts'
 import { categoriesOf } from '../trees/categorical-columns.ts'
+import { ExtremeWatch } from './extreme-watch.ts'
 import { kindsOfOptions } from './kinds-of-options.ts'
 import { lowerHoeffding } from './lower-hoeffding.ts'
 
@@ -74,6 +75,7 @@ const columnsPerWorker = 100
 export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierOptions, HoeffdingModel> {
   override readonly takes = 'codes and gaps'
   protected readonly form = hoeffdingTree
+  #watch: ExtremeWatch | undefined
 
   constructor(options: Given<HoeffdingTreeClassifierOptions> = {}) {
     const { defaults, known } = kindsOfOptions(treeOptions)
@@ -96,9 +98,18 @@ export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierO
   }
 
   /** Several workers divide the columns, which gives the same tree. */
-  protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+  protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const limited = atMostWorkers(Math.max(1, Math.floor(widthOf(data) / columnsPerWorker)), how)
-    return super.learn(data, workersOf(limited) > 1 ? { ...plan, system: 'st-vht' } : plan, limited)
+    const run = await super.learn(data, workersOf(limited) > 1 ? { ...plan, system: 'st-vht' } : plan, limited)
+    if (run.summary.status !== 'done') return run
+    this.#watch = new ExtremeWatch(this.#nominalColumns(data), data.featureNames)
+    for (const { first, values } of blocksOf(data)) this.#watch.check(values, first)
+    return run
+  }
+
+  #nominalColumns(data: Dataset): boolean[] {
+    const listed = categoriesOf('HoeffdingTreeClassifier', this.options.nominalAttributes, data)
+    return Array.from({ length: widthOf(data) }, (_, column) => listed.includes(column) || (data.categories?.[column]?.length ?? 0) > 0)
   }
 
   /** Learns from more rows, with the same result as one `fit` on all rows. The first call needs `classes`. */
@@ -109,15 +120,15 @@ export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierO
     return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => {
       if (sampleWeight) throw new ConfigError(`${who}: every row counts once — expected no sampleWeight (repeat rows instead)`)
       const named = before ? changeDataset(data, { featureNames: this.featureNamesIn_ }) : data
-      const listed = categoriesOf(who, this.options.nominalAttributes, named)
-      const isNominal = (_: unknown, column: number): boolean => listed.includes(column) || (data.categories?.[column]?.length ?? 0) > 0
+      if (!before || !this.#watch) this.#watch = new ExtremeWatch(this.#nominalColumns(named), named.featureNames)
       // Nothing can fail from here on, so the model is changed in place. A copy would take longer than a small block.
-      const model = before ?? new HoeffdingModel(this.#rules, firstShape(Array.from({ length: widthOf(data) }, isNominal)))
+      const model = before ?? new HoeffdingModel(this.#rules, firstShape(this.#nominalColumns(data)))
       const labels = withTargetInMemory(data).target!.values
       for (const { first, values: features } of blocksOf(data)) {
         const rows = features.length / model.width
         const targets = Float64Array.from(labels.subarray(first, first + rows))
         const outputs = { predictions: new Float64Array(rows), details: new Float64Array(rows) }
+        this.#watch.check(features, model.rows)
         learnInOrder(model, { first: model.rows, rows, features, targets, classes: data.classes!.length, ...outputs })
       }
       return { model }
