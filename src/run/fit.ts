@@ -78,7 +78,7 @@ export async function planFit(spec: FitSpec, { workload }: RunOptions = {}): Pro
   const { partition, sampleWeight } = spec
   const described = {
     workload: workload ?? (rows ? `${system.id}/${rows.rows.name}` : system.id),
-    samplesPerStep: 'stream' in system ? undefined : (rows?.rows.rows ?? 0),
+    samplesPerStep: 'stream' in system || rows ? undefined : 0,
     options: { maxSteps, ...(partition && { partition: withoutGroups(partition) }), ...(sampleWeight && { weighted: true }) },
   }
   return await planRoles(system, spec, { spread, options, input, rows, maxSteps, ...(program && { program }), described })

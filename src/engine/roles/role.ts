@@ -171,7 +171,7 @@ export interface Progress {
   save(state: State | (() => State)): Task<boolean>
   /** Makes the next `step` or `save` write a checkpoint, if the run has a folder. Only the call of rank 0 counts. */
   saveAtNextStep(): void
-  /** For streams: states the number of rows so far. The next reports give it as their samples. */
+  /** For streams and batches: states the number of rows so far. The next reports give it as their samples. */
   countSamples(rows: number): void
   /** Whether the user has asked for a stop. If so, the role should end. `step` and `save` also check this. */
   stopRequested(): boolean

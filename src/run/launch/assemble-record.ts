@@ -175,7 +175,7 @@ function summarise(observed: Observed, launched: LaunchResult<RankResult>, ranks
     ...(observed.replaced.length > 0 && { replaced: observed.replaced }),
     trainSeconds: before.seconds + ownSeconds,
     totalSeconds: before.totalSeconds + observed.totalSeconds,
-    samplesPerSecond: ownSeconds > 0 ? samples / ownSeconds : 0,
+    samplesPerSecond: ownSeconds > 0 ? Math.max(0, samples) / ownSeconds : 0,
     cpuSeconds: before.cpuSeconds + (observed.cpuSeconds ?? ranks.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)),
     peakRssBytes: Math.max(0, ...processes.values()),
     ...(score ? { finalMetric: score.metric } : {}),

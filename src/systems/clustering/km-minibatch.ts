@@ -36,7 +36,7 @@ export const kmMinibatch = defineRoleSystem({
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
-  epochsPerStep: () => 0,
+  epochsPerStep: ({ batchRows }, rows) => Math.min(1, batchRows / rows),
   options: {
     k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     batchRows: option.integer({ default: 1024, min: 1, doc: 'size of the global batch' }),

@@ -81,6 +81,7 @@ export const pcaIncremental = defineRoleSystem({
         const squares = values.subarray(0, vectors.length / d)
         before = asComponents({ vectors, squares, spread }, all, { center: true, whiten: options.whiten })
         state = stateOfComponents(before)
+        site.countSamples(last)
         goesOn = (yield* site.step(keptShare(before), state)) && ++batch < batches
       }
       return { state }

@@ -131,6 +131,7 @@ export const cosineMr = defineRoleSystem({
             values.set(part.similarities, end)
             end += part.recommended.length
           }
+          site.countSamples(Math.min(rows, options.jobs + (step + 1) * batch))
           site.report(step + 1, values.reduce((sum, value) => sum + value, 0) / end)
           if (!(yield* site.save(state))) break
         }

@@ -36,6 +36,7 @@ export const adIforest = defineRoleSystem({
     samples: option.integer({ default: 256, min: 1, doc: 'ψ, rows per tree' }),
     columns: option.integer({ default: 0, min: 0, doc: 'number of random columns per tree; 0: all' }),
   },
+  epochsPerStep: ({ samples }, rows) => Math.min(1, samples / rows),
   metric: { name: 'score', better: 'lower' },
   layOut: ({ options, rows, width, featureDtype }, allocate) =>
     layOutIsolation(Math.min(rows, options.samples), { width: columnsOf(width, options), featureDtype }, allocate),

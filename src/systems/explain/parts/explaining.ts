@@ -35,6 +35,7 @@ export function* explainRows(id: ExplainingId, site: ExplainingSite): Task<{ rea
     yield* site.sum(part)
     results.push(part)
     top = Math.max(top, work.topImportance(part))
+    if (site.options.rowsPerStep) site.countSamples(Math.min(site.rows, (step + 1) * site.options.rowsPerStep))
     if (!(yield* site.step(top, state))) break
   }
   yield Promise.resolve(work[Symbol.asyncDispose]())
