@@ -9,7 +9,6 @@ export const fineTuning = {
     parse: String,
     repeatable: true,
   },
-  text: { value: 'column', doc: 'column with the texts (default: the one with the longest)', parse: String },
   maxTokens: { value: 'n', doc: 'cut texts after n tokens; fewer are faster (default: set by the model)', parse: parseCount },
   imageSize: { value: 'pixels', doc: 'side of the images, such as 96; smaller is faster (default: set by the model)', parse: parseCount },
 } as const

@@ -123,7 +123,12 @@ const reading = {
     parse: parseCells,
     repeatable: true,
   },
-  text: { value: 'a,b', doc: 'columns of free text, in addition to the detected ones', parse: parseCells, repeatable: true },
+  text: {
+    value: 'a,b',
+    doc: 'columns of free text, in addition to the detected ones; a pretrained model reads only this column',
+    parse: parseCells,
+    repeatable: true,
+  },
   missingValues: {
     value: 'a,b',
     doc: 'texts that mean a missing value, like an empty field (default: ?, NA, NaN, null, None)',

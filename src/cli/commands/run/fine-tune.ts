@@ -46,7 +46,9 @@ export async function loadFineTuning(
   const opened = await openTrained(settings, output)
   const rows = await readRows(opened, settings, output)
   await noteAssumptions(rows, settings.task, output)
-  const given = await withTextColumn(opened, rows, settings.text, output)
+  // The model reads one column, whose name may contain commas. Older runs saved it as a string.
+  const column = settings.text && String(settings.text)
+  const given = await withTextColumn(opened, rows, column, output)
   const { seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
   const options = { ...present({ seed, adapt, freeze, system }), until: present({ steps, epochs }), train: present({ globalBatchSize }) }
   const made = fineTuningWorkload(await withTestRows(rows), given, ownWorkloadId(settings), options)
@@ -83,7 +85,8 @@ async function readRows({ model, table: { text, image } }: TrainedModel, setting
     const { fromRecords } = await import('../../../data/convert/from-records.ts')
     return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
   }
-  const rows = await readUserFile(path, { ...settings, ...(continuesTexts && { target: 'none' }), image }, output)
+  const { text: _, ...reading } = settings
+  const rows = await readUserFile(path, { ...reading, ...(continuesTexts && { target: 'none' }), image }, output)
   if (!image || rows.target) return rows
   throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)
 }
@@ -100,12 +103,14 @@ async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string 
   if (!text) throw new ConfigError(`--text: does not apply — ${given.model.name} reads no texts`)
   // The columns of a file without a header have their numbers as names.
   const names = rows.featureNames ?? rows.columnNumbers?.map(String) ?? []
-  if (!names.includes(asked))
+  // The flag is parsed as a list, which drops the spaces around commas.
+  const at = names.findIndex((name) => name === asked || name.replaceAll(/ *, */g, ',') === asked)
+  if (at < 0)
     throw new ConfigError(
       faultText(`--text: ${rows.name} has no such feature`, `one of ${listed(names)}`, asked, 'check --target and --ignore'),
     )
   const { TrainedModel } = await import('../../../nn/inference/trained-model.ts')
-  const column = rows.featureNames ? asked : `x${names.indexOf(asked)}`
+  const column = rows.featureNames ? names[at]! : `x${at}`
   return new TrainedModel(given.model, given.values, { ...given.table, text: { ...text, column } })
 }
 
