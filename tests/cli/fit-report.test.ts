@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { data, GaussianNB, holdOut, Pipeline } from '../../dist/index.js'
 import type { LeaderboardRow } from '../../src/estimators/charts/leaderboard.ts'
 import { scoreRows } from '../../src/estimators/trust/held-out-scores.ts'
+import { predictSample } from '../../src/estimators/trust/predicted-sample.ts'
 import { type FitReport, reportPage } from '../../src/estimators/trust/report/page.ts'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
 import { slow } from '../slow.ts'
@@ -76,10 +77,10 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
   it('shows the charts of two classes, with and without probabilities', async () => {
     const target = (row: number): string => (row % 60 < 20 ? markup : 'other')
     const { charts, text } = await inspect(await fitted('gaussian-nb', 300, target))
-    expect(charts).toEqual([...ofClasses, 'Feature importances'])
+    expect(charts).toEqual(['Feature importances', ...ofClasses])
     expect(text).toContain(`Predicting ${markup}! in table.csv`)
     expect(text).toContain('baseline 66.7 %')
-    expect((await inspect(await fitted('linear-svm', 300, target))).charts).toEqual([...ofClasses.slice(0, 3), 'Feature importances'])
+    expect((await inspect(await fitted('linear-svm', 300, target))).charts).toEqual(['Feature importances', ...ofClasses.slice(0, 3)])
   })
 
   it('stays small and readable with many classes and rows', async () => {
@@ -90,7 +91,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
 
   it('shows the charts of values', async () => {
     const path = await fitted('ridge', 20_000, (row) => 1000 * (row % 60) + row / 7)
-    expect((await inspect(path)).charts).toEqual(['Predicted against true values', 'Residuals', 'Feature importances'])
+    expect((await inspect(path)).charts).toEqual(['Feature importances', 'Predicted against true values', 'Residuals'])
     expect(statSync(path).size).toBeLessThan(300_000)
   })
 
@@ -116,10 +117,11 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
     const search = { leaderboard, metric: { name: 'logLoss', better: 'lower' }, history } as const
     const own = model as unknown as FitReport['model']
     const scores = await scoreRows(own, parts.test!, parts.train)
+    const sample = await predictSample(own, parts.test!)
     const path = join(folder, 'search.html')
-    writeFileSync(path, await reportPage({ name: markup, model: own, parts, seconds: 1, scores, warnings: [], importances: [], search }))
+    writeFileSync(path, reportPage({ name: markup, model: own, parts, seconds: 1, scores, sample, warnings: [], importances: [], search }))
     const { charts, text } = await inspect(path)
-    expect(charts).toEqual(['Scores in cross-validation', 'Best score so far', ...ofClasses])
+    expect(charts).toEqual([...ofClasses, 'Scores in cross-validation', 'Best score so far'])
     expect(text).toContain('The table lists 31 of 52 models.')
     expect(text).toContain(`markup=${markup}, rate=0.333`)
   })

@@ -5,7 +5,7 @@ import type { HeldOut } from '../model-selection/hold-out.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
 import { counted, formatPercent } from '../../base/text/format.ts'
-import { scoreRows, type Scores } from './held-out-scores.ts'
+import { mainScore, scoreRows, type Scores } from './held-out-scores.ts'
 import { leakWarnings } from './leaks.ts'
 import { profileOf } from './profile.ts'
 import { rareClassWarnings } from './rare-classes.ts'
@@ -24,6 +24,11 @@ const leastGain = 0.02
 const fewRows = { always: 100, ifWide: 500 } as const
 const widestInterval = 0.1
 
+const mainMetrics = {
+  classes: { name: 'accuracy', shown: (value: number) => formatPercent(value, 0) },
+  values: { name: 'R²', shown: (value: number) => value.toFixed(2) },
+} as const
+
 /**
  * Lists the reasons to doubt the score of a classifier or a regressor, the most serious first. Large tables are sampled.
  * @param model - Fitted on `parts.train`
@@ -37,10 +42,11 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   const leaks = target ? leakWarnings(all, columns, target) : []
   const noSignal = search ? noSignalWarnings(search) : []
   if (!test) return [...leaks, ...noSignal]
-  const scores = known ?? (await scoreRows(model, test, train))
+  const scores = known ?? (await scoreRows(model, test, train, parts.weights))
   const places = columns.map(({ at }) => at)
   return [
     ...leaks,
+    ...(search ? scoreGapWarnings(scores, search) : []),
     // If the dataset came with test rows, they may well be later than all others.
     ...(train === all ? [] : timeOrderWarnings(columns, rule)),
     ...duplicateWarnings(train, test, places),
@@ -53,14 +59,13 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
 }
 
 /** Warns if so few rows were held out that the score is uncertain. */
-function fewRowsWarnings(scores: Scores): Warning[] {
+export function fewRowsWarnings(scores: Scores, fix = 'add rows, or hold out more of them'): Warning[] {
   const { rows, interval } = scores
   const [low, high] = interval
   if (rows >= fewRows.ifWide || (rows >= fewRows.always && !(high - low > widestInterval))) return []
-  const [name, shown] =
-    scores.task === 'classes' ? ['accuracy', (value: number) => formatPercent(value, 0)] : ['R²', (value: number) => value.toFixed(2)]
+  const { name, shown } = mainMetrics[scores.task]
   const range = high > low ? `: the true ${name} is probably between ${shown(low)} and ${shown(high)} (95 % interval)` : ''
-  const message = `The score is based on only ${counted(rows, 'row')}${range}. For a more certain score, add rows, or hold out more of them.`
+  const message = `The score is based on only ${counted(rows, 'row')}${range}. For a more certain score, ${fix}.`
   return [{ code: 'few-rows', message }]
 }
 
@@ -73,4 +78,20 @@ function noSignalWarnings({ leaderboard, metric }: Search): Warning[] {
   if (gain > deviations * noise && (metric.better === 'higher' || gain > leastGain * baseline.score)) return []
   const message = `No model has a clearly better ${metric.name} than the baseline, so the columns may not predict the target. Check --target, or add rows or columns.`
   return [{ code: 'no-signal', message }]
+}
+
+/** Warns if the leaderboard's score is far outside the interval of the held-out score. */
+export function scoreGapWarnings(scores: Scores, { leaderboard, metric }: Search): Warning[] {
+  const { name, shown } = mainMetrics[scores.task]
+  const chosen = leaderboard.find(({ isChosen }) => isChosen)
+  const promised = (metric.name === name ? chosen?.score : chosen?.scores[name]) ?? Number.NaN
+  const [low, high] = scores.interval
+  // The folds have fewer training rows, so a somewhat better held-out score is normal.
+  if (!(promised > high + 0.05 || promised < low - 0.15)) return []
+  const advice =
+    promised > high
+      ? 'Trust the held-out score, and check whether the rows change over time, or form groups that --split by:COLUMN should keep together.'
+      : 'The held-out rows may be easier, or the folds had too few rows. Check the model on more rows with tutti evaluate.'
+  const message = `The leaderboard and the held-out rows disagree: the ${name} is ${shown(promised)} in cross-validation, but ${shown(mainScore(scores))} on the held-out rows. ${advice}`
+  return [{ code: 'score-gap', message }]
 }

@@ -32,6 +32,8 @@ export interface Profile {
   /** The number of features, including those without a profile. */
   readonly width: number
   readonly isNamed: boolean
+  /** The name of the target column. Profiles of version 0.3.0 lack it. */
+  readonly target?: string
   readonly columns: readonly ColumnProfile[]
 }
 
@@ -57,6 +59,7 @@ export function profileOf(data: Dataset): Profile {
     rows: columns[0]?.values.length ?? 0,
     width: widthOf(data),
     isNamed: tableOf(data).isNamed,
+    ...(data.targetName !== undefined && { target: data.targetName }),
     columns: compared.map((column) => (column.words ? ofWords(column, column.words) : ofNumbers(column, ranges[column.at]))),
   }
 }

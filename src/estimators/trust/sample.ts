@@ -8,11 +8,20 @@ import { word } from '../../base/rng.ts'
 
 const sampleStream = 42
 
-/** Copies at most `most` rows into memory, in their order. One row is drawn from each of `most` equal ranges. */
+/** Draws at most `most` row numbers: one from each of `most` equal ranges. */
+export function evenRows(rows: number, most: number): Int32Array {
+  const count = Math.min(most, rows)
+  const startOf = (at: number): number => Math.floor((at * rows) / count)
+  return new Int32Array(count).map((_, at) => startOf(at) + (word(1, sampleStream, at, 0) % (startOf(at + 1) - startOf(at))))
+}
+
+/** The values that belong to the rows of {@link evenSample}. */
+export const evenValues = (values: ArrayLike<number>, most: number): Float64Array =>
+  Float64Array.from(evenRows(values.length, most), (row) => values[row])
+
+/** Copies the rows of {@link evenRows} into memory, in their order. */
 export function evenSample(data: Dataset, most: number): Dataset {
-  const count = Math.min(most, data.rows)
-  const startOf = (at: number): number => Math.floor((at * data.rows) / count)
-  const rows = new Int32Array(count).map((_, at) => startOf(at) + (word(1, sampleStream, at, 0) % (startOf(at + 1) - startOf(at))))
+  const rows = evenRows(data.rows, most)
   const target = data.target && takeOf(data.target, rows)
   return changeDataset(data, { features: takeOf(data.features, rows), target, source: undefined, test: undefined })
 }

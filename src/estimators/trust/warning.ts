@@ -2,7 +2,17 @@ import { shownText } from '../../base/text/fault-text.ts'
 
 /** A reason to doubt a score or a prediction. */
 export interface Warning {
-  readonly code: 'leak' | 'groups' | 'time-order' | 'rare-class' | 'few-rows' | 'duplicates' | 'drift' | 'no-signal'
+  readonly code:
+    | 'leak'
+    | 'groups'
+    | 'time-order'
+    | 'rare-class'
+    | 'few-rows'
+    | 'duplicates'
+    | 'drift'
+    | 'no-signal'
+    | 'score-gap'
+    | 'new-class'
   /** The feature column that the warning is about, if there is one. */
   readonly column?: string
   /** The problem and its fix. It may contain names from the data, so escape it for pages and terminals. */

@@ -1,14 +1,18 @@
 import { widthOf } from '../../data/sparse.ts'
-import { evenSample } from '../trust/sample.ts'
+import { evenSample, evenValues } from '../trust/sample.ts'
 import { isBroad } from '../automl/fit-costs.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
-import { labelledRows } from '../../data/rows/unlabelled.ts'
-import { type Importance, type ImportanceOptions, permutationImportance } from '../explain/permutation-importance.ts'
+import { classNumbers, hasUnlabelled, labelledRows, rowsThatAre } from '../../data/rows/unlabelled.ts'
+import { type ImportanceOptions, permutationImportance } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { fitWarnings } from '../trust/fit-warnings.ts'
-import { eachPrediction, type Scores, scoreRows } from '../trust/held-out-scores.ts'
-import type { Warning } from '../trust/warning.ts'
+import { eachPrediction, mainScore, scoreRows } from '../trust/held-out-scores.ts'
+import { type ColumnUse, columnUses } from '../trust/column-uses.ts'
+import { driversOf } from '../trust/drivers.ts'
+import { predictSample } from '../trust/predicted-sample.ts'
+import type { Findings } from '../trust/report/findings.ts'
+import { rankingOf, untested, verdictOf } from '../trust/verdict.ts'
 import type { Candidate, Workflow } from './workflow.ts'
 
 /** The training rows that a model without a target puts into one group. */
@@ -19,34 +23,55 @@ export interface Cluster {
   readonly rows: number
 }
 
-/** How good a model is. */
-export interface Judgement {
-  /** The scores on the held-out rows, or else on the training rows. */
-  readonly scores?: Scores | undefined
+/** How good a model is on the held-out rows, or else on the training rows. */
+export interface Judgement extends Findings {
   /** For a model without a target, from the largest to the smallest. */
   readonly clusters?: readonly Cluster[] | undefined
-  readonly warnings: readonly Warning[]
-  readonly importances: readonly Importance[]
+  readonly columns?: readonly ColumnUse[] | undefined
 }
 
 /** Scores a model, and looks for reasons to doubt the scores. Without a run folder, it skips what only the report shows. */
-export async function judge({ parts, task, folder, listener }: Workflow, { scored, search }: Candidate): Promise<Judgement> {
+export async function judge(
+  { parts, task, folder, listener }: Workflow,
+  { scored, search }: Candidate,
+  table: Dataset,
+): Promise<Judgement> {
   // Scores and warnings need labels.
   const known = { ...parts, train: labelledRows(parts.train), all: labelledRows(parts.all) }
   const rows = known.test ?? known.train
-  if (task === 'nothing') return { clusters: folder && (await countClusters(scored, rows)), warnings: [], importances: [] }
-  const scores = (known.test ?? folder) && (await scoreRows(scored, rows, known.train))
+  const columns = folder && isTable(parts.all) ? columnUses(table, parts, scored) : undefined
+  if (task === 'nothing') return { clusters: folder && (await countClusters(scored, rows)), columns, warnings: [], importances: [] }
+  const trainWeights = parts.weights && labelledWeights(parts.train, parts.weights.train)
+  const weights = parts.weights?.test ?? trainWeights
+  const scores = (known.test ?? folder) && (await scoreRows(scored, rows, known.train, { test: weights, train: trainWeights }))
   const warnings = await fitWarnings(scored, known, scores, search)
-  if (!folder || !isTable(parts.all)) return { scores, warnings, importances: [] }
+  if (!folder || !scores) return { scores, warnings, importances: [] }
+  const sample = await predictSample(scored, rows, weights)
+  const verdict = known.test ? verdictOf(scores, sample, warnings) : untested('Score it on new rows with tutti evaluate.')
+  const unranked = { scores, sample, verdict, columns, warnings, importances: [] }
+  if (!columns) return unranked
+
   await listener.onStage?.({ name: 'importances' })
   const effort = isBroad(rows) ? await importanceEffort(scored, rows, search ? Math.max(2, search.seconds / 4) : 30) : {}
   if (!effort) {
     listener.onNote('the columns are not ranked, because that would take too long (call permutationImportance in a script)')
-    return { scores, warnings, importances: [] }
+    return unranked
   }
-  const importances = await permutationImportance(scored, rows, { ...effort, onProgress: (work) => listener.onWork?.(work) })
-  return { scores, warnings, importances }
+  const options: ImportanceOptions = { ...effort, onProgress: (work) => listener.onWork?.(work) }
+  const { maxSamples = 2000 } = effort
+  const sampled = weights && evenValues(weights, maxSamples)
+  const rankBy = (score: (x: Dataset) => Promise<number>) => permutationImportance({ score }, evenSample(rows, maxSamples), options)
+  const importances = weights
+    ? await rankBy(async (x) => mainScore(await scoreRows(scored, x, x, { test: sampled })))
+    : await permutationImportance(scored, rows, options)
+  // The accuracy of a model that only ranks well hardly depends on any column.
+  const ranksOnly = scores.task === 'classes' && verdict.code === 'ranks-better'
+  const ranked = ranksOnly ? await rankBy(async (x) => rankingOf(scores, await predictSample(scored, x, sampled)).area) : importances
+  return { ...unranked, importances, drivers: await driversOf(scored, rows, ranked, verdict) }
 }
+
+const labelledWeights = (rows: Dataset, weights: Float64Array): Float64Array =>
+  hasUnlabelled(rows) ? Float64Array.from(rowsThatAre('labelled', classNumbers(rows)), (row) => weights[row]) : weights
 
 /** Importances of fewer rows are mostly noise. */
 const fewestRows = 200

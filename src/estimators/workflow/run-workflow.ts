@@ -4,6 +4,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { embedAhead, embeddedOf } from '../../data/preprocessing/embedding/embed-ahead.ts'
 import { Encoder } from '../../data/preprocessing/embedding/encoder.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
+import { withWeights } from '../model-selection/row-weights.ts'
 import { chooseEstimator } from './choose-estimator.ts'
 import { fitBest } from './fit-best.ts'
 import { FitFolder } from './fit-folder.ts'
@@ -17,13 +18,13 @@ import type { Candidate, Fitted, Workflow, WorkflowListener, WorkflowOptions } f
  * @throws The reason of an aborted `signal`, and the errors of the search or the first fit
  */
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
-  const { estimator: id, split, test, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
+  const { estimator: id, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
   const { seed, signal, workers } = options
   const one = id === undefined ? undefined : { id, ...chooseEstimator(id, table, options.set, seed) }
   const task = one?.task ?? (table.classes ? 'classes' : 'values')
   if (task === 'nothing' && split !== undefined)
     throw new ConfigError(`split: ${id} predicts no target, so no rows are held out (leave out the option)`)
-  const parts = holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed })
+  const parts = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
   const dir = out ?? resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
@@ -46,7 +47,7 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   const candidate = one ? await fitOne(workflow, one, how, embedded) : await fitBest(workflow, how, embedded)
   await listener.onStage?.({ name: 'score', rows: parts.train.rows, path: folder?.file.path })
   throwIfAborted(signal)
-  const judged = { ...candidate, ...(await judge(workflow, candidate)), parts, task, encoder: encoder?.facts.origin }
+  const judged = { ...candidate, ...(await judge(workflow, candidate, table)), parts, task, encoder: encoder?.facts.origin }
   await folder?.describe(judged)
   const fitted = { ...judged, ...(await refitted(workflow, candidate)) }
   return { ...fitted, files: folder?.finish(fitted) }

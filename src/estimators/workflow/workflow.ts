@@ -14,6 +14,8 @@ export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'see
   readonly embed?: string | undefined
   /** The names of the columns to embed (default: all columns of free text). */
   readonly embedColumns?: readonly string[] | undefined
+  /** The column with the weight of each row in the fits and the scores. It is not a feature (default: equal weights). */
+  readonly weight?: string | undefined
   /** Whether the model that was scored is fitted again on all rows (default: true). */
   readonly refit?: boolean | undefined
 }
@@ -40,6 +42,8 @@ export interface WorkflowListener {
   onStage?(stage: Stage): void | Promise<void>
   /** The progress of a stage that runs on this machine. */
   onWork?(progress: { readonly done: number; readonly total: number }): void
+  /** The search has saved a first usable model, and continues. */
+  onEarlyModel?(path: string): void
   /** Reports a problem that does not end the workflow, such as a file that could not be written. */
   onNote(text: string): void
 }

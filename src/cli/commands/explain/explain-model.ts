@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { listed } from '../../../base/text/fault-text.ts'
 import { constantColumns } from '../../../estimators/explain/rare-rows.ts'
 import { backgroundDependence, explainBackground } from '../../../estimators/explain/whole-model.ts'
-import type { Dependence } from '../../../estimators/explain/partial-dependence.ts'
+import { strongestCurve } from '../../../estimators/explain/effect-text.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import type { Explaining } from './explaining.ts'
 import { modelPictures } from './pictures.ts'
@@ -27,13 +27,7 @@ export async function explainModel(explaining: Explaining): Promise<void> {
       : await showLongWork(output, { title: 'partial dependence', unit: 'columns' }, (onProgress) =>
           backgroundDependence(opened.model, background, { ...options, columns, onProgress }),
         )
-  // With several classes, each column is shown for the class that it changes most.
-  const shown = columns.flatMap((column) =>
-    curves
-      .filter((curve) => curve.column === column)
-      .sort((a, b) => rangeOf(b) - rangeOf(a))
-      .slice(0, 1),
-  )
+  const shown = columns.flatMap((column) => strongestCurve(curves, column) ?? [])
   const facts = { model: opened.name, method, unit, backgroundRows, rows: background.sample.rows, importances, partialDependence: curves }
   if (target) {
     const lines = (): string => importances.map(({ column, importance }) => `${explaining.cells.text(column)},${importance}\n`).join('')
@@ -52,5 +46,3 @@ export async function explainModel(explaining: Explaining): Promise<void> {
       .join('\n\n'),
   )
 }
-
-const rangeOf = ({ average }: Dependence): number => Math.max(...average) - Math.min(...average)

@@ -8,7 +8,8 @@ import type { Dependence } from '../../../estimators/explain/partial-dependence.
 import type { Importance } from '../../../estimators/explain/permutation-importance.ts'
 import type { FileRow } from './explain-file.ts'
 import type { Explaining } from './explaining.ts'
-import { headline, isShare, largestParts, quantityText, valueText } from './wording.ts'
+import { isShare, quantityText, valueText } from '../../../estimators/explain/effect-text.ts'
+import { headline, largestParts } from './wording.ts'
 
 type Format = '.svg' | '.html'
 

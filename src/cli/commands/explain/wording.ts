@@ -1,37 +1,17 @@
 /** Explanations as text for the terminal. */
-import { shortened } from '../../../estimators/charts/svg.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
-import type { ShownValue } from '../../../estimators/explain/aligned-rows.ts'
+import { isShare, label, levelText, quantityText, shapeText, valueText } from '../../../estimators/explain/effect-text.ts'
 import type { ClassName, Unit } from '../../../estimators/explain/model-outputs.ts'
 import type { Dependence } from '../../../estimators/explain/partial-dependence.ts'
 import type { Importance } from '../../../estimators/explain/permutation-importance.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
-import { formatCount, formatNumber, formatPercent } from '../../../base/text/format.ts'
+import { formatCount, formatNumber } from '../../../base/text/format.ts'
 import { formatTable, wrapText } from '../../terminal/table.ts'
 import type { FileRow } from './explain-file.ts'
 import type { Explaining } from './explaining.ts'
 
 const barLength = 14
 
-/** Whether the unit is a fraction, which is shown in percent. */
-export const isShare = (unit: Unit): boolean => unit === 'probability' || unit === 'vote'
-
-const levelText = (value: number, unit: Unit): string => (isShare(unit) ? formatPercent(value, 1) : formatNumber(value))
 const sizeText = (value: number, unit: Unit): string => (isShare(unit) ? `${(100 * value).toFixed(1)} points` : formatNumber(value))
-const label = (text: ClassName): string => shortened(shownText(String(text)))
-
-/** A value of the table, in at most 40 characters. */
-export function valueText(value: ShownValue): string {
-  if (value === null) return 'missing'
-  return typeof value === 'string' || Number.isInteger(value) ? label(value) : String(Number(value.toPrecision(5)))
-}
-
-/** The name of the explained number, such as `probability of yes`. */
-export function quantityText(unit: Unit, explained: ClassName | undefined): string {
-  if (explained === undefined) return unit === 'target' ? 'prediction' : unit === 'score' ? 'score' : 'logarithm of the prediction'
-  const kind = unit === 'vote' ? 'share of votes for' : `${unit} of`
-  return `${kind} ${label(explained)}`
-}
 
 /** The row and its prediction: `Row 0 (id 17): predicted yes, with a probability of 83.0 %`. */
 export function headline({ row, kept = {}, predictedClass, class: explained, probability, prediction }: FileRow, unit: Unit): string {
@@ -112,20 +92,6 @@ export function dependenceText(curves: readonly Dependence[], { nameOf }: Explai
 function sparkline(values: readonly number[]): string {
   const [least, most] = [Math.min(...values), Math.max(...values)]
   return values.map((value) => '▁▂▃▄▅▆▇█'[Math.round((7 * (value - least)) / (most - least || 1))]).join('')
-}
-
-/** A curve counts as rising or falling if its ends are this close to its extremes, as a fraction of its range. */
-const wiggle = 0.15
-
-/** The shape of a curve in words, such as `rises from 12.0 % at 19 to 31.0 % at 60`. */
-export function shapeText({ values, average, unit, isCategorical }: Dependence): string {
-  const [least, most] = [Math.min(...average), Math.max(...average)]
-  if (least === most) return `stays at ${levelText(least, unit)}`
-  const point = (at: number): string => `${levelText(average[at]!, unit)} ${isCategorical ? 'for' : 'at'} ${valueText(values[at] ?? null)}`
-  const [low, high, last] = [average.indexOf(least), average.indexOf(most), average.length - 1]
-  const change = (average[last]! - average[0]!) / (most - least)
-  if (isCategorical || Math.abs(change) < 1 - wiggle) return `highest ${point(high)}, lowest ${point(low)}`
-  return `${change > 0 ? 'rises' : 'falls'} from ${point(0)} to ${point(last)}`
 }
 
 const methods: Readonly<Record<Method, string>> = {

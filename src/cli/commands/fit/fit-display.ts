@@ -21,6 +21,8 @@ interface DisplayFacts {
 /** Shows the stages of `tutti fit`, and decides in each of them what Ctrl-C waits for. */
 export class FitDisplay implements WorkflowListener, Disposable {
   stage: Stage['name'] | undefined
+  /** The file of the first model of a search, once it is saved. */
+  earlyModel: string | undefined
   readonly #context: CommandContext
   readonly #stop: Interrupts
   readonly #options: WorkflowOptions
@@ -73,6 +75,12 @@ export class FitDisplay implements WorkflowListener, Disposable {
 
   onWork({ done, total }: { readonly done: number; readonly total: number }): void {
     this.#progress?.update(done, undefined, total)
+  }
+
+  onEarlyModel(path: string): void {
+    const { output } = this.#context
+    if (this.earlyModel === undefined && !output.json) (this.#progress ?? output).note(`a first model is in ${path}; the search continues`)
+    this.earlyModel = path
   }
 
   onNote(text: string): void {

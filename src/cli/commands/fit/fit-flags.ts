@@ -12,6 +12,7 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly metric?: string
   readonly positive?: string
   readonly ensemble?: boolean
+  readonly weight?: string
   readonly embed?: string
   readonly embedColumns?: readonly string[]
   readonly data: string

@@ -1,3 +1,6 @@
+import { shownText } from '../../../base/text/fault-text.ts'
+import type { Findings } from '../../../estimators/trust/report/findings.ts'
+import { wrapText } from '../../terminal/table.ts'
 import { accuracyScore, confusionMatrix } from '../../../data/metrics/classification.ts'
 import { report, valuesReport } from '../../../data/metrics/report.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
@@ -14,14 +17,14 @@ import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 
 /** A part of the result, as text and as keys of the JSON document. */
-interface Section {
+export interface Section {
   readonly text: string
   readonly facts: object
 }
 
 /** Prints the result of `tutti fit`. */
 export function printFit(fit: Fitted, dir: string, output: Output): void {
-  const { task, parts, seconds, search, importances, warnings, encoder, modelRows } = fit
+  const { task, parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns } = fit
   const { model, onnx, leaderboard, pictures, report: page } = fit.files!
   const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json) : clusterSection(fit)
   const privacy = readSummary(dir)?.privacy
@@ -40,17 +43,25 @@ export function printFit(fit: Fitted, dir: string, output: Output): void {
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
   const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds }
   const files = { model: model.path, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
-  output.result({ estimator: fit.id, task, ...counts, ...facts, importances, warnings, privacy, encoder, ...files, ...search?.facts }, () =>
-    [search && leaderboardText(search), heading(fit), text, importanceText(fit), ...warnings.map(warningText), fileText]
+  const findings = { verdict, drivers, importances, columns, warnings, weight: parts.weights?.column }
+  output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>
+    [search && leaderboardText(search), heading(fit), text, importanceText(fit), verdictText(fit), ...warnings.map(warningText), fileText]
       .filter(Boolean)
       .join('\n\n'),
   )
 }
 
-function heading({ name, task, parts: { rule, train, test, all }, seconds }: Fitted): string {
+/** The verdict, and the columns that drive the target. */
+export function verdictText({ verdict, drivers = [] }: Findings): string | undefined {
+  const lines = drivers.map(({ column, effect }) => `\n  ${shownText(effect ? `${column}: ${effect}` : column)}`).join('')
+  return verdict && `Verdict: ${verdict.headline}\n${wrapText(verdict.text)}${lines && `\nThe predictions depend most on:${lines}`}`
+}
+
+function heading({ name, task, parts: { rule, train, test, all, weights }, seconds }: Fitted): string {
   const labelled = labelledRows(train).rows
   const some = labelled < train.rows ? ` (${formatCount(labelled)} with a label)` : ''
-  const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows of ${all.name}${some} in ${formatSeconds(seconds)}`
+  const weighted = weights ? `, weighted by ${shownText(weights.column)}` : ''
+  const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows of ${all.name}${some} in ${formatSeconds(seconds)}${weighted}`
   if (task === 'nothing') return head
   if (!test) return `${head}\n\nOn the training rows, because no rows were held out:`
   const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''
@@ -60,10 +71,14 @@ function heading({ name, task, parts: { rule, train, test, all }, seconds }: Fit
 /** The JSON of a confusion matrix with more classes would exceed the length of a string. */
 const mostMatrixClasses = 7500
 
-function scoreSection(scores: Scores, isJson: boolean): Section {
+/** The scores of a classifier or a regressor. */
+export function scoreSection(scores: Scores, isJson: boolean): Section {
   if (scores.task === 'values') {
     const { r2, rootMeanSquaredError, meanAbsoluteError } = scores
-    return { text: valuesReport(r2, rootMeanSquaredError, meanAbsoluteError).trimEnd(), facts: { r2 } }
+    return {
+      text: valuesReport(r2, rootMeanSquaredError, meanAbsoluteError).trimEnd(),
+      facts: { r2, rmse: rootMeanSquaredError, mae: meanAbsoluteError },
+    }
   }
   const { classes, cells } = scores
   // Each pair of a true and a predicted class becomes one row, with its count as the weight.

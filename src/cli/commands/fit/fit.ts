@@ -48,6 +48,7 @@ export const addFit: AddCommand = (program, context) => {
       argument((text) => parseNumber(text, { min: 0, max: 0.9 })),
       0.2,
     )
+    .option('--weight <column>', 'column with the weight of each row in the fits and the scores; it is not a feature')
     .option('--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder')
     .option('--embed-columns <a,b>', 'columns for --embed (default: all columns of free text)', (text) =>
       text.split(',').map((name) => name.trim()),

@@ -45,6 +45,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
     signal: stop.signal,
   }
   const fit = await runWorkflow(data, { ...options, ...how, flags: portable(flags) }, display).catch((error: unknown) => {
+    if (display.earlyModel !== undefined && !output.json) display.onNote(`a usable model is in ${display.earlyModel}`)
     throw display.stage === 'score' ? error : withResumeHint(error, dir)
   })
   display.close()
@@ -62,9 +63,9 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
 
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */
 async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<WorkflowOptions> {
-  const { split, test, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
+  const { split, test, weight, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
   const set = Object.fromEntries(flags.set ?? [])
-  const common = { ...spreadOf(settings), ...present({ seed: settings.seed }), split, test, refit, embed, embedColumns, set }
+  const common = { ...spreadOf(settings), ...present({ seed: settings.seed }), split, test, weight, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)
   if (asksForSearch(flags))

@@ -1,17 +1,13 @@
 import { html, type Markup } from '../../../base/text/html.ts'
 import * as charts from '../../charts/index.ts'
 import { shortened } from '../../charts/svg.ts'
-import { formatCount, formatPercent } from '../../../base/text/format.ts'
-import type { Dataset } from '../../../data/dataset.ts'
-import { ConfigError } from '../../../base/errors.ts'
-import type { Pipeline } from '../../pipeline.ts'
+import { formatCount, formatPercent, formatShort } from '../../../base/text/format.ts'
 import { sumOf } from '../../../data/metrics/classification.ts'
 import type { ClassScores } from '../held-out-scores.ts'
-import { classCounts } from '../rare-classes.ts'
-import { evenSample } from '../sample.ts'
+import type { PredictedSample } from '../predicted-sample.ts'
 import { figure, figures, type Sections, table, tiles } from './parts.ts'
 
-const most = { matrix: 26, table: 26, curves: 6, rows: 10_000, scores: 2 ** 19 } as const
+const most = { matrix: 26, table: 26, curves: 6 } as const
 
 const percent = (share: number): string => formatPercent(share, 1)
 
@@ -44,13 +40,11 @@ export function confusionChart(scores: ClassScores): string {
   )
 }
 
-/** The scores and charts of a classifier. @param rows - The rows that `scores` describes */
-export async function classSections(model: Pipeline, scores: ClassScores, rows: Dataset, train: Dataset): Promise<Sections> {
+/** The scores and charts of a classifier. */
+export function classSections(scores: ClassScores, sample: PredictedSample): Sections {
   const counts = countsOf(scores)
   const present = counts.filter((each) => each.rows > 0)
-  const trained = classCounts(train)
-  const usual = trained.reduce((best, count, at) => (count > trained[best] ? at : best), 0)
-  const share = scores.support[usual] / scores.rows
+  const { usual, accuracy: share } = scores.baseline
   const f1 = ({ hits, rows: own, predicted }: (typeof counts)[number]): number => (2 * hits) / (own + predicted)
   const [low, high] = scores.interval
   const balanced = sumOf(present.map(({ hits, rows: own }) => hits / own)) / present.length
@@ -59,7 +53,7 @@ export async function classSections(model: Pipeline, scores: ClassScores, rows: 
     counts.length > count ? ` Only the ${count} of ${counts.length} classes with the most errors are shown.` : ''
   const lines = listed.map((each) => ({
     name: each.name,
-    cells: [percent(each.hits / each.predicted), percent(each.hits / each.rows), formatCount(each.rows)],
+    cells: [percent(each.hits / each.predicted), percent(each.hits / each.rows), (sample.weights ? formatShort : formatCount)(each.rows)],
   }))
   const summary = html`${tiles([
     ['Accuracy', percent(scores.accuracy), `baseline ${percent(share)}`],
@@ -73,33 +67,33 @@ ${figures([
     confusionChart(scores),
     `Correct predictions are on the diagonal, and every other cell counts one kind of mistake.${which(most.matrix)}`,
   ),
-  ...(await curves(model, rows, scores.classes[usual])),
+  ...curves(scores, sample),
 ])}
 <h2>Classes</h2>
 <p class="soft">Precision is how often a prediction of the class is correct, and recall is how many rows of the class are found.${which(most.table)}</p>
-${table(['Class', 'Precision', 'Recall', 'Rows'], lines)}`
+${table(['Class', 'Precision', 'Recall', sample.weights ? 'Weight' : 'Rows'], lines)}`
   return { summary, details }
 }
 
-/** The charts that need a score for each class. They use a sample of the rows. @param usual - The most frequent class */
-async function curves(model: Pipeline, all: Dataset, usual: string): Promise<Markup[]> {
-  const classes = model.classes_.map(String)
-  const rows = evenSample(all, Math.min(most.rows, Math.ceil(most.scores / classes.length)))
-  const found = await classScoresOf(model, rows)
-  const width = (found?.values.length ?? 0) / rows.rows
-  if (!found || !(width === classes.length || (width === 1 && classes.length === 2))) return []
+/** The charts that need a score for each class. */
+function curves(scores: ClassScores, found: PredictedSample): Markup[] {
+  const { classes } = found
+  const usual = scores.classes[scores.baseline.usual]
+  const width = found.values.length / found.truth.length
+  if (!(width === classes.length || (width === 1 && classes.length === 2))) return []
   // The model has no score for a class that the training rows lack.
   const known = new Set(classes)
-  const names = Array.from(rows.target!.values, (label) => rows.classes![label])
-  const truth = names.filter((name) => known.has(name))
-  const values = found.values.filter((_, at) => known.has(names[Math.floor(at / width)]))
+  const names = Array.from(found.truth, (label) => scores.classes[label])
+  const isUsed = (row: number): boolean => known.has(names[row]) && found.weights?.[row] !== 0
+  const truth = names.filter((_, row) => isUsed(row))
+  const values = found.values.filter((_, at) => isUsed(Math.floor(at / width)))
   if (new Set(truth).size < 2 || !values.every(Number.isFinite)) return []
   // Of two classes, the rarer one is usually the one to find.
   const posLabel = classes.length > 2 ? undefined : width === 2 && classes[1] === usual ? classes[0] : classes[1]
-  const options = { classes, ...(posLabel !== undefined && { posLabel }) }
+  const options = { classes, sampleWeight: found.weights?.filter((_, row) => isUsed(row)), ...(posLabel !== undefined && { posLabel }) }
   const each = classes.length > 2 ? ' Each curve is one class against the rest.' : ''
   const notes = `${each}${classes.length > most.curves ? ` Only the ${most.curves} hardest classes are shown.` : ''}`
-  const sampled = rows.rows < all.rows ? ` Based on a sample of ${formatCount(rows.rows)} rows.` : ''
+  const sampled = names.length < scores.rows ? ` Based on a sample of ${formatCount(names.length)} rows.` : ''
   const limited = { ...options, most: most.curves }
   const captions = {
     roc: 'The closer a curve comes to the top left corner, the better the model ranks the rows; guessing gives the dashed line.',
@@ -113,19 +107,4 @@ async function curves(model: Pipeline, all: Dataset, usual: string): Promise<Mar
     figure(charts.precisionRecallCurve(truth, values, limited), captions.precision + notes + sampled),
     ...(found.areProbabilities ? [figure(charts.calibration(truth, values, options), captions.calibration + sampled)] : []),
   ]
-}
-
-/** The probabilities of the classes, or else the values of the decision function. Undefined if the model has neither. */
-async function classScoresOf(model: Pipeline, rows: Dataset): Promise<{ values: Float64Array; areProbabilities: boolean } | undefined> {
-  const last = model.estimator_ as Partial<
-    Record<'predictProba' | 'decisionFunction', (x: Dataset) => Float64Array | Promise<Float64Array>>
-  >
-  const x = model.transform(rows)
-  try {
-    if (last.predictProba) return { values: await last.predictProba(x), areProbabilities: true }
-  } catch (error) {
-    // Some options, such as a hinge loss, give no probabilities.
-    if (!(error instanceof ConfigError)) throw error
-  }
-  return last.decisionFunction && { values: await last.decisionFunction(x), areProbabilities: false }
 }

@@ -1,22 +1,16 @@
 import { html, type Markup } from '../../../base/text/html.ts'
-import { htmlPage } from '../../../base/text/page.ts'
-import { importances as importanceChart } from '../../charts/importances.ts'
-import type { Search } from '../../charts/leaderboard.ts'
-import { narrow } from '../../charts/svg.ts'
 import { capital, counted, formatCount, formatSeconds, formatShare } from '../../../base/text/format.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
-import type { Pipeline } from '../../pipeline.ts'
+import type { Found } from '../../automl/search-models.ts'
+import type { Search } from '../../charts/leaderboard.ts'
 import type { HeldOut } from '../../model-selection/hold-out.ts'
-import type { Scores } from '../held-out-scores.ts'
-import type { Warning } from '../warning.ts'
-import { classSections } from './classes.ts'
-import { figure, figures, table } from './parts.ts'
-import { searchSection } from './search.ts'
-import { style } from './style.ts'
-import { valueSections } from './values.ts'
+import type { Pipeline } from '../../pipeline.ts'
+import type { ColumnUse } from '../column-uses.ts'
+import { type Findings, findingsPage } from './findings.ts'
+import { facts, table } from './parts.ts'
+import { optionSection, searchSection } from './search.ts'
 
-/** The contents of the report of a fit. */
-export interface FitReport {
+/** The contents of the report of a fit. The scores are those of `parts.test`, or of `parts.train` if no rows were held out. */
+export interface FitReport extends Findings {
   /** The name of the model. */
   readonly name: string
   /** Fitted on `parts.train`. */
@@ -24,36 +18,34 @@ export interface FitReport {
   readonly parts: Omit<HeldOut, 'folds'>
   /** The duration of the fit. */
   readonly seconds: number
-  /** The scores on `parts.test`, or on `parts.train` if no rows were held out. Absent if the model predicts no target. */
-  readonly scores?: Scores | undefined
   /** For a model without a target: the name and the number of rows of each cluster, the largest first. */
   readonly clusters?: readonly { readonly name: string; readonly rows: number }[] | undefined
-  readonly warnings: readonly Warning[]
-  readonly importances: readonly { readonly column: string; readonly importance: number }[]
-  readonly search?: Search | undefined
+  readonly columns?: readonly ColumnUse[] | undefined
+  /** The pretrained encoder of free text. */
+  readonly encoder?: object | undefined
+  readonly search?: (Search & Partial<Pick<Found, 'skipped'>>) | undefined
 }
 
-const mostClusters = 50
+const [mostClusters, mostNames] = [50, 40]
 
-/** Builds the report of a fit: one HTML page that has no scripts and loads nothing. Its size does not grow with the rows. */
-export async function reportPage(report: FitReport): Promise<string> {
-  const { name, model, parts, seconds, scores, clusters, warnings, search } = report
-  const { all, train, test = train } = parts
-  const title = shownText(scores && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`)
-  const scored =
-    scores && (scores.task === 'classes' ? await classSections(model, scores, test, train) : await valueSections(model, scores, test))
-  const body = html`<main>
-<p class="soft"><b>tutti</b> fit</p>
-<h1>${title}</h1>
-<p>${capital(shownText(name))} was fitted on ${counted(train.rows, 'row')} in ${formatSeconds(seconds)}. ${scores && shownText(scoredOn(parts))}</p>
-${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${warnings.map(warningItem)}</ul>`}
-${scored && html`<h2>Scores</h2>${scored.summary}`}
-${search && searchSection(search)}
-${scored?.details}
-${clusters && clusterSection(clusters, train.rows)}
-${importanceSection(report)}
-</main>`
-  return htmlPage({ title, style, body })
+/** Builds the report of a fit. */
+export function reportPage(report: FitReport): string {
+  const { name, model, parts, seconds, scores, clusters, columns, search } = report
+  const { all, train, weights } = parts
+  const title = scores && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
+  const fitted = `${capital(name)} was fitted on ${counted(train.rows, 'row')} in ${formatSeconds(seconds)}.`
+  const unlabelled = all.assumed?.find(({ kind }) => kind === 'unlabelled')
+  const origin = [
+    fitted,
+    scores && scoredOn(parts),
+    weights && `The rows are weighted by ${weights.column}.`,
+    unlabelled && `${unlabelled.text}.`,
+  ]
+  const end = html`${clusters && clusterSection(clusters, train.rows)}
+${columns && columnSections(columns)}
+${scores && untriedSection(report)}
+${search ? searchSection(search) : optionSection([{ name, options: model.estimator_.options }])}`
+  return findingsPage(report, { command: 'fit', title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
 }
 
 function scoredOn({ rule, test }: FitReport['parts']): string {
@@ -62,27 +54,37 @@ function scoredOn({ rule, test }: FitReport['parts']): string {
   return `It was scored on ${rule.kind === 'last' ? 'the last ' : ''}${counted(test.rows, 'row')} that it had not seen${groups}.`
 }
 
-/** Shows the flags in a message as code. */
-function warningItem({ message }: Warning): Markup {
-  const pieces = shownText(message).split(/(--[a-z]+(?: (?:'[^']*'|\S*[^\s.,]))?)/)
-  return html`<li>${pieces.map((piece, at) => (at % 2 === 1 ? html`<code>${piece}</code>` : piece))}</li>`
-}
-
 function clusterSection(clusters: NonNullable<FitReport['clusters']>, total: number): Markup {
   const rows = clusters.slice(0, mostClusters).map(({ name, rows: own }) => ({ name, cells: [formatCount(own), formatShare(own / total)] }))
   const some = clusters.length > rows.length && ` Only the ${rows.length} largest of ${clusters.length} groups are shown.`
   return html`<h2>Groups</h2><p class="soft">The model assigns each row to one of these groups.${some}</p>${table(['Group', 'Rows', 'Share'], rows)}`
 }
 
-function importanceSection({ importances }: FitReport): Markup | undefined {
-  if (importances.length === 0) return undefined
-  if (!importances.some(({ importance }) => importance > 0))
-    return html`<h2>Important columns</h2><p class="soft">Shuffling a single column does not lower the score.</p>`
-  const chart = importanceChart(
-    importances.map(({ column }) => column),
-    importances.map(({ importance }) => (Number.isFinite(importance) ? importance : 0)),
-    { width: narrow, most: 15 },
-  )
-  const caption = 'Each bar shows how much the score drops if the column is shuffled; similar columns can hide each other.'
-  return html`<h2>Important columns</h2>${figures([figure(chart, caption)])}`
+const uses: Readonly<Record<Exclude<ColumnUse['use'], 'dropped'>, string>> = {
+  number: 'Numbers',
+  date: 'Dates and times, with their parts',
+  category: 'Categories',
+  code: 'Numbers that are codes',
+  'many categories': 'Many categories, encoded',
+  text: 'Free text',
+}
+
+function columnSections(columns: readonly ColumnUse[]): Markup {
+  const groups = Object.entries(uses).flatMap(([kind, title]) => {
+    const names = columns.filter(({ use }) => use === kind).map(({ column }) => column)
+    const more = names.length > mostNames ? ` and ${formatCount(names.length - mostNames)} more` : ''
+    return names.length > 0 ? [[title, names.slice(0, mostNames).join(', ') + more] as const] : []
+  })
+  const dropped = columns.flatMap(({ column, reason }) => (reason ? [[column, `${capital(reason)}.`] as const] : []))
+  return html`<h2>How the columns were used</h2>${facts(groups)}
+<p class="soft">To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.</p>
+<h2>Dropped columns</h2>${dropped.length > 0 ? facts(dropped) : html`<p class="soft">No column was dropped.</p>`}`
+}
+
+function untriedSection({ search, columns, encoder }: FitReport): Markup | false {
+  const lines = (search?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `${capital(reason)}.`])
+  if (!search) lines.push(['Other models and options', 'To compare and tune several models, leave out --estimator.'])
+  if (!encoder && columns?.some(({ use }) => use === 'text'))
+    lines.push(['A pretrained text model', 'To use the meaning of free text, add --embed hf:sentence-transformers/all-MiniLM-L6-v2.'])
+  return lines.length > 0 && html`<h2>Not tried</h2>${facts(lines)}`
 }

@@ -2,7 +2,7 @@
 import { html, Markup } from '../../../base/text/html.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 
-/** The two parts about the scores. The leaderboard is placed between them. */
+/** The two parts about the scores. */
 export interface Sections {
   readonly summary: Markup
   readonly details: Markup | undefined
@@ -44,4 +44,20 @@ export function table(titles: readonly string[], rows: readonly Row[], kind = 'p
   )
   const head = titles.map((title) => html`<th scope="col">${title}</th>`)
   return html`<div class="table" tabindex="0"><table class="${kind}"><thead><tr>${head}</tr></thead><tbody>${lines}</tbody></table></div>`
+}
+
+/** Shows the flags in a text as code. */
+export function withFlags(text: string): Markup {
+  const pieces = shownText(text).split(/(--[a-z-]+(?: (?:'[^']*'|\S*[^\s.,)]))?)/)
+  return html`${pieces.map((piece, at) => (at % 2 === 1 ? html`<code>${piece}</code>` : piece))}`
+}
+
+/** A list of names, each with a text. */
+export function facts(list: readonly (readonly [name: string, text: string])[]): Markup {
+  return html`<dl class="facts">${list.map(([name, text]) => html`<div><dt>${shownText(name)}</dt><dd>${withFlags(text)}</dd></div>`)}</dl>`
+}
+
+/** The box at the top of a report. It is green if `isGood`. */
+export function verdictBox({ headline, text }: { readonly headline: string; readonly text: string }, isGood: boolean): Markup {
+  return html`<section class="verdict${isGood && ' good'}" aria-label="Verdict"><b>${shownText(headline)}</b>${withFlags(text)}</section>`
 }

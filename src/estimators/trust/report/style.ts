@@ -23,8 +23,12 @@ h2{font-size:20px;letter-spacing:-.01em;margin:36px 0 10px}
 p{margin:0 0 10px}.soft,figcaption,small{color:var(--soft)}small{display:block;font-size:12px;font-weight:400}
 code{display:inline-block;font:13px ui-monospace,"SF Mono",Menlo,Consolas,"Liberation Mono",monospace}
 .tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(140px,1fr));gap:12px;margin:0 0 12px}
-.tiles div,figure,.table{background:var(--panel);border:1px solid var(--line);border-radius:10px}
+.verdict,.facts,.tiles div,figure,.table{background:var(--panel);border:1px solid var(--line);border-radius:10px}
 .tiles div{padding:12px 14px}.tiles dt{color:var(--soft);font-size:13px}.tiles dd{margin:0;font-size:26px;font-weight:650;line-height:1.3}
+.verdict{border-left:6px solid var(--edge);padding:14px 16px;margin:16px 0 10px}.good{border-left-color:${colours[2]}}
+.verdict b{display:block;font-size:19px;line-height:1.3;margin-bottom:6px}
+.facts{margin:0 0 12px}.facts div{display:flex;flex-wrap:wrap;gap:0 16px;padding:8px 14px}.facts div+div{border-top:1px solid var(--line)}
+.facts dt{flex:1 0 12em;font-weight:600}.facts dd{flex:4 1 22em;margin:0}
 .warnings{list-style:none;margin:0;padding:0;display:grid;gap:8px}
 .warnings li{background:var(--warn);border-left:4px solid var(--edge);border-radius:6px;padding:10px 14px}
 .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,360px),1fr));gap:12px;margin:0 0 12px}

@@ -1,21 +1,16 @@
 import { html } from '../../../base/text/html.ts'
 import * as charts from '../../charts/index.ts'
-import { mostDots } from '../../charts/value-plots.ts'
 import { formatCount, formatNumber } from '../../../base/text/format.ts'
-import type { Dataset } from '../../../data/dataset.ts'
-import type { Pipeline } from '../../pipeline.ts'
 import type { ValueScores } from '../held-out-scores.ts'
-import { evenSample } from '../sample.ts'
+import type { PredictedSample } from '../predicted-sample.ts'
 import { figure, figures, type Sections, tiles } from './parts.ts'
 
 const shownR2 = (r2: number): string => (Math.abs(r2) < 100 ? r2.toFixed(3) : formatNumber(r2))
 
-/** The scores and charts of a regressor. @param all - The rows that `scores` describes */
-export async function valueSections(model: Pipeline, scores: ValueScores, all: Dataset): Promise<Sections> {
+/** The scores and charts of a regressor. @param origin - The rows whose mean the baseline predicts */
+export function valueSections(scores: ValueScores, { truth: rows, values: predictions }: PredictedSample, origin: string): Sections {
   const { baseline, interval } = scores
-  const rows = evenSample(all, mostDots)
-  const predictions = Float64Array.from(await model.predict(rows))
-  const sampled = rows.rows < all.rows ? ` A sample of ${formatCount(rows.rows)} rows is shown.` : ''
+  const sampled = rows.length < scores.rows ? ` A sample of ${formatCount(rows.length)} rows is shown.` : ''
   const error = (name: string, key: keyof typeof baseline) =>
     [name, formatNumber(scores[key], 4), `baseline ${formatNumber(baseline[key], 4)}`] as const
   const captions = {
@@ -27,7 +22,7 @@ export async function valueSections(model: Pipeline, scores: ValueScores, all: D
     error('Root mean squared error', 'rootMeanSquaredError'),
     error('Mean absolute error', 'meanAbsoluteError'),
   ])}
-<p class="soft">The baseline always predicts the mean of the training rows. R² is 1 for perfect predictions${interval[0] < interval[1] && `, and its 95 % interval is ${shownR2(interval[0])} to ${shownR2(interval[1])}`}. The errors have the unit of the target.</p>`
+<p class="soft">The baseline always predicts the mean of ${origin}. R² is 1 for perfect predictions${interval[0] < interval[1] && `, and its 95 % interval is ${shownR2(interval[0])} to ${shownR2(interval[1])}`}. The errors have the unit of the target.</p>`
   if (!predictions.every(Number.isFinite)) return { summary, details: undefined }
   const plots = [
     figure(charts.predictedAgainstTrue(rows, predictions), captions.values + sampled),

@@ -1,0 +1,39 @@
+import type { Dataset } from '../../data/dataset.ts'
+import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
+import { quantityText, shapeText, strongestCurve } from '../explain/effect-text.ts'
+import type { Explainable } from '../explain/model-outputs.ts'
+import { partialDependence } from '../explain/partial-dependence.ts'
+import type { Importance } from '../explain/permutation-importance.ts'
+import type { Verdict } from './verdict.ts'
+
+/** One of the columns on which the predictions depend most. */
+export interface Driver {
+  readonly column: string
+  /** How the prediction changes with the column, as a sentence. */
+  readonly effect: string | undefined
+}
+
+const mostDrivers = 5
+/** A driver has at least this fraction of the largest importance. */
+const leastShare = 0.05
+
+/** Names the most important columns. A model that does not beat the baseline has none. @param model - Without it, there are no effects */
+export async function driversOf(
+  model: Explainable | undefined,
+  rows: Dataset,
+  ranked: readonly Importance[],
+  { code }: Verdict,
+): Promise<Driver[]> {
+  if (code === 'no-better' || code === 'worse') return []
+  const top = ranked.slice(0, mostDrivers).filter(({ importance }) => importance > Math.max(1e-3, leastShare * ranked[0].importance))
+  // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
+  const dates = tableOf(rows).columns.filter(({ date }) => date && date !== 'time')
+  const columns = top.map(({ column }) => column).filter((column) => !dates.some(({ name }) => name === column))
+  const curves = model && columns.length > 0 ? await partialDependence(model, rows, { columns, gridResolution: 8, maxSamples: 100 }) : []
+  return top.map(({ column }) => {
+    const curve = strongestCurve(curves, column)
+    const changes = curve && new Set(curve.average).size > 1
+    const effect = changes ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
+    return { column: namesInFile(rows)(column), effect }
+  })
+}

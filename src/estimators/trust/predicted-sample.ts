@@ -1,0 +1,43 @@
+import { ConfigError } from '../../base/errors.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { mostDots } from '../charts/value-plots.ts'
+import type { Pipeline } from '../pipeline.ts'
+import { evenSample, evenValues } from './sample.ts'
+
+/** The outputs of a model for some of the scored rows. */
+export interface PredictedSample {
+  /** The targets. Classes are positions in the `classes` of the scores. */
+  readonly truth: ArrayLike<number>
+  readonly weights?: Float64Array | undefined
+  /** For each row: its predicted value, a score for each of `classes`, or the score of the second of two. It is empty without scores. */
+  readonly values: Float64Array
+  /** The classes of the model. */
+  readonly classes: readonly string[]
+  readonly areProbabilities?: boolean
+}
+
+/** The maximum number of rows in a sample, for a model with this many classes. */
+export const sampleSize = (classes: number): number => (classes === 0 ? mostDots : Math.min(10_000, Math.ceil(2 ** 19 / classes)))
+
+/** Predicts a sample of the rows. */
+export async function predictSample(model: Pipeline, all: Dataset, weights?: Float64Array): Promise<PredictedSample> {
+  const classes = all.classes ? model.classes_.map(String) : []
+  const rows = evenSample(all, sampleSize(classes.length))
+  const found = all.classes ? await classScoresOf(model, rows) : { values: Float64Array.from(await model.predict(rows)) }
+  return { truth: rows.target!.values, weights: weights && evenValues(weights, rows.rows), classes, values: new Float64Array(0), ...found }
+}
+
+/** The probabilities of the classes, or else the values of the decision function. Undefined if the model has neither. */
+async function classScoresOf(model: Pipeline, rows: Dataset): Promise<{ values: Float64Array; areProbabilities: boolean } | undefined> {
+  const last = model.estimator_ as Partial<
+    Record<'predictProba' | 'decisionFunction', (x: Dataset) => Float64Array | Promise<Float64Array>>
+  >
+  const x = model.transform(rows)
+  try {
+    if (last.predictProba) return { values: await last.predictProba(x), areProbabilities: true }
+  } catch (error) {
+    // Some options, such as a hinge loss, give no probabilities.
+    if (!(error instanceof ConfigError)) throw error
+  }
+  return last.decisionFunction && { values: await last.decisionFunction(x), areProbabilities: false }
+}

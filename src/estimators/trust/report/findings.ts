@@ -1,0 +1,66 @@
+import { shownText } from '../../../base/text/fault-text.ts'
+import { html, type Markup } from '../../../base/text/html.ts'
+import { htmlPage } from '../../../base/text/page.ts'
+import { importances as importanceChart } from '../../charts/importances.ts'
+import { narrow } from '../../charts/svg.ts'
+import type { Importance } from '../../explain/permutation-importance.ts'
+import type { Driver } from '../drivers.ts'
+import type { Scores } from '../held-out-scores.ts'
+import type { PredictedSample } from '../predicted-sample.ts'
+import type { Verdict } from '../verdict.ts'
+import type { Warning } from '../warning.ts'
+import { classSections } from './classes.ts'
+import { facts, figure, figures, verdictBox, withFlags } from './parts.ts'
+import { style } from './style.ts'
+import { valueSections } from './values.ts'
+
+/** The results of scoring a model. A model without a target lacks the optional ones. */
+export interface Findings {
+  readonly verdict?: Verdict | undefined
+  readonly drivers?: readonly Driver[] | undefined
+  readonly scores?: Scores | undefined
+  readonly sample?: PredictedSample | undefined
+  readonly warnings: readonly Warning[]
+  readonly importances: readonly Importance[]
+}
+
+/** The parts of a report that depend on the command. */
+interface Frame {
+  readonly command: 'fit' | 'evaluate'
+  readonly title: string
+  readonly target: string | undefined
+  /** The sentences about the model and the rows. */
+  readonly origin: string
+  readonly end?: Markup
+}
+
+/** Builds a report: one HTML page that has no scripts and loads nothing. Its size does not grow with the rows. */
+export function findingsPage(findings: Findings, { command, title, target = 'the target', origin, end }: Frame): string {
+  const { verdict, scores, sample, warnings } = findings
+  const meanOf = command === 'fit' ? 'the training rows' : 'these rows'
+  const scored = scores && sample && (scores.task === 'classes' ? classSections(scores, sample) : valueSections(scores, sample, meanOf))
+  const body = html`<main>
+<p class="soft"><b>tutti</b> ${command}</p>
+<h1>${shownText(title)}</h1>
+${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length === 0)}
+<p class="soft">${shownText(origin)}</p>
+${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${warnings.map(({ message }) => html`<li>${withFlags(message)}</li>`)}</ul>`}
+${findings.importances.length > 0 && html`<h2>What drives ${shownText(target)}</h2>${driverSection(findings)}`}
+${scored && html`<h2>Scores</h2>${scored.summary}${scored.details}`}
+${end}
+</main>`
+  return htmlPage({ title: shownText(title), style, body })
+}
+
+function driverSection({ importances, drivers = [], verdict }: Findings): Markup {
+  if (drivers.length === 0) return html`<p class="soft">No single column clearly improves the predictions.</p>`
+  const chart = importanceChart(
+    importances.map(({ column }) => column),
+    importances.map(({ importance }) => (Number.isFinite(importance) ? importance : 0)),
+    { width: narrow, most: 15 },
+  )
+  const caption = 'Each bar shows how much the score drops if the column is shuffled; similar columns can hide each other.'
+  return html`<p class="soft">The most important column comes first. The effects describe the model, and need not be causes.</p>
+${facts(drivers.map(({ column, effect = '' }) => [column, effect]))}
+${verdict?.code !== 'ranks-better' && figures([figure(chart, caption)])}`
+}

@@ -1,0 +1,101 @@
+import { r2Of } from '../../data/metrics/regression.ts'
+import type { Scores, ValueErrors } from './held-out-scores.ts'
+
+/** Scores predictions row by row, without storing them. */
+export interface Tally {
+  add(predicted: number, right: number, weight: number): void
+  scores(): Scores
+}
+
+/** The 97.5 % quantile of the normal distribution. */
+const z = 1.96
+
+/** Compares the errors of a model with other errors on the same rows. */
+class PairedErrors {
+  own = 0
+  other = 0
+  #ownSquares = 0
+  #otherSquares = 0
+  #products = 0
+
+  add(own: number, other: number): void {
+    this.own += own
+    this.other += other
+    this.#ownSquares += own * own
+    this.#otherSquares += other * other
+    this.#products += own * other
+  }
+
+  /** The standard error of log(own / other), by the delta method. */
+  get noise(): number {
+    const { own, other } = this
+    return Math.sqrt(this.#ownSquares / own ** 2 + this.#otherSquares / other ** 2 - (2 * this.#products) / (own * other)) || 0
+  }
+
+  /** By how many standard errors `own` is smaller. The noise has a minimum, so that rounding errors give no lead. */
+  get lead(): number {
+    return Math.log(this.other / this.own) / Math.max(1e-3, this.noise) || 0
+  }
+}
+
+/** Classes are positions in `classes`. @param usual - The class that the baseline predicts */
+export function classTally(classes: readonly string[], usual: number): Tally {
+  const { length } = classes
+  const counts = new Map<number, number>()
+  const [support, hits] = [classes.map(() => 0), classes.map(() => 0)]
+  let [rows, squares, disputed] = [0, 0, 0]
+  return {
+    add(predicted, right, weight) {
+      const cell = right * length + predicted
+      if (weight > 0) counts.set(cell, (counts.get(cell) ?? 0) + weight)
+      support[right] += weight
+      if (right === predicted) hits[right] += weight
+      if ((right === predicted) !== (right === usual)) disputed += weight ** 2
+      squares += weight ** 2
+      rows++
+    },
+    scores() {
+      const cells = Array.from(counts, ([cell, count]) => ({ truth: Math.floor(cell / length), predicted: cell % length, rows: count }))
+      const [total, correct] = [support, hits].map((sums) => sums.reduce((a, b) => a + b, 0))
+      const accuracy = correct / total
+      // Rows with unequal weights are worth this many rows with equal weights.
+      const size = total ** 2 / squares
+      // Wilson, Probable inference, the law of succession, and statistical inference, JASA 22, 1927
+      const [middle, half] = [accuracy + z ** 2 / (2 * size), z * Math.sqrt((accuracy * (1 - accuracy) + z ** 2 / (4 * size)) / size)]
+      const scale = 1 + z ** 2 / size
+      const interval = [Math.max(0, (middle - half) / scale), Math.min(1, (middle + half) / scale)] as const
+      // This is McNemar's test.
+      const lead = disputed && (correct - support[usual]) / Math.sqrt(disputed)
+      const baseline = { usual, accuracy: support[usual] / total }
+      return { task: 'classes', rows, classes, accuracy, cells, support, hits, interval, baseline, lead }
+    },
+  }
+}
+
+/** @param mean - The mean target of the scored rows @param usual - The value that the baseline predicts */
+export function valueTally(mean: number, usual: number): Tally {
+  const [spread, squared, absolute] = [new PairedErrors(), new PairedErrors(), new PairedErrors()]
+  let [rows, total] = [0, 0]
+  const errorsOf = (side: 'own' | 'other'): ValueErrors => ({
+    r2: r2Of(squared[side] / total, spread.other / total, rows),
+    rootMeanSquaredError: Math.sqrt(squared[side] / total),
+    meanAbsoluteError: absolute[side] / total,
+  })
+  return {
+    add(predicted, right, weight) {
+      const missed = weight * (right - predicted) ** 2
+      spread.add(missed, weight * (right - mean) ** 2)
+      squared.add(missed, weight * (right - usual) ** 2)
+      absolute.add(weight * Math.abs(right - predicted), weight * Math.abs(right - usual))
+      total += weight
+      rows++
+    },
+    scores() {
+      const [errors, factor] = [errorsOf('own'), Math.exp(z * spread.noise)]
+      const interval = [1 - (1 - errors.r2) * factor, 1 - (1 - errors.r2) / factor] as const
+      // A few extreme targets make the squared errors noisy, so the absolute errors may confirm a gain of more than 5 %.
+      const lead = squared.own < 0.95 * squared.other ? Math.max(squared.lead, absolute.lead) : squared.lead
+      return { task: 'values', rows, ...errors, baseline: errorsOf('other'), interval, lead }
+    },
+  }
+}

@@ -1,0 +1,79 @@
+import { counted, formatNumber, formatPercent, formatShare } from '../../base/text/format.ts'
+import { rocAucScore } from '../../data/metrics/ranking.ts'
+import { shortened } from '../charts/svg.ts'
+import type { ClassScores, Scores } from './held-out-scores.ts'
+import type { PredictedSample } from './predicted-sample.ts'
+import type { Warning } from './warning.ts'
+
+const headlines = {
+  better: 'The model is clearly better than the baseline.',
+  'slightly-better': 'The model is only slightly better than the baseline.',
+  'ranks-better': 'The model ranks the rows better than chance, but it is not clearly right more often than the baseline.',
+  'no-better': 'The model is no better than the baseline, given the noise.',
+  worse: 'The model is worse than the baseline.',
+  untested: 'It is not known how good the model is.',
+} as const
+
+/** How good a model is, in plain words. */
+export interface Verdict {
+  readonly code: keyof typeof headlines
+  readonly headline: string
+  /** The numbers behind the headline. It may contain names from the data. */
+  readonly text: string
+}
+
+/** A model is only slightly better if it removes less than this fraction of the errors, or of the squared errors, of the baseline. */
+const slightGain = 0.1
+const fewestRows = 5
+/** These warnings mean that new rows may get a worse score. */
+const doubts: readonly Warning['code'][] = ['leak', 'groups', 'time-order', 'duplicates']
+
+/** The verdict on a model that cannot be compared with the baseline. */
+export const untested = (text: string): Verdict => ({ code: 'untested', headline: headlines.untested, text })
+
+/** Compares a model with the baseline, on rows that it has not seen. */
+export function verdictOf(scores: Scores, sample: PredictedSample, warnings: readonly Warning[]): Verdict {
+  const { rows, lead } = scores
+  const { text, own, baseline } = comparison(scores)
+  if (rows < fewestRows) return untested(`${text} A score on ${counted(rows, 'row')} says little.`)
+  if (baseline === 0) return untested(`${text} All scored rows have the same target.`)
+  const doubt = warnings.some(({ code }) => doubts.includes(code)) ? ' The score may be too good: see the warnings.' : ''
+  const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
+  // This is about the 97.5 % quantile of Student's distribution.
+  const clear = 1.96 + 3 / rows
+  if (lead > clear) return verdict(own > (1 - slightGain) * baseline ? 'slightly-better' : 'better', doubt)
+  // If one class is rare, even a useful model seldom beats the accuracy of the baseline.
+  const ranking = scores.task === 'classes' ? rankingOf(scores, sample) : undefined
+  if (ranking && ranking.lead > clear + 0.5)
+    return verdict('ranks-better', ` Its ROC AUC is ${ranking.area.toFixed(2)}, and guessing gives 0.50, so use it to rank rows.${doubt}`)
+  return lead < -clear ? verdict('worse', '') : verdict('no-better', ` On ${counted(rows, 'row')}, such a result can be chance.`)
+}
+
+/** The errors of the model and of the baseline, and the words for them. */
+function comparison(scores: Scores): { text: string; own: number; baseline: number } {
+  if (scores.task === 'classes') {
+    const { accuracy, baseline, classes } = scores
+    const text = `It is right for ${formatPercent(accuracy, 1)} of the rows; always predicting '${shortened(classes[baseline.usual])}' is right for ${formatPercent(baseline.accuracy, 1)}.`
+    return { text, own: 1 - accuracy, baseline: 1 - baseline.accuracy }
+  }
+  const { r2, meanAbsoluteError, rootMeanSquaredError, baseline } = scores
+  const text = `Its predictions are off by ${formatNumber(meanAbsoluteError)} on average; always predicting the mean is off by ${formatNumber(baseline.meanAbsoluteError)}. It explains ${r2 > 0 ? formatShare(r2) : 'none'} of the variance.`
+  return { text, own: rootMeanSquaredError ** 2, baseline: baseline.rootMeanSquaredError ** 2 }
+}
+
+/** The ROC AUC of the most frequent class against the others, and by how many standard errors it is above 0.5. */
+export function rankingOf(scores: ClassScores, sample: PredictedSample): { area: number; lead: number } {
+  const { truth, values, classes, weights } = sample
+  const { usual } = scores.baseline
+  const [width, at] = [values.length / truth.length, classes.indexOf(scores.classes[usual])]
+  const isUsual = Int32Array.from(truth, (label) => Number(label === usual))
+  const ranks = Float64Array.from(truth, (_, row) => (width === 1 ? (2 * at - 1) * values[row] : values[row * width + at]))
+  let variance = 0
+  for (const side of [0, 1]) {
+    const own = Array.from(isUsual, (label, row) => (label === side ? (weights?.[row] ?? 1) : 0))
+    variance += own.reduce((sum, weight) => sum + weight ** 2, 0) / own.reduce((a, b) => a + b, 0) ** 2 / 12
+  }
+  if (at < 0 || Number.isNaN(variance) || !ranks.every(Number.isFinite)) return { area: 0.5, lead: 0 }
+  const area = rocAucScore(isUsual, ranks, { sampleWeight: weights })
+  return { area, lead: (area - 0.5) / Math.sqrt(variance) }
+}
