@@ -10,6 +10,7 @@ import { addCompare } from './commands/compare/compare.ts'
 import { addData } from './commands/data.ts'
 import { addDoctor } from './commands/doctor/doctor.ts'
 import { addEnvironment } from './commands/environment/environment.ts'
+import { addEvaluate } from './commands/evaluate/evaluate.ts'
 import { addExec } from './commands/exec.ts'
 import { addExplain } from './commands/explain/explain.ts'
 import { addExport } from './commands/export.ts'
@@ -50,6 +51,7 @@ const commands: readonly AddCommand[] = [
   addImport,
   addExport,
   addPredict,
+  addEvaluate,
   addExplain,
   addPlay,
   addDoctor,

@@ -32,8 +32,8 @@ export interface Profile {
   /** The number of features, including those without a profile. */
   readonly width: number
   readonly isNamed: boolean
-  /** The name of the target column. Profiles of version 0.3.0 lack it. */
-  readonly target?: string
+  /** The name, the number of rows and the target column of the table. Profiles of version 0.3.0 lack them. */
+  readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
   readonly columns: readonly ColumnProfile[]
 }
 
@@ -59,7 +59,7 @@ export function profileOf(data: Dataset): Profile {
     rows: columns[0]?.values.length ?? 0,
     width: widthOf(data),
     isNamed: tableOf(data).isNamed,
-    ...(data.targetName !== undefined && { target: data.targetName }),
+    table: { name: data.name, rows: data.rows, target: data.targetName },
     columns: compared.map((column) => (column.words ? ofWords(column, column.words) : ofNumbers(column, ranges[column.at]))),
   }
 }

@@ -1,0 +1,32 @@
+import type { AddCommand } from '../../terminal/context.ts'
+import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
+
+/** The flags of `tutti evaluate`. */
+export interface EvaluateFlags extends ReadingFlags {
+  readonly weight?: string
+  readonly out?: string
+}
+
+/** `tutti evaluate` scores a saved model on rows whose targets are known. */
+export const addEvaluate: AddCommand = (program, context) => {
+  const command = program
+    .command('evaluate')
+    .summary('score a saved model on new rows')
+    .description('Scores a saved model on rows whose targets are known, and writes a report. Reads files as tutti predict does.')
+    .argument('<model>', 'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, or a .safetensors file')
+    .argument('<file>', 'a file with features and targets; rows without a target are skipped')
+    .option('--weight <column>', 'column with the weight of each row in the scores')
+    .option('--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)')
+  addReadingFlags(command)
+    .option('--json', 'print one JSON document')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  tutti evaluate runs/my-run march.csv\n  tutti evaluate model.onnx march.csv --target stays --out march.html',
+    )
+    // This module is imported late, so that `--help` is fast.
+    .action(async (from: string, file: string, flags: EvaluateFlags) =>
+      (await import('./run-evaluate.ts')).runEvaluate(from, file, flags, context),
+    )
+  command.options.find(({ long }) => long === '--target')!.description =
+    'target column: first, last, a name, or a number from 0 (default: that of training)'
+}

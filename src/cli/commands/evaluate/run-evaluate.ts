@@ -1,0 +1,57 @@
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
+import { replaceFile, requireWritable } from '../../../base/files/replace-file.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
+import { counted } from '../../../base/text/format.ts'
+import { findModelToUse } from '../../../engine/records/find-model.ts'
+import { readProfile } from '../../../estimators/trust/profile.ts'
+import { findingsPage } from '../../../estimators/trust/report/findings.ts'
+import { defaultRunFolder } from '../../../run/launch/run-job.ts'
+import { nameOfData } from '../../files/load-data.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { scoreSection, verdictText } from '../fit/fit-report.ts'
+import type { EvaluateFlags } from './evaluate.ts'
+import { judgeFile } from './judge-file.ts'
+import { openEvaluated } from './open-evaluated.ts'
+import { readTruth } from './read-truth.ts'
+
+/** Runs the command. The code that it shares with `tutti predict` names that command in its errors, so they are renamed. */
+export function runEvaluate(from: string, file: string, flags: EvaluateFlags, context: CommandContext): Promise<void> {
+  return run(from, file, flags, context).catch((error: unknown) => {
+    if (error instanceof TuttiError) error.message = error.message.replace(/^(predict|--keep): /, 'evaluate: ')
+    throw error
+  })
+}
+
+async function run(from: string, file: string, flags: EvaluateFlags, { output }: CommandContext): Promise<void> {
+  const source = findModelToUse('evaluate', from)
+  const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))
+  await using opened = await openEvaluated(source)
+  const targetName = opened.targetName ?? readProfile(source)?.table?.target
+  const truth = await readTruth(file, { ...opened, targetName }, flags, (text) => output.note(shownText(text)))
+  requireWritable(report)
+  const findings = await judgeFile(file, truth, { source, opened, flags, output })
+  const { scores, sample: _, ...others } = findings
+  const [{ task, rows }, { name: target }, { weight }] = [scores, truth, flags]
+  const skippedRows = truth.targets.length - rows
+  const weighted = weight === undefined ? '' : `, weighted by ${weight}`
+  const skipped = skippedRows > 0 ? ` This leaves out ${counted(skippedRows, 'row')} without a target.` : ''
+  const origin = `The model ${basename(from)} was scored on ${counted(rows, 'row')} of ${basename(file)}${weighted}.${skipped}`
+  const page = findingsPage(findings, { command: 'evaluate', title: `Predicting ${target} in ${basename(file)}`, target, origin })
+  replaceFile(report, new TextEncoder().encode(page))
+  const { text, facts } = scoreSection(scores, output.json)
+  output.result({ model: opened.name, task, target, weight, rows, skippedRows, ...facts, ...others, report }, () =>
+    [shownText(origin), text, verdictText(findings), `report    ${report}`].join('\n\n'),
+  )
+}
+
+/** The file for the report. It may replace only an earlier report of this command. @throws {ConfigError} if there is no such place */
+function reportPath(out: string): string {
+  const paths = /\.html?$/i.test(out) ? [out] : [join(out, 'report.html'), join(out, 'evaluation.html')]
+  const free = paths.find(
+    (path) => !existsSync(path) || (statSync(path).isFile() && readFileSync(path, 'utf8').includes('<b>tutti</b> evaluate')),
+  )
+  if (free !== undefined) return free
+  throw new ConfigError(`--out: ${paths.at(-1)} would be overwritten — expected a new file, or a report of tutti evaluate (name another)`)
+}
