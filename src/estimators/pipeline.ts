@@ -8,6 +8,7 @@ import { type Kind, kinds, requireKind } from '../base/option-checks.ts'
 import { automaticPreparation } from '../data/preprocessing/automatic.ts'
 import { checkedRows } from '../data/preprocessing/checked-rows.ts'
 import { transformerFrom } from '../data/preprocessing/column-transformer.ts'
+import type { TargetUse } from '../data/preprocessing/fit-target.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { Transformer, type TransformerJSON } from '../data/preprocessing/transformer.ts'
 import { readSaved } from '../base/files/read-saved.ts'
@@ -82,9 +83,10 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {
       throwIfAborted(how.signal)
       const step = given === 'auto' ? automaticPreparation(rows, last.takes) : given.clone()
-      if (step instanceof Transformer) step.fit(rows, y as Target | undefined)
-      else await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how))
-      rows = transformed(step, rows)
+      if (!(step instanceof Transformer))
+        rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
+      else if (step.usesTarget) rows = step.crossFit(rows, y as Target | undefined, targetUseOf(last))
+      else rows = step.fitTransform(rows, y as Target | undefined)
       before.push(step)
     }
     const { partition } = how
@@ -263,6 +265,13 @@ const listOfSteps: Kind = {
 function tableRows(x: RawRows): Dataset | TableRows {
   if (isDataset(x)) return x.assumed || x.test ? changeDataset(x, { assumed: undefined, test: undefined }) : x
   return Array.isArray(x) && !ArrayBuffer.isView(x[0]) ? (x as TableRows) : rowsAsDataset(x as Rows)
+}
+
+/** Integers may be classes or values, and only the last step knows which. */
+function targetUseOf(last: AnyEstimator): TargetUse | undefined {
+  const task = last['task']
+  if (takesUnlabelled(last)) return 'some classes'
+  return task === 'classes' || task === 'values' ? task : undefined
 }
 
 function transformed(step: Preparing, rows: Dataset | TableRows): Dataset {

@@ -16,7 +16,9 @@ import type { Part, Step } from './rule.ts'
 import { SelectKBest } from './selection/select-k-best.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
+import { StringEncoder } from './string-encoder.ts'
 import type { Table } from './table.ts'
+import { TargetEncoder } from './target-encoder.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import { Transformer, type TransformerJSON } from './transformer.ts'
 
@@ -66,6 +68,11 @@ export class ColumnTransformer extends Transformer {
     return { remainder: this.#remainder, sparseThreshold: this.sparseThreshold }
   }
 
+  /** @internal */
+  override get usesTarget(): boolean {
+    return this.transformers.some(([, steps]) => typeof steps !== 'string' && [steps].flat().some((step) => step.usesTarget))
+  }
+
   override clone(): this {
     return new ColumnTransformer(this.transformers, this.options) as this
   }
@@ -95,6 +102,8 @@ const transformers: readonly (new (options?: object) => Transformer)[] = [
   SimpleImputer,
   OneHotEncoder,
   OrdinalEncoder,
+  TargetEncoder,
+  StringEncoder,
   MinMaxScaler,
   KBinsDiscretizer,
   TfidfVectorizer,

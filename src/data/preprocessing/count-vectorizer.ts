@@ -1,11 +1,16 @@
-import { type Kind, kinds } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { termRule } from './term-rule.ts'
 import type { Vocabulary } from './terms.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link CountVectorizer}. */
 export interface CountVectorizerOptions {
-  /** Minimum and maximum number of words in a term (default: `[1, 1]`, which means single words). */
+  /**
+   * The units of a term: `word`, `char` for characters, or `char_wb` for characters within a word. `multilingual` is like `word`, but reads
+   * Chinese, Japanese and Thai as characters and their pairs (default: `word`).
+   */
+  readonly analyzer?: 'word' | 'char' | 'char_wb' | 'multilingual'
+  /** Minimum and maximum number of words or characters in a term (default: `[1, 1]`). */
   readonly ngramRange?: readonly [fewest: number, most: number]
   /** Drop terms that occur in fewer texts than this. A value below 1 is a fraction of all texts (default: 1). */
   readonly minDf?: number
@@ -32,6 +37,7 @@ const ngramRange: Kind = {
 
 /** The validation rule of each option. */
 export const countOptions = {
+  analyzer: oneOf('word', 'char', 'char_wb', 'multilingual'),
   ngramRange,
   minDf: kinds.positive,
   maxDf: kinds.positive,

@@ -23,6 +23,9 @@ export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
   readonly parts: readonly Part[]
 }
 
+/** For each part with a cross-fitted step: the output of that step for the training rows, and the steps that follow it. */
+export type Training = Map<Part, { readonly table: Table; readonly part: Part }>
+
 /** Like `flat`, which is slow for long lists. */
 const joined = <T>(lists: readonly (readonly T[])[]): T[] => ([] as T[]).concat(...lists)
 
@@ -75,6 +78,7 @@ const usageOf = remembered(({ parts, columns }: Fitted) => {
 export class Transformation {
   readonly #table: Table
   readonly #parts: readonly Part[]
+  readonly #training: Training | undefined
   readonly #width: number
   readonly #judgedRows: number
   readonly #blockRows: number
@@ -82,11 +86,12 @@ export class Transformation {
   readonly #scratch: Float64Array
 
   /** @throws {DataError} if the columns do not match the training columns */
-  constructor(given: TableRows | Table, fitted: Fitted) {
+  constructor(given: TableRows | Table, fitted: Fitted, training?: Training) {
     const { needed, judgedRows, mostRows } = usageOf(fitted)
     const rows = matchedTable(given, fitted, needed)
     this.#table = rows
     this.#parts = fitted.parts
+    this.#training = training
     this.#width = outputNames(fitted).length
     if (this.#width === 0)
       throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
@@ -162,6 +167,11 @@ export class Transformation {
     const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
     const table = this.#table
     const ofPart = (part: Part): readonly Piece[] => {
+      const crossed = this.#training?.get(part)
+      if (crossed) {
+        const encoded = crossed.part.columns.map((at) => readColumn(crossed.table, at, start, end, []))
+        return piecesOf(encoded, crossed.part.steps, table.dtype)
+      }
       if (readsStored(table, part)) return piecesOfRows(readStored(table, start, end), part.steps, table.dtype)
       const columns = part.columns.map((at) => readColumn(table, at, start, end, part.steps, room()))
       return piecesOf(columns, part.steps, table.dtype)

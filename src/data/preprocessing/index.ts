@@ -16,6 +16,8 @@ export { chi2, fClassif, fRegression, mutualInfoClassif, mutualInfoRegression } 
 export { SelectKBest, type SelectKBestOptions } from './selection/select-k-best.ts'
 export { SimpleImputer, type SimpleImputerOptions } from './simple-imputer.ts'
 export { StandardScaler, type StandardScalerOptions } from './standard-scaler.ts'
+export { StringEncoder, type StringEncoderOptions } from './string-encoder.ts'
 export type { Cell, TableRows } from './table.ts'
+export { TargetEncoder, type TargetEncoderOptions } from './target-encoder.ts'
 export { TfidfVectorizer, type TfidfVectorizerOptions } from './tfidf-vectorizer.ts'
 export { Transformer, type TransformerJSON } from './transformer.ts'

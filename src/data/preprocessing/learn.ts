@@ -3,21 +3,25 @@ import { cutRange } from '../disk/lazy-tensor.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { DataError } from '../../base/errors.ts'
 import { upTo } from '../../base/up-to.ts'
-import { applySteps, piecesOf, readColumn, readsStored, readStored } from './apply-steps.ts'
+import { applySteps, namesAfter, piecesOf, readColumn, readsStored, readStored } from './apply-steps.ts'
+import type { CrossFitted, TargetRule } from './cross-fitting.ts'
 import { blockOfPieces } from './feature-writer.ts'
-import { type Fitted, outputColumns, rowsPerBlock, Transformation } from './fitted.ts'
+import type { GivenTarget } from './fit-target.ts'
+import { type Fitted, outputColumns, rowsPerBlock, type Training, Transformation } from './fitted.ts'
 import { asDense, type RowBlock } from './row-block.ts'
 import type { LearnedRows, RowRule } from './row-rule.ts'
-import { addBlock, isRowRule, type Part, type Pass, requireNumbers, type Rule, type Step } from './rule.ts'
+import { addBlock, isRowRule, isTargetRule, type Part, type Pass, requireNumbers, type Rule, type Step } from './rule.ts'
 import { sumByKernel } from './scaled-part.ts'
 import { type Column, type ColumnInfo, type Table, tableOf } from './table.ts'
 
 const mostUnusedWords = 10_000
 
 /** Fits the steps of every part. @throws {DataError} if a step cannot be fitted to a column */
-export function learn(table: Table, parts: readonly Part[], target: LearnedRows['target']): Fitted {
+export function learn(table: Table, parts: readonly Part[], target: GivenTarget): { readonly fitted: Fitted; readonly training: Training } {
   const { isNamed, dtype } = table
-  return { columns: storedColumns(table, parts), isNamed, dtype, parts: parts.map((part) => learnPart(table, part, target)) }
+  const training: Training = new Map()
+  const learned = parts.map((part) => learnPart(table, part, target, training))
+  return { fitted: { columns: storedColumns(table, parts), isNamed, dtype, parts: learned }, training }
 }
 
 function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInfo[] {
@@ -30,21 +34,48 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
   return table.columns.map((column, at) => (isDropped(column, at) ? { ...column, words: [] } : column))
 }
 
-/** Fits the steps up to the first one that combines columns. If more steps follow, they are fitted to its output, which is computed once. */
-function learnPart(table: Table, part: Part, target: LearnedRows['target']): Part {
-  const cut = part.steps.findIndex(({ rule }) => isRowRule(rule))
+/**
+ * Fits the steps up to the first one that combines columns or is cross-fitted. If more steps follow, they are fitted to its output, which
+ * is computed once. A part with a cross-fitted step is added to `training`.
+ */
+function learnPart(table: Table, part: Part, target: GivenTarget, training: Training): Part {
+  const cut = part.steps.findIndex(({ rule }) => isRowRule(rule) || isTargetRule(rule))
   if (cut < 0) return learnColumns(table, part)
   const [step, ...rest] = part.steps.slice(cut)
   const before = cut === 0 ? { ...part, steps: [] } : learnColumns(table, { ...part, steps: part.steps.slice(0, cut) })
+  const crossed = isTargetRule(step.rule) ? crossFit(table, before, step, target) : undefined
   const rule = step.rule as RowRule
-  const fact = rule.learn({ ...rowsFor(rule, table, before, part), target }, step.options)
-  const done = { ...part, steps: [...before.steps, { ...step, facts: [fact] }] }
-  if (rest.length === 0) return done
+  const facts = crossed?.facts ?? [rule.learn({ ...rowsFor(rule, table, before, part), target: target.read }, step.options)]
+  const done = { ...part, steps: [...before.steps, { ...step, facts }] }
+  if (!crossed && rest.length === 0) return done
+  const next = crossed ? tableOfReaders(table, outputColumns(table, done), crossed.readers) : tableAfter(table, done)
+  const after = learnPart(next, { ...part, columns: upTo(next.columns.length), steps: rest }, target, training)
+  const whole = { ...part, steps: [...done.steps, ...after.steps] }
+  const source = training.get(after) ?? (crossed && { table: next, part: after })
+  if (source) training.set(whole, source)
+  return whole
+}
+
+function tableAfter(table: Table, part: Part): Table {
   const { name, columns, isNamed, dtype } = table
-  const features = new Transformation(table, { columns, isNamed, dtype, parts: [done] }).all(0)
-  const next = tableOf(makeDataset({ name, features, featureNames: fact.names, normalize: { scale: 1, shift: 0 } }))
-  const after = learnPart(next, { ...part, columns: upTo(fact.names.length), steps: rest }, target)
-  return { ...part, steps: [...done.steps, ...after.steps] }
+  const features = new Transformation(table, { columns, isNamed, dtype, parts: [part] }).all(0)
+  return tableOf(makeDataset({ name, features, featureNames: namesAfter(part.steps.at(-1)!), normalize: { scale: 1, shift: 0 } }))
+}
+
+type Readers = CrossFitted<unknown>['training']
+
+function crossFit(table: Table, before: Part, step: Step, target: GivenTarget): { readonly facts: unknown[]; readonly readers: Readers } {
+  const raw = before.columns.map((at) => readColumn(table, at, 0, table.rows, [step]))
+  const columns = applySteps(raw, before.steps).map((step.rule as TargetRule).crossFit(target, step.options))
+  return { facts: columns.map(({ fact }) => fact), readers: columns.flatMap(({ training }) => training) }
+}
+
+function tableOfReaders({ name, rows, dtype }: Table, columns: readonly ColumnInfo[], readers: Readers): Table {
+  const read: Table['read'] = (column, start, end, into = new Float64Array(end - start)) => {
+    for (let row = start; row < end; row++) into[row - start] = readers[column](row)
+    return into
+  }
+  return { name, rows, dtype, columns, isNamed: true, read }
 }
 
 /** The output of `before`, which has the fitted first steps of `part`. @throws {DataError} unless it has numeric columns only */

@@ -7,6 +7,7 @@
  * An unknown category gets the code −1. A missing value is NaN, or in a text column one of the texts that mark missing values in files.
  */
 import { spellingsOf } from '../spellings.ts'
+import { ConfigError } from '../../base/errors.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import { applySteps } from './apply-steps.ts'
 import type { Fitted } from './fitted.ts'
@@ -87,7 +88,12 @@ function lowerParts(
   const prepared = parts.map((part) => {
     let x = read(part)
     const none = part.columns.map((at) => ({ ...columns[at], values: new Float64Array(0) }))
-    applySteps(none, part.steps, ({ rule, options, facts }, reached) => {
+    applySteps(none, part.steps, (step, reached) => {
+      const { rule, options, facts } = step
+      if (rule.takesTexts && step !== part.steps[0])
+        throw new ConfigError(
+          `${rule.kind}: column ${reached[0].name} cannot be written as ONNX — expected raw texts, got the output of another step`,
+        )
       x = (rule as Rule).lower(x, { onnx, dtype, columns: reached, facts: facts!, options })
     })
     return x

@@ -1,4 +1,4 @@
-import { type Kind, kinds } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces } from './one-hot-encoder.ts'
 import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
@@ -13,15 +13,27 @@ export interface OrdinalEncoderOptions {
   readonly unknownValue?: number
   /** The code of a missing value, if `fit` has seen one in its column (default: NaN, so it stays missing). */
   readonly encodedMissingValue?: number
+  /** Categories with fewer rows than this share the last code. A value below 1 is a fraction of the rows. */
+  readonly minFrequency?: number
+  /** Maximum number of codes per column. The rarest categories share the last one. */
+  readonly maxCategories?: number
+  /** With `infrequent_if_exist`, a new category gets the code of the rare ones, if there are any (default: `use_encoded_value`). */
+  readonly handleUnknown?: 'use_encoded_value' | 'infrequent_if_exist'
 }
+
+const forPlaces = ({ handleUnknown }: OrdinalEncoderOptions) => (handleUnknown === 'infrequent_if_exist' ? { handleUnknown } : {})
 
 const coding: Rule<OrdinalEncoderOptions, Categories> = {
   kind: 'OrdinalEncoder',
 
-  learn: (column, { categories = 'auto' }, place) => encoding.learn(column, { categories }, place),
+  *learn(column, { handleUnknown: _, ...options }, place) {
+    const { own, infrequent } = yield* encoding.learn(column, options, place)
+    // Missing values keep their own code, even if they are rare.
+    return { own: infrequent.includes(null) ? [...own, null] : own, infrequent: infrequent.filter((category) => category !== null) }
+  },
 
   apply(column, fact, options) {
-    const { places } = encoding.places!(column, fact, {})
+    const { places } = encoding.places!(column, fact, forPlaces(options))
     const { unknown, missing } = codesOf(options)
     const placeOfMissing = fact.own.indexOf(null)
     const codeOf = (place: number): number => (place < 0 ? unknown : place === placeOfMissing ? missing : place)
@@ -39,7 +51,7 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
   lower(x, { options, ...step }) {
     const { unknown, missing } = codesOf(options)
     const { onnx, dtype, facts } = step
-    const columns = lowerPlaces(x, { ...step, options: {} })
+    const columns = lowerPlaces(x, { ...step, options: forPlaces(options) })
     const places = columns.length === 1 ? columns[0] : onnx.emit('Concat', columns, { axis: 1 })
     const replaced = (codes: string, where: readonly number[], by: number): string =>
       onnx.emit('Where', [
@@ -73,11 +85,18 @@ const number: Kind = { expected: 'a number or NaN', fits: (value) => value === n
  */
 export class OrdinalEncoder extends Transformer {
   constructor(options: OrdinalEncoderOptions = {}) {
-    super([{ rule: coding, options }], { categories: categoryLists, unknownValue: number, encodedMissingValue: number })
+    super([{ rule: coding, options }], {
+      categories: categoryLists,
+      unknownValue: number,
+      encodedMissingValue: number,
+      minFrequency: kinds.positive,
+      maxCategories: kinds.count,
+      handleUnknown: oneOf('use_encoded_value', 'infrequent_if_exist'),
+    })
   }
 
   /** The categories of each column, in the order of their codes. `null` is the category of missing values. */
   get categories_(): readonly (readonly Category[])[] {
-    return this.facts<Categories>().map(({ own }) => own)
+    return this.facts<Categories>().map(({ own, infrequent }) => [...own, ...infrequent])
   }
 }

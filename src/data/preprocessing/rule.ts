@@ -1,6 +1,7 @@
 import { DataError } from '../../base/errors.ts'
 import type { ColumnSums, Scaling } from '../../base/kernels/scale-columns.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
+import type { TargetRule } from './cross-fitting.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import type { RowRule } from './row-rule.ts'
 import type { Column, ColumnInfo } from './table.ts'
@@ -26,6 +27,14 @@ export function atOnce<Options, Fact>(learn: (column: Column, options: Options, 
     yield* []
     return learn(column.whole(), options, place)
   }
+}
+
+/** Fits a rule to a column that is in memory. */
+export function learnWhole<Options, Fact>(rule: Rule<Options, Fact>, column: Column, options: Options): Fact {
+  const learning = rule.learn({ ...column, rows: column.values.length, whole: () => column }, options, 0)
+  let state = learning.next()
+  for (; !state.done; state = learning.next()) addBlock(state.value, column.values)
+  return state.value
 }
 
 /** The column into which a step writes one number for each value of `column`. */
@@ -60,11 +69,12 @@ export interface Rule<Options = object, Fact = unknown> {
   lower(x: string, step: Lowered<Options, Fact>): string
 }
 
-export const isRowRule = (rule: Rule | RowRule): rule is RowRule => 'transform' in rule
+export const isRowRule = (rule: Step['rule']): rule is RowRule => 'transform' in rule
+export const isTargetRule = (rule: Step['rule']): rule is TargetRule => 'crossFit' in rule
 
 /** A step and its options. After fitting, `facts` contains the learned state for each input column, or the one of a {@link RowRule}. */
 export interface Step {
-  readonly rule: Rule | RowRule
+  readonly rule: Rule | RowRule | TargetRule
   readonly options: object
   readonly facts?: readonly unknown[]
 }

@@ -1,3 +1,5 @@
+import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { GrowableArray } from '../growable-array.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import { lowerTerms } from './lower-terms.ts'
@@ -28,6 +30,12 @@ export function termRule(kind: string, fixed: Weighting): Rule<Weighting, Vocabu
 
     lower(x, step) {
       const { onnx, facts, options } = step
+      if (options.analyzer?.startsWith('char')) {
+        const what = `${kind}: column ${step.columns[0].name} cannot be written as ONNX, which cannot merge or add spaces`
+        throw new ConfigError(
+          faultText(what, 'an analyzer of words', `'${options.analyzer}'`, 'use StringEncoder, or save as .safetensors'),
+        )
+      }
       const each = facts.map((fact, at) => {
         const [column] = onnx.node('Gather', [x, onnx.constant([at], [1], 'int64')], { axis: 1 }, 1) as [string]
         return lowerTerms(kind, column, fact, { ...step, options: { ...options, ...fixed } })

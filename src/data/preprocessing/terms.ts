@@ -1,6 +1,6 @@
 /** Splits texts into terms, and chooses the terms of a vocabulary. */
 import { faultText } from '../../base/text/fault-text.ts'
-import { DataError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { remembered } from './remembered.ts'
 import { englishStopWords } from './stop-words.ts'
 import type { Column } from './table.ts'
@@ -21,9 +21,27 @@ export interface Vocabulary {
  */
 export const wordPattern = /[\p{L}\p{N}_](?:[\u200c\u200d]?[\p{L}\p{M}\p{N}_])+/gu
 
+/** The scripts that have no spaces between words: Thai, Lao, Myanmar, Khmer, Japanese and Chinese. */
+const unspaced = '\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3040-\u30ff\u3400-\u9fff\uf900-\ufaff\uff66-\uff9f\u{20000}-\u{323af}'
+const startsUnspaced = new RegExp(`^[${unspaced}]`, 'u')
+
+/** The pattern of a letter of any other script. */
+export const spacedLetter = `[^\\P{L}${unspaced}]`
+
+/** Like {@link wordPattern}, but in scripts without spaces, each character with its marks counts as a word. */
+export const multilingualPattern = `(?:${spacedLetter}|[\\p{N}_])(?:[\u200c\u200d]?(?:${spacedLetter}|[\\p{M}\\p{N}_]))+|[${unspaced}]\\p{M}*`
+
+const compiled = new Map<string, RegExp>()
+
+/** All matches of a pattern. It is compiled at its first use, because Unicode classes would slow down the start of the program. */
+export function matchesOf(pattern: string, text: string): string[] {
+  if (!compiled.has(pattern)) compiled.set(pattern, new RegExp(pattern, 'gu'))
+  return text.match(compiled.get(pattern)!) ?? []
+}
+
 /** A faster pattern that finds the same words in ASCII text. */
 const asciiWord = /\w\w+/g
-const beyondAscii = /[\u0080-\uffff]/
+export const beyondAscii = /[\u0080-\uffff]/
 
 const setOfWords = remembered((list: readonly string[]): ReadonlySet<string> => new Set(list.map((word) => word.normalize())))
 const noWords: readonly string[] = []
@@ -33,17 +51,31 @@ export function stopSet(given: 'english' | readonly string[] | null): ReadonlySe
 }
 
 /** The terms of a text, each as often as it occurs. */
-export function termsIn(text: string, { ngramRange: [fewest, most] = [1, 1], stopWords = null, lowercase = true }: Weighting): string[] {
-  const stops = stopSet(stopWords)
+export function termsIn(text: string, options: Weighting): string[] {
+  const { analyzer = 'word', ngramRange: [fewest, most] = [1, 1], stopWords = null, lowercase = true } = options
   const cased = lowercase ? text.toLowerCase() : text
+  const isAscii = !beyondAscii.test(cased)
   // The text is normalised, because `é` may be one code point, or an `e` with a combining mark.
-  const all = (beyondAscii.test(cased) ? cased.normalize().match(wordPattern) : cased.match(asciiWord)) ?? []
+  const normal = isAscii ? cased : cased.normalize()
+  if (analyzer === 'char') return sequences([...normal.replace(/\s\s+/g, ' ')], fewest, most, '')
+  if (analyzer === 'char_wb') {
+    const padded = (normal.match(/\S+/g) ?? []).map((word) => [...` ${word} `])
+    return padded.flatMap((word) => sequences(word, Math.min(fewest, word.length), most, ''))
+  }
+  const mayLackSpaces = analyzer === 'multilingual' && !isAscii
+  const all = mayLackSpaces ? matchesOf(multilingualPattern, normal) : (normal.match(isAscii ? asciiWord : wordPattern) ?? [])
+  const stops = stopSet(stopWords)
   const words = stops.size === 0 ? all : all.filter((word) => !stops.has(word))
-  if (most === 1) return words
+  if (most > 1) return sequences(words, fewest, most, ' ')
+  if (!mayLackSpaces) return words
+  return words.concat(sequences(all, 2, 2, ' ').filter((_, at) => startsUnspaced.test(all[at]) && startsUnspaced.test(all[at + 1])))
+}
+
+function sequences(units: readonly string[], fewest: number, most: number, separator: string): string[] {
   const terms: string[] = []
-  for (let at = 0; at < words.length; at++)
-    for (let length = 1, term = words[at]; length <= most && at + length <= words.length; length++) {
-      if (length > 1) term += ` ${words[at + length - 1]}`
+  for (let at = 0; at < units.length; at++)
+    for (let length = 1, term = units[at]; length <= most && at + length <= units.length; length++) {
+      if (length > 1) term += separator + units[at + length - 1]
       if (length >= fewest) terms.push(term)
     }
   return terms
@@ -119,6 +151,8 @@ export function termFinder(terms: readonly string[], options: Weighting): (text:
 /** @throws {DataError} if no term is left */
 export function learnVocabulary(who: string, column: Column, options: Weighting): Vocabulary {
   const { minDf = 1, maxDf = 1, maxFeatures, binary = false, hasIdf = false, useIdf = true, smoothIdf = true } = options
+  if (options.stopWords && options.analyzer?.startsWith('char'))
+    throw new ConfigError(faultText(`${who}: stopWords needs words`, "the analyzer 'word'", `'${options.analyzer}'`, 'leave out stopWords'))
   const { numbers, inTexts, inAll, ofTexts } = countTerms(textsOf(who, column), column.values, options)
   const rows = column.values.length
   const [least, most] = [minDf < 1 ? minDf * rows : minDf, maxDf <= 1 ? maxDf * rows : maxDf]

@@ -4,12 +4,12 @@ import { changeDataset, makeDataset } from '../make-dataset.ts'
 import { CheckpointError, NotFittedError } from '../../base/errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { type FitTarget, targetOf } from './fit-target.ts'
-import { costlyColumns, type Fitted, outputNames, Transformation } from './fitted.ts'
+import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
+import { costlyColumns, type Fitted, outputNames, type Training, Transformation } from './fitted.ts'
 import { invert, type TransformedRows } from './invert.ts'
 import { learn } from './learn.ts'
 import { readSavedJson } from './read-saved-json.ts'
-import type { Part, Step } from './rule.ts'
+import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
 
@@ -84,9 +84,15 @@ export abstract class Transformer {
   fit(rows: TableRows, y?: FitTarget): this
   fit(rows: TableRows, y?: FitTarget, options?: unknown): this {
     warnOfFitOptions(this.constructor.name, [y, options])
-    const table = tableOf(rows)
-    this.#fitted = learn(table, this.partsOf(table), (who) => targetOf(who, rows, table.rows, y))
+    this.#learn(rows, y)
     return this
+  }
+
+  #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse): Training {
+    const table = tableOf(rows)
+    const { fitted, training } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use))
+    this.#fitted = fitted
+    return training
   }
 
   /**
@@ -96,8 +102,12 @@ export abstract class Transformer {
    * @throws {DataError} for a missing column or an invalid value
    */
   transform(rows: TableRows): Dataset {
+    return this.#transform(rows)
+  }
+
+  #transform(rows: TableRows, training?: Training): Dataset {
     const featureNames = outputNames(this.fitted)
-    const features = this.#features(rows)
+    const features = this.#features(rows, training)
     return withColumns(rows, { features, featureNames, test: isDataset(rows) ? rows.test && this.transform(rows.test) : undefined })
   }
 
@@ -113,12 +123,14 @@ export abstract class Transformer {
   }
 
   /** Rows on the disk are transformed when they are read. Their recipe lets each worker do that for its own rows. */
-  #features(rows: TableRows): Dataset['features'] {
-    const transformation = new Transformation(rows, this.fitted)
+  #features(rows: TableRows, training?: Training): Dataset['features'] {
+    const transformation = new Transformation(rows, this.fitted, training)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
     if (!raw || costlyColumns(this.fitted.parts) > 0) return transformation.all(this.sparseThreshold)
     const isSparse = transformation.isSparse(this.sparseThreshold)
     const lazy = transformation.lazy(isSparse)
+    // Workers cannot compute cross-fitted values from the saved steps. Without a recipe, they get the rows through a scratch file.
+    if (training?.size) return lazyTensor(lazy)
     const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
     // An unused column may have an id for every row. Its categories are dropped, because the workers do not need them.
     const { columns, parts, isNamed } = this.fitted
@@ -130,9 +142,21 @@ export abstract class Transformer {
     return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, of: raw.recipe } })
   }
 
-  /** Fits the transformer and transforms the same rows. */
+  /** Fits the transformer and transforms the same rows. `TargetEncoder` and `StringEncoder` encode each row without its own target. */
   fitTransform(rows: TableRows, ...rest: [y?: FitTarget | undefined]): Dataset {
-    return this.fit(rows, ...rest).transform(rows)
+    if (!this.usesTarget) return this.fit(rows, ...rest).transform(rows)
+    warnOfFitOptions(this.constructor.name, rest)
+    return this.crossFit(rows, rest[0])
+  }
+
+  /** {@link fitTransform} for a caller that knows the model after it. @internal */
+  crossFit(rows: TableRows, y: FitTarget | undefined, use?: TargetUse): Dataset {
+    return this.#transform(rows, this.#learn(rows, y, use))
+  }
+
+  /** Whether a step is cross-fitted, so that `fitTransform` may differ from `fit` and `transform`. @internal */
+  get usesTarget(): boolean {
+    return this.steps.some(({ rule }) => isTargetRule(rule))
   }
 
   /** The options of the constructor. */

@@ -1,0 +1,120 @@
+/**
+ * Steps that learn from the target. If a training row were encoded with its own target, a model would trust the encoding too much. So each
+ * training row gets an encoding that is learned from the other folds.
+ */
+import { DataError } from '../../base/errors.ts'
+import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { consecutiveFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
+import { drawnOrder } from '../rows/order.ts'
+import type { GivenTarget } from './fit-target.ts'
+import type { Rule } from './rule.ts'
+import type { Column } from './table.ts'
+
+/** The options of all cross-fitted steps. */
+export interface CrossFitOptions {
+  /** Whether the target has two classes, any number of classes, or continuous values (default: `auto`). */
+  readonly targetType?: 'auto' | 'binary' | 'multiclass' | 'continuous'
+  /** Number of folds for `fitTransform`, from 2 to 100 (default: 5). */
+  readonly cv?: number
+  /** Whether to shuffle the rows before they are split into folds (default: true). */
+  readonly shuffle?: boolean
+  /** Seed of the random numbers (default: 1). */
+  readonly seed?: number
+}
+
+export const integerIn = (least: number, most: number): Kind => ({
+  expected: `an integer from ${least} to ${most}`,
+  fits: (value) => Number.isInteger(value) && (value as number) >= least && (value as number) <= most,
+})
+
+/** The validation rule of each option. */
+export const crossFitOptions = {
+  targetType: oneOf('auto', 'binary', 'multiclass', 'continuous'),
+  cv: integerIn(2, 100),
+  shuffle: kinds.flag,
+  seed: kinds.wholeNumber,
+} as const
+
+/** The learned state of one column. `training` has a function for each output column, which gives the value of a training row. */
+export interface CrossFitted<Fact> {
+  readonly fact: Fact
+  readonly training: readonly ((row: number) => number)[]
+}
+
+/** A {@link Rule} that is cross-fitted. `crossFit` reads the target once, and returns a function that fits a column. */
+export interface TargetRule<Options = object, Fact = unknown> extends Omit<Rule<Options, Fact>, 'learn'> {
+  crossFit(target: GivenTarget, options: Options): (column: Column) => CrossFitted<Fact>
+}
+
+type Label = number | string
+
+/** A target, and the folds of its rows. */
+export interface FoldedTarget {
+  readonly type: 'binary' | 'multiclass' | 'continuous'
+  /** The classes that occur in the rows; none for a continuous target. */
+  readonly classes: readonly Label[]
+  /** The value of each row, or its position in `classes`. An unlabelled row has NaN. */
+  readonly values: Float64Array
+  readonly numFolds: number
+  /** The fold of each row. An unlabelled row has `numFolds`. */
+  readonly folds: Uint8Array
+}
+
+/** The stream of `KFold`, so that the same seed gives the same folds. */
+const foldStream = 13
+
+/** @throws {DataError} if the target is missing, or does not suit `targetType` */
+export function foldedTarget(who: string, given: GivenTarget, options: CrossFitOptions): FoldedTarget {
+  const { targetType = 'auto', cv: numFolds = 5, shuffle = true, seed = 1 } = options
+  const refuse = (expected: string, got: string | number): DataError =>
+    new DataError(faultText(`${who}: the target cannot be used`, expected, got, 'check the target and targetType'))
+  const all = given.read(who)
+  const rows = given.labelledRows(who)
+  if (rows.length === 0) throw refuse('some labelled rows', 'none')
+  const labels = Array.from(rows, (row) => all[row])
+  const named = (label: Label): Label => given.classes?.[label as number] ?? label
+  const isClass = (label: Label): boolean => typeof label !== 'number' || Number.isInteger(label)
+  const hasClasses = targetType === 'auto' ? (given.hasClasses ?? labels.every(isClass)) : targetType !== 'continuous'
+  const byClass = rowsBy(hasClasses ? labels : [])
+  const classes = [...byClass.keys()].sort((a, b) => (a < b ? -1 : 1))
+  if (targetType === 'binary' && classes.length > 2) throw refuse('2 classes', classes.length)
+
+  const inOrder = (numbers: Int32Array, j: number): Int32Array => (shuffle ? drawnOrder(seed, foldStream, j, numbers) : numbers)
+  const ofLabelled = hasClasses
+    ? stratifiedFolds([...byClass.values()], numFolds, inOrder)
+    : consecutiveFolds(rows.length, numFolds, inOrder)
+  const places = new Map(classes.map((label, place) => [label, place]))
+  const [values, folds] = [new Float64Array(all.length).fill(Number.NaN), new Uint8Array(all.length).fill(numFolds)]
+  rows.forEach((row, at) => {
+    values[row] = hasClasses ? places.get(labels[at])! : Number(named(labels[at]))
+    if (!Number.isFinite(values[row])) throw refuse('finite numbers', `${shown(named(labels[at]))} in row ${row}`)
+    folds[row] = ofLabelled[at]
+  })
+  const ofClasses = classes.length > 2 || targetType === 'multiclass' ? 'multiclass' : 'binary'
+  return { type: hasClasses ? ofClasses : 'continuous', classes: classes.map(named), values, numFolds, folds }
+}
+
+/** The ending of the name of each output column. Only a multiclass target has several. */
+export const endingsOf = ({ type, classes }: Pick<FoldedTarget, 'type' | 'classes'>): string[] =>
+  type === 'multiclass' ? classes.map((name) => `_${name}`) : ['']
+
+/** The numbers that an output column estimates: the target, or whether a row has the class `at`. */
+export const outputOf = ({ type, values }: FoldedTarget, at: number): Float64Array =>
+  type === 'multiclass' ? values.map((place) => Number(place === at)) : values
+
+/** The number of rows in each group, the mean of their targets, and the sum of the squared distances from it. */
+export type Moments = Readonly<Record<'counts' | 'means' | 'squares', Float64Array>>
+
+/** The moments of the labelled rows outside of `fold`. @param groups - The group of each row (default: one group) */
+export function momentsOf(y: Float64Array, { folds, numFolds }: FoldedTarget, fold: number, groups?: Int32Array, numGroups = 1): Moments {
+  const [counts, means, squares] = [new Float64Array(numGroups), new Float64Array(numGroups), new Float64Array(numGroups)]
+  for (let row = 0; row < y.length; row++) {
+    if (folds[row] === fold || folds[row] === numFolds) continue
+    const group = groups ? groups[row] : 0
+    const distance = y[row] - means[group]
+    means[group] += distance / ++counts[group]
+    squares[group] += distance * (y[row] - means[group])
+  }
+  return { counts, means, squares }
+}

@@ -1,0 +1,127 @@
+import { ConfigError } from '../../base/errors.ts'
+import { oneOf } from '../../base/option-checks.ts'
+import { permutation } from '../../base/rng.ts'
+import { upTo } from '../../base/up-to.ts'
+import { type CrossFitOptions, type CrossFitted, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
+import { foldedTarget, integerIn, outputOf, type TargetRule } from './cross-fitting.ts'
+import { elementKinds } from './rule.ts'
+import { ridgeFitter, singularWeights } from './strings/directions.ts'
+import { commonHashes, emptyTexts, encodeTexts, hashGrams, type Projection, projectAll, renumber } from './strings/grams.ts'
+import { lowerStrings } from './strings/lower-strings.ts'
+import type { Column } from './table.ts'
+import { textsOf } from './terms.ts'
+import { Transformer } from './transformer.ts'
+
+/** Options of {@link StringEncoder}. */
+export interface StringEncoderOptions extends CrossFitOptions {
+  /** `char` reads sequences of characters, and `word` reads words and their pairs (default: `auto`, which uses words for long texts). */
+  readonly analyzer?: 'auto' | 'char' | 'word'
+  /** Number of columns that describe the texts without the target, up to 300 (default: 8 beside scores, and otherwise 30). */
+  readonly nComponents?: number
+  /** Maximum number of columns that estimate the target, up to 300. With 0, the target is not used (default: 16). */
+  readonly maxScores?: number
+}
+
+const kind = 'StringEncoder'
+/** Texts with more characters than this on average are split into words. */
+const longText = 50
+const mostTokens = 100_000
+
+const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
+  kind,
+  takesTexts: true,
+
+  crossFit(given, options) {
+    const { maxScores, nComponents } = options
+    if (maxScores === 0 && nComponents === 0)
+      throw new ConfigError(`${kind}: no column is left — expected nComponents or maxScores above 0, got 0 for both`)
+    const hasScores = nComponents === 0 || (maxScores !== 0 && given.exists && given.labelledRows(kind).length > 0)
+    const target = hasScores ? foldedTarget(kind, given, options) : undefined
+    return (column) => fitColumn(column, target, options)
+  },
+
+  apply(column, fact) {
+    const { texts, places } = distinctTexts(column)
+    return encodeTexts(texts, fact).map((ofTexts, at) => ({
+      name: column.name + fact.outputs[at].ending,
+      values: column.values.map((_, row) => ofTexts[places[row]]),
+    }))
+  },
+
+  lower(x, { onnx, dtype, columns, facts }) {
+    const columnAt = (at: number): string => onnx.emit('Gather', [x, onnx.constant([at], [1], 'int64')], { axis: 1 })
+    const each = facts.map((fact, at) => lowerStrings(onnx, columnAt(at), columns[at], fact))
+    return onnx.emit('Cast', [onnx.emit('Concat', each, { axis: 1 })], { to: elementKinds[dtype] })
+  },
+}
+
+/** The texts of the rows in order of appearance, and the position of each row's text. A missing value is an empty text. */
+function distinctTexts(column: Column): { readonly texts: readonly string[]; readonly places: Int32Array } {
+  const words = column.values.every(Number.isNaN) ? [] : textsOf(kind, column)
+  const [empty, found] = [new Set(emptyTexts(column)), new Map<string, number>()]
+  const places = new Int32Array(column.values.length)
+  column.values.forEach((code, row) => {
+    const text = Number.isNaN(code) || empty.has(words[code]) ? '' : words[code]
+    places[row] = found.get(text) ?? found.set(text, found.size).size - 1
+  })
+  return { texts: [...found.keys()], places }
+}
+
+function fitColumn(column: Column, target: FoldedTarget | undefined, options: StringEncoderOptions): CrossFitted<Projection> {
+  const { analyzer: chosen = 'auto', nComponents = target ? 8 : 30, maxScores = 16, seed = 1 } = options
+  const { texts, places } = distinctTexts(column)
+  const areLong = texts.reduce((sum, { length }) => sum + length, 0) > longText * texts.length
+  const analyzer = chosen === 'auto' ? (areLong ? 'word' : 'char') : chosen
+  const ids = new Map<string, number>()
+  const rows = hashGrams(texts, analyzer, ids, mostTokens)
+  const { hashes, counts } = commonHashes(rows)
+  renumber(rows, hashes)
+  const rarity = new Float64Array(counts).map((count) => count && (Math.log(1 + texts.length / count) / Math.log(1 + texts.length)) ** 2)
+
+  const outputs: Projection['outputs'][number][] = []
+  const training: ((row: number) => number)[] = []
+  if (target) {
+    const fit = ridgeFitter(rows, rarity, places, target, seed)
+    const isCapped = endingsOf(target).length > maxScores
+    for (const [at, ending] of (isCapped ? upTo(maxScores) : endingsOf(target)).entries()) {
+      const { weights, scores } = fit(isCapped ? randomHalf(target, at, seed) : outputOf(target, at))
+      outputs.push({ ending: `_score${ending}`, weights: rounded(weights) })
+      training.push((row) => scores[row])
+    }
+  }
+  for (const [at, exact] of singularWeights(rows, rarity, nComponents, seed).entries()) {
+    const weights = rounded(exact)
+    const ofTexts = projectAll(rows, new Float64Array(weights))
+    outputs.push({ ending: `_svd${at}`, weights })
+    training.push((row) => ofTexts[places[row]])
+  }
+  return { fact: { analyzer, tokens: [...ids.keys()], hashes, outputs }, training }
+}
+
+/** Whether each row is in a random half of the classes. A few such scores tell many classes apart. */
+function randomHalf({ classes, values }: FoldedTarget, at: number, seed: number): Float64Array {
+  const order = permutation(seed, 2, classes.length, at)
+  return values.map((place) => order[place] % 2)
+}
+
+/** Short numbers keep saved models small. */
+function rounded(weights: Float64Array): number[] {
+  const short = new Array<number>(weights.length)
+  for (let at = 0; at < short.length; at++) short[at] = Math.round(weights[at] * 1e4) / 1e4
+  return short
+}
+
+/**
+ * Encodes names, codes or free text as a few dense columns, in which similar texts are near each other. If there is a target, the first
+ * columns estimate it. Use `fitTransform` for the training rows, because it encodes each row without its own target.
+ * @example
+ * ```ts
+ * new StringEncoder({ nComponents: 2 }).fitTransform(['police officer', 'police sergeant', 'bus driver'])
+ * ```
+ */
+export class StringEncoder extends Transformer {
+  constructor(options: StringEncoderOptions = {}) {
+    const known = { analyzer: oneOf('auto', 'char', 'word'), nComponents: integerIn(0, 300), maxScores: integerIn(0, 300) }
+    super([{ rule: stringEncoding, options }], { ...known, ...crossFitOptions })
+  }
+}

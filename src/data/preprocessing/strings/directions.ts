@@ -1,0 +1,98 @@
+/**
+ * Learns the weights that project n-grams to one output column. `rarity` is the squared inverse document frequency of each n-gram. The
+ * weights include it, so the TF-IDF matrix is never built.
+ */
+import { permutation, rng } from '../../../base/rng.ts'
+import { type FoldedTarget, momentsOf } from '../cross-fitting.ts'
+import { type Grams, project, projectAll } from './grams.ts'
+
+const [ridgePasses, powerIterations] = [4, 3]
+/** The penalty of the ridge model, for texts whose mean squared length is 1. */
+const penalty = 1
+
+function addText({ starts, grams, scales }: Grams, text: number, times: number, rarity: Float64Array, weights: Float64Array): void {
+  const factor = times * scales[text]
+  for (let at = starts[text], end = starts[text + 1]; at < end; at++) weights[grams[at]] += factor * rarity[grams[at]]
+}
+
+/**
+ * Returns a function that fits a ridge model for each fold, by dual coordinate descent. Its result has the mean weights of these models,
+ * and the score of each row from the model that has not seen it. Scores are in standard deviations of `y`.
+ * @param texts - The text of each row. Rows with the same text count as one weighted row.
+ */
+export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array, target: FoldedTarget, seed: number) {
+  const { folds, numFolds } = target
+  const own = new Float64Array(rarity.length)
+  const squares = rows.scales.map((_, text) => {
+    addText(rows, text, 1, rarity, own)
+    const square = project(rows, text, own)
+    addText(rows, text, -1, rarity, own)
+    return square
+  })
+  const alpha = (penalty * squares.reduce((sum, square) => sum + square)) / squares.length
+  const orders = Array.from({ length: ridgePasses }, (_, pass) => permutation(seed, 0, squares.length, pass))
+
+  const solve = (counts: Float64Array, means: Float64Array): void => {
+    const duals = new Float64Array(counts.length)
+    own.fill(0)
+    for (const order of orders)
+      for (let at = 0; at < order.length; at++) {
+        const text = order[at]
+        if (counts[text] === 0) continue
+        const slack = alpha / counts[text]
+        const step = (means[text] - project(rows, text, own) - slack * duals[text]) / (squares[text] + slack)
+        duals[text] += step
+        addText(rows, text, step, rarity, own)
+      }
+  }
+
+  return (y: Float64Array): { readonly weights: Float64Array; readonly scores: Float32Array } => {
+    const all = momentsOf(y, target, numFolds)
+    const deviation = Math.sqrt(all.squares[0] / all.counts[0]) || 1
+    const standard = y.map((value) => (value - all.means[0]) / deviation)
+    const [weights, scores] = [new Float64Array(own.length), new Float32Array(y.length)]
+    for (let fold = 0; fold < numFolds; fold++) {
+      const { counts, means } = momentsOf(standard, target, fold, texts, squares.length)
+      solve(counts, means)
+      for (let at = 0; at < own.length; at++) weights[at] += own[at] / numFolds
+      for (let row = 0; row < y.length; row++) if (folds[row] === fold) scores[row] = project(rows, texts[row], own)
+    }
+    for (let row = 0; row < y.length; row++) if (folds[row] === numFolds) scores[row] = project(rows, texts[row], weights)
+    return { weights, scores }
+  }
+}
+
+/** Approximates the first singular vectors by power iteration. Vectors beyond the rank of the texts are zero. */
+export function singularWeights(rows: Grams, rarity: Float64Array, count: number, seed: number): Float64Array[] {
+  const random = rng(seed, 1)
+  const found: Float64Array[] = []
+  return Array.from({ length: count }, () => {
+    const weights = new Float64Array(rarity.length)
+    let vector: Float64Array = rows.scales.map(() => random.uniform() - 0.5)
+    for (let iteration = 0; ; iteration++) {
+      orthonormalise(vector, found)
+      weights.fill(0)
+      for (let text = 0; text < vector.length; text++) addText(rows, text, vector[text], rarity, weights)
+      if (iteration === powerIterations) break
+      vector = projectAll(rows, weights)
+    }
+    found.push(vector)
+    const length = Math.sqrt(dot(vector, projectAll(rows, weights))) || 1
+    return weights.map((weight) => weight / length)
+  })
+}
+
+function dot(a: Float64Array, b: Float64Array): number {
+  let sum = 0
+  for (let at = 0; at < a.length; at++) sum += a[at] * b[at]
+  return sum
+}
+
+function orthonormalise(vector: Float64Array, others: readonly Float64Array[]): void {
+  for (const other of others) {
+    const shared = dot(vector, other)
+    for (let at = 0; at < vector.length; at++) vector[at] -= shared * other[at]
+  }
+  const length = Math.sqrt(dot(vector, vector))
+  for (let at = 0; at < vector.length; at++) vector[at] = length > 1e-6 ? vector[at] / length : 0
+}

@@ -1,0 +1,118 @@
+/**
+ * Splits texts into tokens, and hashes each short sequence of tokens (an n-gram) to an integer. `lower-strings.ts` does the same in ONNX.
+ *
+ *     Oslo  →  start o s l o end  →  start, start o, start o s, …, o, o s, o s l, …
+ */
+import { GrowableArray } from '../../growable-array.ts'
+import { remembered } from '../remembered.ts'
+import { type ColumnInfo, missingTexts } from '../table.ts'
+import { beyondAscii, matchesOf, spacedLetter } from '../terms.ts'
+
+/** The pattern of a token, a faster one for ASCII text, and the most tokens in an n-gram. A character includes its combining marks. */
+export const analyzers = {
+  char: { pattern: '\\P{M}\\p{M}*', ascii: undefined, longest: 4 },
+  word: { pattern: `(?:${spacedLetter}\\p{M}*)+|[^ \\t\\r\\n]\\p{M}*`, ascii: /[a-z]+|[^ \t\r\n]/g, longest: 2 },
+} as const
+
+export type Analyzer = keyof typeof analyzers
+
+/** The numbers of the special tokens, and of the first ordinary one. */
+export const tokenIds = { padding: 0, start: 1, end: 2, unknown: 3, first: 4 } as const
+
+export const numHashes = 2 ** 19
+export const hashFactor = 324_029
+
+/** Text `i` has the n-grams from `starts[i]` to `starts[i + 1]`. Its scale is 1 / √tokens, so that long texts do not dominate. */
+export interface Grams {
+  readonly starts: Int32Array
+  readonly grams: Int32Array
+  readonly scales: Float64Array
+}
+
+function tokensIn(text: string, analyzer: Analyzer): ArrayLike<string> {
+  const { pattern, ascii } = analyzers[analyzer]
+  if (beyondAscii.test(text)) return matchesOf(pattern, text.normalize()).map((token) => token.toLowerCase())
+  return ascii ? (text.toLowerCase().match(ascii) ?? []) : text.toLowerCase()
+}
+
+/** @param ids - The number of each token. New tokens are added until it has `mostTokens`. */
+export function hashGrams(texts: readonly string[], analyzer: Analyzer, ids: Map<string, number>, mostTokens = 0): Grams {
+  const { longest } = analyzers[analyzer]
+  const add = (token: string): number => (ids.size < mostTokens ? ids.set(token, tokenIds.first + ids.size).get(token)! : tokenIds.unknown)
+  const [starts, scales, grams] = [new Int32Array(texts.length + 1), new Float64Array(texts.length), new GrowableArray('int32')]
+  const own: number[] = [tokenIds.start]
+  for (let text = 0; text < texts.length; text++) {
+    const tokens = tokensIn(texts[text], analyzer)
+    const length = tokens.length + 2
+    for (let at = 0; at < tokens.length; at++) own[at + 1] = ids.get(tokens[at]) ?? add(tokens[at])
+    own[length - 1] = tokenIds.end
+    for (let first = 0; first < length; first++)
+      for (let at = first, hash = 0; at < first + longest && at < length; at++) {
+        hash = Math.imul(hash + own[at], hashFactor) & (numHashes - 1)
+        grams.push(hash)
+      }
+    starts[text + 1] = grams.length
+    scales[text] = 1 / Math.sqrt(length)
+  }
+  return { starts, grams: grams.view(), scales }
+}
+
+/** The hashes that occur in the most texts, and the numbers of those texts. The first entry, −1, stands for all other hashes. */
+export function commonHashes({ starts, grams }: Grams): { readonly hashes: number[]; readonly counts: number[] } {
+  const [counts, seenUntil] = [new Int32Array(numHashes), new Int32Array(numHashes)]
+  const found: number[] = []
+  for (let next = 1; next < starts.length; next++)
+    for (let at = starts[next - 1]; at < starts[next]; at++) {
+      const hash = grams[at]
+      if (seenUntil[hash] < next && counts[hash]++ === 0) found.push(hash)
+      seenUntil[hash] = next
+    }
+  const kept = found.sort((a, b) => counts[b] - counts[a]).slice(0, 2 ** 16 - 1)
+  return { hashes: [-1, ...kept], counts: [0, ...kept.map((hash) => counts[hash])] }
+}
+
+/** The scaled sum of the weights of the n-grams in a text. */
+export function project({ starts, grams, scales }: Grams, text: number, weights: Float64Array): number {
+  let sum = 0
+  for (let at = starts[text], end = starts[text + 1]; at < end; at++) sum += weights[grams[at]]
+  return sum * scales[text]
+}
+
+/** {@link project} for all texts. */
+export const projectAll = (rows: Grams, weights: Float64Array): Float64Array => rows.scales.map((_, text) => project(rows, text, weights))
+
+/** The learned state of a column. Each output column has the ending of its name, and a weight for each of the `hashes`. */
+export interface Projection {
+  readonly analyzer: Analyzer
+  readonly tokens: readonly string[]
+  readonly hashes: readonly number[]
+  readonly outputs: readonly { readonly ending: string; readonly weights: readonly number[] }[]
+}
+
+const placesOf = remembered((hashes: readonly number[]): Uint16Array => {
+  const places = new Uint16Array(numHashes)
+  for (let place = 1; place < hashes.length; place++) places[hashes[place]] = place
+  return places
+})
+
+/** Replaces each hash by its position in `hashes`. */
+export function renumber({ grams }: Grams, hashes: readonly number[]): void {
+  const places = placesOf(hashes)
+  for (let at = 0; at < grams.length; at++) grams[at] = places[grams[at]]
+}
+
+const unpacked = remembered(({ tokens, outputs }: Projection) => ({
+  ids: new Map(tokens.map((token, at) => [token, tokenIds.first + at])),
+  weights: outputs.map(({ weights }) => new Float64Array(weights)),
+}))
+
+/** For each output column, the value of each text. */
+export function encodeTexts(texts: readonly string[], fact: Projection): Float64Array[] {
+  const { ids, weights } = unpacked(fact)
+  const rows = hashGrams(texts, fact.analyzer, ids)
+  renumber(rows, fact.hashes)
+  return weights.map((own) => projectAll(rows, own))
+}
+
+/** The texts that count as empty. They do not depend on the categories, because a saved model may not list those. */
+export const emptyTexts = (column: ColumnInfo): string[] => missingTexts([{ ...column, words: [] }])

@@ -1,0 +1,119 @@
+import { DataError } from '../../base/errors.ts'
+import { type Kind, kinds } from '../../base/option-checks.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { upTo } from '../../base/up-to.ts'
+import { type CrossFitOptions, crossFitOptions, endingsOf, type FoldedTarget, foldedTarget } from './cross-fitting.ts'
+import { type Moments, momentsOf, outputOf, type TargetRule } from './cross-fitting.ts'
+import { type Categories, type Category, encoding, lowerPlaces } from './one-hot-encoder.ts'
+import { learnWhole } from './rule.ts'
+import { Transformer } from './transformer.ts'
+
+/** Options of {@link TargetEncoder}. */
+export interface TargetEncoderOptions extends CrossFitOptions {
+  /** The weight of the overall mean in the mean of each category, in rows. `auto` estimates it from the variances (default: `auto`). */
+  readonly smooth?: 'auto' | number
+}
+
+/** For each output column, `encodings` has the value of each category, and then the overall mean. */
+interface Encodings extends Categories, Pick<FoldedTarget, 'type' | 'classes'> {
+  readonly encodings: readonly (readonly number[])[]
+}
+
+const mostClasses = 1000
+
+const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
+  kind: 'TargetEncoder',
+
+  crossFit(given, options) {
+    const target = foldedTarget(this.kind, given, options)
+    const { type, classes, folds, numFolds } = target
+    if (classes.length > mostClasses) {
+      const fix = "for a regression target, set targetType: 'continuous'"
+      throw new DataError(faultText('TargetEncoder: the target has too many classes', `at most ${mostClasses}`, classes.length, fix))
+    }
+    return (column) => {
+      const categories = learnWhole(encoding, column, {})
+      const { places, width } = encoding.places!(column, categories, {})
+      // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
+      const outputs = endingsOf(target).map((_, at) => {
+        const y = outputOf(target, at)
+        return upTo(numFolds + 1).map((fold) =>
+          shrunkMeans(momentsOf(y, target, fold, places, width + 1), momentsOf(y, target, fold), options),
+        )
+      })
+      return {
+        fact: { ...categories, type, classes, encodings: outputs.map((ofFolds) => Array.from(ofFolds[numFolds])) },
+        training: outputs.map((ofFolds) => (row) => ofFolds[folds[row]][places[row]]),
+      }
+    }
+  },
+
+  apply(column, fact) {
+    const { places, width } = encoding.places!(column, fact, {})
+    return endingsOf(fact).map((ending, at) => {
+      const [values, means] = [new Float64Array(places.length), fact.encodings[at]]
+      for (let row = 0; row < values.length; row++) values[row] = means[places[row] < 0 ? width : places[row]]
+      return { name: column.name + ending, values }
+    })
+  },
+
+  lower(x, step) {
+    const { onnx, dtype, facts } = step
+    const columns = lowerPlaces(x, { ...step, options: {} }).flatMap((places, at) =>
+      // An unknown category has the place −1, which selects the overall mean.
+      facts[at].encodings.map((means) => onnx.emit('Gather', [onnx.constant(means, [means.length], dtype), places])),
+    )
+    return onnx.emit('Concat', columns, { axis: 1 })
+  },
+}
+
+/** Moves the mean of each category towards the overall mean. A category without rows gets the overall mean. */
+function shrunkMeans({ counts, means, squares }: Moments, all: Moments, { smooth = 'auto' }: TargetEncoderOptions): Float64Array {
+  const [mean, variance] = [all.means[0], all.squares[0] / all.counts[0]]
+  return counts.map((count, at) => {
+    const share = count / (count + (smooth === 'auto' ? squares[at] / count / variance : smooth))
+    return Number.isNaN(share) ? mean : share * means[at] + (1 - share) * mean
+  })
+}
+
+const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (value) => value === 'auto' || kinds.notNegative.fits(value) }
+
+/**
+ * Replaces each category by the mean target of its rows, as in scikit-learn. Use `fitTransform` for the training rows, because it encodes
+ * each row without its own target.
+ * @example
+ * ```ts
+ * new TargetEncoder({ cv: 2 }).fitTransform(['Rome', 'Oslo', 'Rome', 'Oslo'], [21.5, 9, 23, 7.5])
+ * ```
+ */
+export class TargetEncoder extends Transformer {
+  constructor(options: TargetEncoderOptions = {}) {
+    super([{ rule: targetEncoding, options }], { smooth, ...crossFitOptions })
+  }
+
+  /** The categories of each column. `null` is the category of missing values. */
+  get categories_(): readonly (readonly Category[])[] {
+    return this.facts<Encodings>().map(({ own }) => own)
+  }
+
+  /** For each output column, the value of each category. */
+  get encodings_(): readonly (readonly number[])[] {
+    return this.facts<Encodings>().flatMap(({ encodings }) => encodings.map((means) => means.slice(0, -1)))
+  }
+
+  /** The mean of the target, which encodes unknown categories. A multiclass target has one for each class. */
+  get targetMean_(): number | readonly number[] {
+    const means = this.facts<Encodings>()[0].encodings.map((each) => each.at(-1)!)
+    return this.targetType_ === 'multiclass' ? means : means[0]
+  }
+
+  /** The given or detected type of the target. */
+  get targetType_(): 'binary' | 'multiclass' | 'continuous' {
+    return this.facts<Encodings>()[0].type
+  }
+
+  /** The classes of the target; none if it is continuous. */
+  get classes_(): readonly (number | string)[] {
+    return this.facts<Encodings>()[0].classes
+  }
+}
