@@ -1,18 +1,52 @@
-import { automaticPreparation, type Embedded, type ModelInput } from '../data/preprocessing/automatic.ts'
+import { kinds } from '../base/option-checks.ts'
+import { automaticPreparation, type Embedded, type ModelInput, type TargetKind, targetKindOf } from '../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../data/preprocessing/column-transformer.ts'
-import type { TableRows } from '../data/preprocessing/table.ts'
+import { type FitTarget, targetOf } from '../data/preprocessing/fit-target.ts'
+import { legacyPreparation } from '../data/preprocessing/legacy-preparation.ts'
+import { type TableRows, tableOf } from '../data/preprocessing/table.ts'
+import { resumesLegacyPreparation } from '../run/launch/same-rows.ts'
+import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import type { AnyEstimator } from './table.ts'
+
+/** These estimators have a penalty and a solver that suit thousands of sparse columns. */
+const takeSparse = ['LogisticRegression', 'LinearSVC', 'LinearSVR', 'Ridge', 'SGDClassifier', 'SGDRegressor']
 
 /** The input that suits an estimator. Estimators with the same input and task can share their preprocessing. */
 export function inputOf(estimator: AnyEstimator): ModelInput {
-  return estimator.takes
+  const { name } = estimator.constructor
+  return takeSparse.includes(name) ? 'sparse' : name === 'MultinomialNB' ? 'sparse shares' : estimator.takes
+}
+
+interface Circumstances {
+  readonly embedded?: Embedded | undefined
+  /** The target, unless the rows contain it. */
+  readonly y?: unknown
+  /** The folder of the fit that is resumed. */
+  readonly resume?: string | undefined
+  /** Whether other steps come before the estimator. They may not suit thousands of columns (default: false). */
+  readonly hasMoreSteps?: boolean
 }
 
 /** Returns the unfitted automatic preprocessing of an estimator. */
-export function preparationFor(
-  estimator: AnyEstimator,
-  rows: TableRows,
-  { embedded }: { readonly embedded?: Embedded | undefined; readonly y?: ArrayLike<unknown> | undefined } = {},
-): ColumnTransformer {
-  return automaticPreparation(rows, inputOf(estimator), embedded)
+export function preparationFor(estimator: AnyEstimator, rows: TableRows, { embedded, y, resume, hasMoreSteps }: Circumstances = {}): ColumnTransformer {
+  if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
+  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, targetFor(estimator, rows, y))
+}
+
+/** Whether an estimator relies on the positions or the codes of its columns, as a recommender or a list of first centres does. */
+function fixesColumns({ takes, options }: AnyEstimator, rows: TableRows): boolean {
+  const { categoricalFeatures, monotonicCst, init, meansInit } = options as Readonly<Record<string, unknown>>
+  const isList = (value: unknown): boolean => kinds.array.fits(value) && (value as ArrayLike<unknown>).length > 0
+  if (takes === 'codes' || [categoricalFeatures, monotonicCst, init, meansInit].some(isList)) return true
+  return kinds.object.fits(monotonicCst) && tableOf(rows).columns.some(({ name, words }) => words && name in (monotonicCst as object))
+}
+
+function targetFor(estimator: AnyEstimator, rows: TableRows, y: unknown): TargetKind {
+  const task = estimator['task']
+  const count = 'rows' in rows ? rows.rows : rows.length
+  const given = y as FitTarget | undefined
+  const own = given ? (given.length === count && !kinds.array.fits(given[0]) ? 'values' : 'none') : targetKindOf(rows)
+  if (task === 'nothing' || own === 'none' || takesUnlabelled(estimator)) return 'none'
+  if (task === 'values') return 'values'
+  return own === 'values' ? new Set(Array.from<unknown>(targetOf('Pipeline', rows, count, given))).size : own
 }

@@ -36,6 +36,8 @@ export interface RunConfig {
   readonly dataHash: string
   /** SHA-256 of the training and test rows before preprocessing; a resumed run compares it. Absent without rows and in older records. */
   readonly givenHash?: string
+  /** The version of the automatic preprocessing, which a resumed run keeps (default: 1). */
+  readonly preparationVersion?: number
   /** The main metric (`accuracy`, `inertia`, `relativeError`, `rmse`), and whether higher or lower is better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly preflight: Preflight

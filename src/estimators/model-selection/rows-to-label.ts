@@ -12,6 +12,7 @@ import { numericRows } from '../raw-rows.ts'
 import { recipeOf } from '../recipe.ts'
 import { type Strategy, strategies } from '../../systems/few-labels/parts/uncertainty.ts'
 import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { inputOf } from '../preparation-for.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { fit } from '../../run/fit.ts'
 import { fitOptions } from '../../run/options/known-options.ts'
@@ -87,7 +88,7 @@ export async function rowsToLabel(model: Member, x: RawRows, options: RowsToLabe
 function preparedOnAll(model: Member, data: Dataset): readonly [Member, Dataset] {
   if (!(model instanceof Pipeline) || model.steps[0] !== 'auto') return [model, data]
   const rest = new Pipeline(model.steps.slice(1) as unknown as Pipeline['steps'])
-  return [rest, automaticPreparation(data, lastStep(model).takes).fitTransform(data)]
+  return [rest, automaticPreparation(data, inputOf(lastStep(model)), undefined, 'none').fitTransform(data)]
 }
 
 /**

@@ -16,8 +16,11 @@ export function columnOf(who: string, name: number | string, data: Dataset): num
 
 /** The positions of the named columns, or of the text columns. @throws {ConfigError} unless their values are codes from 0 to 254 */
 export function categoriesOf(who: string, named: 'from_dtype' | readonly (number | string)[], data: Dataset): number[] {
-  if (named === 'from_dtype')
-    return (data.categories ?? []).flatMap((words, column) => (words && words.length > 0 && words.length <= 255 ? [column] : []))
+  if (named === 'from_dtype') {
+    // Automatic preprocessing declares its codes, which have no texts.
+    if (!data.categories) return (data.declared ?? []).flatMap((type, column) => (type === 'categorical' ? [column] : []))
+    return data.categories.flatMap((words, column) => (words && words.length > 0 && words.length <= 255 ? [column] : []))
+  }
   const columns = Array.from(named, (name) => columnOf(who, name, data))
   const [d, { scale, shift }] = [widthOf(data), data.normalize]
   for (const values of columns.length > 0 ? denseValues(data.features) : [])

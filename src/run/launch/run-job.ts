@@ -28,7 +28,7 @@ import { assembleRecord, inOrder, type Observed, thinHistory } from './assemble-
 import { memoryNotes, type RunEvent, unsavedText } from '../options/events.ts'
 import type { MemoryPlan } from './plan-memory.ts'
 import { Restarts } from './restarts.ts'
-import { givenHashOf, requireSameRows } from './same-rows.ts'
+import { givenHashOf, requireSameRows, resumesLegacyPreparation } from './same-rows.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import type { Spread } from './spread.ts'
 
@@ -124,7 +124,8 @@ async function runOnce(
   const cpuAtStart = process.cpuUsage()
   const versions = { ...installedVersions(), ...(await mpiVersion()) }
   const savesTo = spec.out ?? spec.resume
-  const config = { ...runConfig(job, described, startedAt, versions), ...(savesTo === undefined ? {} : givenHashOf(spec.data)) }
+  const forResume = savesTo !== undefined && { ...givenHashOf(spec.data), preparationVersion: resumesLegacyPreparation(spec.resume) ? 1 : 2 }
+  const config = { ...runConfig(job, described, startedAt, versions), ...forResume }
   const before = beforeResume(job, spec)
   if (spec.resume !== undefined) requireSameRows(spec.resume, config, spec.data)
   const folder = spec.out === undefined ? undefined : new RunFolder(spec.out)

@@ -33,3 +33,9 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
 export function rowOrderOf(resume: string | undefined): { readonly inPasses?: boolean; readonly partition?: PartitionSpec } {
   return (resume === undefined ? undefined : readConfig(resume)?.options) ?? {}
 }
+
+/** Whether the run in this folder began with tutti 0.3.0 or earlier, whose automatic preprocessing gave other columns. */
+export function resumesLegacyPreparation(resume: string | undefined): boolean {
+  const first = resume === undefined ? undefined : readConfig(resume)
+  return first !== undefined && (first.preparationVersion ?? 1) === 1
+}

@@ -10,11 +10,14 @@ import { ConfigError } from '../../base/errors.ts'
 import { GraphBuilder } from '../../nn/graph/builder.ts'
 import { outputNamed } from '../../nn/graph/graph.ts'
 import { joinInputs } from '../../nn/join-inputs.ts'
-import { Model } from '../../nn/model.ts'
+import { inputType, Model } from '../../nn/model.ts'
 import { shown } from '../../base/option-checks.ts'
 import { alignColumns } from '../../data/preprocessing/align-columns.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
-import { costlyColumns, partWidths } from '../../data/preprocessing/fitted.ts'
+import { partWidths } from '../../data/preprocessing/fitted.ts'
+import { legacyPreparation } from '../../data/preprocessing/legacy-preparation.ts'
+import type { Transformer } from '../../data/preprocessing/transformer.ts'
+import { resumesLegacyPreparation } from '../launch/same-rows.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../nn/inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
@@ -77,15 +80,23 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
     const alike = (rows: Dataset): Dataset => asScaled(columns ? alignColumns(rows, columns) : rows, scaled)
     return { spec: { ...spec, ...scoredAlike({ data: raw, validation }, alike), model: modelFor(given, spec, raw) }, table }
   }
-  const chosen = prepare === 'auto' ? automaticPreparation(raw) : (prepare ?? known!)
-  const preparation = chosen.isFitted ? chosen : chosen.clone().fit(raw)
-  if (costlyColumns(preparation.fitted.parts) > 0)
-    throw new ConfigError(
-      'train: a network cannot be saved with a TextEmbedder — expected other steps in prepare (transform the rows first)',
-    )
-  const rows = scoredAlike({ data: preparation.transform(raw), validation: validation && preparation.transform(validation) })
+  const preparedBy = (chosen: Transformer) => {
+    const preparation = chosen.isFitted ? chosen : chosen.clone()
+    const data = chosen.isFitted ? preparation.transform(raw) : preparation.fitTransform(raw)
+    if (preparation.fitted.parts.some(({ steps }) => steps.some(({ rule }) => rule.kind === 'TextEmbedder')))
+      throw new ConfigError(
+        'train: a network cannot be saved with a TextEmbedder — expected other steps in prepare (transform the rows first)',
+      )
+    const rows = scoredAlike({ data, validation: validation && preparation.transform(validation) })
+    const widths = partWidths(preparation.fitted)
+    return { preparation, rows, model: modelFor(given, spec, rows.data, prepare === 'auto' ? numbersAndWords(widths) : widths) }
+  }
+  // A network with a fixed number of inputs was written for the columns of the legacy preprocessing.
+  const isFree = prepare === 'auto' && typeof given === 'function' && !resumesLegacyPreparation(others.resume)
+  const automatic = isFree ? preparedBy(automaticPreparation(raw)) : undefined
+  const fits = automatic && inputWidth(automatic.model as Model) === widthOf(automatic.rows.data)
+  const { preparation, rows, model } = fits ? automatic : preparedBy(prepare === 'auto' ? legacyPreparation(raw) : (prepare ?? known!))
   const { data } = rows
-  const model = modelFor(given, spec, data, partWidths(preparation.fitted))
   const { classes } = data
   return {
     spec: {
@@ -96,6 +107,18 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
     },
     table: { preparation, ...pretrained, ...(classes ? { classes } : {}) },
   }
+}
+
+const inputWidth = ({ inputs }: Model): number => inputType(Object.values(inputs)[0]!).shape.reduce((a, b) => a * b, 1)
+
+/** A model function sees automatic preprocessing as two parts: the columns from numbers and dates, and then those from categories and text. */
+function numbersAndWords(widths: Readonly<Record<string, number>>): Record<string, number> {
+  const sums: Record<string, number> = {}
+  for (const [name, width] of Object.entries(widths)) {
+    const group = /^(numbers|date|time|missing)/.test(name) ? 'numbers' : 'words'
+    sums[group] = (sums[group] ?? 0) + width
+  }
+  return sums
 }
 
 type Learned = { readonly [Name in 'classes' | 'columns' | 'scaled' | 'origin']?: ModelTable[Name] | undefined }

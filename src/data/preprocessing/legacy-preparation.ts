@@ -1,0 +1,57 @@
+/** The automatic preprocessing up to tutti 0.3.0. Its checkpoints need it, and so do models that fix their input columns. */
+import { type Embedded, embeddingSteps, type Taken } from './automatic.ts'
+import { isUniqueId } from './column-kinds.ts'
+import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
+import { MinMaxScaler } from './min-max-scaler.ts'
+import { OneHotEncoder } from './one-hot-encoder.ts'
+import { OrdinalEncoder } from './ordinal-encoder.ts'
+import { SimpleImputer } from './simple-imputer.ts'
+import { StandardScaler } from './standard-scaler.ts'
+import { type Table, type TableRows, tableOf } from './table.ts'
+
+/** Maximum number of one-hot columns for one text column. */
+const mostCategories = 100
+
+/**
+ * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
+ * encodes categories into at most 100 columns each, where the rarest categories share one column.
+ */
+export function legacyPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
+  const table = tableOf(rows)
+  const ids = new Set(idColumns(table))
+  const places = (holdsWords: boolean): number[] =>
+    table.columns.flatMap(({ name, words }, at) =>
+      (words !== undefined) === holdsWords && !ids.has(name) && !embedded?.columns.includes(at) ? [at] : [],
+    )
+  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true)), ...embeddingSteps(takes, embedded)])
+}
+
+/** The steps of {@link legacyPreparation} for the numeric and the categorical columns at these positions. */
+export function preparationSteps(takes: Taken, numbers: readonly number[], words: readonly number[]): ColumnSteps[] {
+  if (takes === 'codes' || takes === 'codes and gaps')
+    return [
+      ['numbers', takes === 'codes' ? new SimpleImputer({ strategy: 'median' }) : 'passthrough', numbers],
+      ['words', new OrdinalEncoder(takes === 'codes' ? { encodedMissingValue: -2 } : {}), words],
+    ]
+  return [
+    ['numbers', [new SimpleImputer(), takes === 'shares' ? new MinMaxScaler({ clip: true }) : new StandardScaler()], numbers],
+    ['words', new OneHotEncoder({ maxCategories: mostCategories }), words],
+  ]
+}
+
+/** The names of the columns that identify rows instead of describing them. */
+export function idColumns(table: Table): string[] {
+  return table.columns.filter((_, at) => isUniqueId(table, at)).map(({ name }) => name)
+}
+
+/** The values of free text have at least this many words on average. */
+const wordsOfText = 4
+
+/** Whether a column contains sentences, most of which are different, instead of categories. */
+export function isFreeText({ columns, rows, read }: Table, at: number): boolean {
+  const { words } = columns[at]
+  if (!words) return false
+  const codes = read(at, 0, Math.min(rows, 1000)).filter((code) => !Number.isNaN(code))
+  const length = codes.reduce((sum, code) => sum + words[code].split(/\s+/, 100).length, 0)
+  return codes.length >= 20 && new Set(codes).size > codes.length / 2 && length >= wordsOfText * codes.length
+}
