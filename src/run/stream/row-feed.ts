@@ -119,7 +119,7 @@ export class RowFeed {
       if (this.#reader) this.#read(this.#reader, piece)
       else this.#sample(piece)
       const batch = this.#reader?.batch
-      if (batch && !this.hasEnded && batch.rows >= Math.max(leastRows, Math.min(mostRows, mostValues / batch.table.features.length)))
+      if (batch && !this.hasEnded && batch.rows >= Math.max(leastRows, Math.min(mostRows, mostValues / batch.width)))
         await new Promise<void>((resolve) => (this.#wakeReader = resolve))
       // An iterable that never waits, and has only bad rows, must not block signals and timers.
       else if (count % (2 * mostRows) === 0) await setImmediate()

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { valueColumns } from './rows/stream-table.ts'
 import type { StreamScores } from '../../systems/streams/parts/running-scores.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import type { StreamSystem } from '../../systems/streams/parts/define-stream.ts'
@@ -172,7 +173,7 @@ export class StreamDriver {
     this.outbox.send(withoutRows(predicted, start.openLine?.predicted ?? []))
     this.#finished = step
     for (const extreme of results.extremes) {
-      const { name, date } = (table.features[extreme.column] ?? table.target)!
+      const { name, date } = (valueColumns(table)[extreme.column] ?? table.target)!
       warn(extremeText(extreme, name, this.#numberOf(extreme.row, batch), date !== undefined))
     }
     this.#counts = { rows, badRows, drifts: this.#counts.drifts + results.drifts.length }

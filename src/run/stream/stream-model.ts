@@ -15,7 +15,8 @@ import { PreparedBlock } from '../../systems/streams/parts/prepared-block.ts'
 import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { predictionAt, type RowPrediction } from './predictions.ts'
-import { categoriesOf, type StreamTable } from './rows/stream-table.ts'
+import { derive } from './rows/derived-features.ts'
+import { categoriesOf, type StreamTable, valueColumns } from './rows/stream-table.ts'
 
 /** The name of the model in a run folder. */
 export const modelFile = 'model.safetensors'
@@ -73,18 +74,21 @@ export class StreamModel {
     const { stream } = this.system
     if (Array.isArray(rows) && rows.length === 0) return []
     const given = this.#matched(rows)
-    const width = table.features.length
+    const width = categoriesOf(table).length
     const blockRows = Math.max(1, Math.min(mostBlockRows, given.rows))
-    const names = table.features.map(({ name }) => name)
+    const names = valueColumns(table).map(({ name }) => name)
     const block = new PreparedBlock({ task: table.task, categories: categoriesOf(table) }, stream.takes, this.#options, blockRows)
     block.preparation.state.set(state['stream:preparation']!.values as Float64Array)
     block.classes = state['stream:classes']!.values[0]!
     const raw = { rows: blockRows, features: new Float64Array(blockRows * width), targets: new Float64Array(blockRows) }
     const found: RowPrediction[] = []
     for (const { start, end } of cutRange({ start: 0, end: given.rows }, blockRows)) {
+      const columns = table.features.map((_, j) => given.read(j, start, end))
       for (const [j, { words }] of table.features.entries())
-        for (const [row, value] of given.read(j, start, end).entries())
+        for (const [row, value] of columns[j]!.entries())
           raw.features[row * width + j] = words && value >= words.length ? table.maxCategories - 1 : value
+      for (let row = 0; table.derived && row < end - start; row++)
+        derive(table.derived, raw.features.subarray(row * width), columns.length, (j) => given.columns[j]!.words![columns[j]![row]!]!)
       block.fill(raw, 0, end - start, false)
       // Large numbers are valid if the stream had such numbers too.
       const values = raw.features.subarray(0, block.rows * width)

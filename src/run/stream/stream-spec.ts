@@ -29,6 +29,7 @@ export const readingNames = [
   'ignore',
   'categorical',
   'numeric',
+  'text',
   'missingValues',
   'dates',
   'decimal',

@@ -11,7 +11,7 @@ import { isSameFile } from '../../base/files/local-path.ts'
 import { excerpt } from '../../data/files/file-fault.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { AbortError, asMidRun, ConfigError, DataError } from '../../base/errors.ts'
-import { isSupervised, type StreamTask } from '../../systems/streams/parts/block.ts'
+import { isSupervised } from '../../systems/streams/parts/block.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { requireWritable } from '../../base/files/replace-file.ts'
 import { planRoles } from '../plan-roles.ts'
@@ -20,6 +20,7 @@ import { spreadOf } from '../launch/spread.ts'
 import { type RunEvent, unsavedText } from '../options/events.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import { resolveOptions } from '../../systems/define.ts'
+import { isOwnSystem } from '../../systems/index.ts'
 import type { Question, RawShape } from '../../systems/streams/parts/live-rows.ts'
 import { streamMetrics } from '../../systems/streams/parts/stream-code.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
@@ -27,10 +28,10 @@ import { type Bookmark, readBookmark, rememberedOf, resumedSpec } from './bookma
 import { chooseSystem, nameOfTask } from './choose-system.ts'
 import { type EarlierOutput, PredictionOutput } from './prediction-output.ts'
 import { type OpenReader, RowFeed } from './row-feed.ts'
-import { findTable } from './rows/find-table.ts'
+import { findTable, type TableChoices } from './rows/find-table.ts'
 import { PieceReader, startOfText, type TextPlace } from './rows/piece-reader.ts'
 import { RowBatch } from './rows/row-batch.ts'
-import { categoriesOf, type StreamTable } from './rows/stream-table.ts'
+import { categoriesOf, valueColumns, type StreamTable } from './rows/stream-table.ts'
 import { openSource } from './sources/open-source.ts'
 import type { Source } from './sources/source.ts'
 import { type DriverParts, StreamDriver } from './stream-driver.ts'
@@ -84,7 +85,10 @@ async function openAndLearn(given: StreamSpec): Promise<StreamRun> {
   await using source = await openSource({ ...spec, source: spec.source }, from, closing.signal)
   const note = (message: string): void => onEvent?.({ type: 'note', message: shownText(message) })
   if (from && !source.continues) note(`${source.name} is not the file that was read before, so it is read from its beginning`)
-  const feed = new RowFeed(source, saved && resumedReader(spec, source, saved), opener(spec, source, tasks, note), ({ kind }) => {
+  // Centres and custom systems refer to the columns by position, so they get no further features.
+  const derives = isOwnSystem(system) && tasks.every(isSupervised) && systemOptions['prepare'] !== false
+  const open = opener(spec, source, { tasks, derivesFor: derives ? system.stream.takes : undefined }, note)
+  const feed = new RowFeed(source, saved && resumedReader(spec, source, saved), open, ({ kind }) => {
     if (kind === 'restart') note(`${source.name} was truncated or replaced, so it is read from its beginning`)
   })
   const stop = (): void => {
@@ -113,7 +117,7 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   const { table } = reader.batch
   const { task } = table
   const metric = streamMetrics[task]
-  const dates = [...table.features, table.target].flatMap((column, at) => (column?.date ? [at] : []))
+  const dates = [...valueColumns(table), table.target].flatMap((column, at) => (column?.date ? [at] : []))
   const live: RawShape = { task, categories: categoriesOf(table) }
   const how = Object.fromEntries(Object.entries(spec).filter(([option]) => option in spreadOptions))
   // The workers load no rows, because the driver sends them during the run.
@@ -175,8 +179,8 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   return { ...record, ...progress, extremeRows, model: driver.modelOf(state), endedBy, ...(spec.out !== undefined && { dir: spec.out }) }
 }
 
-function opener(spec: StreamSpec, { name }: Source, tasks: readonly StreamTask[], note: (message: string) => void): OpenReader {
-  const target = spec.target ?? (tasks.some(isSupervised) ? undefined : 'none')
+function opener(spec: StreamSpec, { name }: Source, learner: Pick<TableChoices, 'tasks' | 'derivesFor'>, note: (message: string) => void): OpenReader {
+  const target = spec.target ?? (learner.tasks.some(isSupervised) ? undefined : 'none')
   const reading = { ...Object.fromEntries(readingNames.map((option) => [option, spec[option]])), ...(target !== undefined && { target }) }
   return (first, isWhole, isLast) => {
     const sample = first.sample(reading, isWhole)
@@ -185,7 +189,7 @@ function opener(spec: StreamSpec, { name }: Source, tasks: readonly StreamTask[]
       throw new DataError(
         shownText(`stream: ${name} has no rows${isWhole ? '' : ' at its beginning'} — expected CSV, or one JSON object per line`),
       )
-    const { table, notes } = findTable(name, sample, { ...reading, tasks, keep: spec.keep ?? [], maxCategories: spec.maxCategories ?? 50 })
+    const { table, notes } = findTable(name, sample, { ...reading, ...learner, keep: spec.keep ?? [], maxCategories: spec.maxCategories ?? 50 })
     for (const text of notes) note(text)
     const unused = sample.csv ? [] : (['delimiter', 'header', 'decimal'] as const).filter((option) => spec[option] !== undefined)
     for (const option of unused) warn(spec, `${option} has no effect, because the rows are not CSV`)

@@ -73,7 +73,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
 
 async function specOf(flags: StreamFlags): Promise<StreamSpec> {
   const { system, set, header, output, missingValues } = flags
-  const lists = (['ignore', 'numeric', 'categorical', 'keep'] as const).map((name) => [name, flags[name]?.flat()])
+  const lists = (['ignore', 'numeric', 'categorical', 'text', 'keep'] as const).map((name) => [name, flags[name]?.flat()])
   return {
     ...Object.fromEntries([...sameNames.map((name) => [name, flags[name]]), ...lists].filter(([, value]) => value !== undefined)),
     ...spreadOf(flags),

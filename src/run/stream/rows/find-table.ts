@@ -3,12 +3,15 @@ import { faultText } from '../../../base/text/fault-text.ts'
 import { dateColumn } from '../../../data/readers/date-column.ts'
 import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { numberOf } from '../../../data/readers/number-text.ts'
-import { columnIndex, findColumns, missingLabels, missingWords, nameOfColumn } from '../../../data/readers/table-columns.ts'
+import { columnIndex, declaredTypes, findColumns, missingLabels, missingWords, nameOfColumn } from '../../../data/readers/table-columns.ts'
 import { fewRows, isRowId } from '../../../data/row-id.ts'
 import { DataError } from '../../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../../systems/streams/parts/block.ts'
-import { uniqueNames } from '../../../data/preprocessing/table.ts'
+import type { StreamTakes } from '../../../systems/streams/parts/running-preparation.ts'
+import { columnKinds } from '../../../data/preprocessing/column-kinds.ts'
+import { tableOf, uniqueNames } from '../../../data/preprocessing/table.ts'
 import { upTo } from '../../../base/up-to.ts'
+import { chooseDerived } from './derived-features.ts'
 import type { Sample } from './first-rows.ts'
 import type { StreamColumn, StreamTable } from './stream-table.ts'
 
@@ -21,6 +24,8 @@ export interface TableChoices extends CsvOptions {
   readonly tasks: readonly StreamTask[]
   readonly keep: readonly (string | number)[]
   readonly maxCategories: number
+  /** The input of the learner, if it gets derived features. */
+  readonly derivesFor?: StreamTakes | undefined
 }
 
 /**
@@ -28,7 +33,7 @@ export interface TableChoices extends CsvOptions {
  * @throws {ConfigError} for an unknown column; {@link DataError} if a column is ambiguous, or if none is left
  */
 export function findTable(source: string, given: Sample, choices: TableChoices): { table: StreamTable; notes: string[] } {
-  const { tasks, keep, maxCategories, ...options } = choices
+  const { tasks, keep, maxCategories, derivesFor, ...options } = choices
   const sample = withTarget(given, choices)
   const { names, width, rows, nested, csv } = sample
   const point = csv?.point === ',' ? ',' : '.'
@@ -64,9 +69,14 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   const columns = found.roles.flatMap((role, field) =>
     (role === 'numeric' || role === 'categorical') && !kept.includes(field) ? [columnOf(field, role === 'categorical')] : [],
   )
-  const named = [...(options.numeric ?? []), ...(Array.isArray(options.categorical) ? options.categorical : [])]
-  const wanted = new Set(named.map((column: string | number) => columnIndex('stream', column, width, names)))
-  const ids = new Set(columns.length > 1 ? columns.filter((column) => !wanted.has(column.field) && isId(column)) : [])
+  const declared = declaredTypes({ area: 'stream', width, names }, options)
+  const isText = ({ field, words }: StreamColumn): boolean => {
+    if (declared.has(field)) return declared.get(field) === 'text'
+    const texts = derivesFor && words ? presentIn(field) : []
+    return texts.length > 0 && columnKinds(tableOf(texts))[0]!.kind === 'text'
+  }
+  if (!derivesFor && options.text?.length) notes.push('text columns are read as categories, because this system does not learn from words')
+  const ids = new Set(columns.length > 1 ? columns.filter((column) => !declared.has(column.field) && isId(column) && !isText(column)) : [])
   const used = ids.size < columns.length ? columns.filter((column) => !ids.has(column)) : columns
   if (used.length < columns.length)
     for (const { field } of ids) notes.push(`${nameOfColumn(names, field)} is different in every row, like an id: it is left out`)
@@ -97,10 +107,10 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   if (chosen === 'classification' && guess === 'regression')
     notes.push(`${nameOfColumn(names, field)} looks like values, but each different number is read as a class`)
   const target = field < 0 || chosen === 'clustering' ? undefined : columnOf(field, chosen !== 'regression')
-  return {
-    table: { task: chosen, names: unique, isNamed: names !== undefined, features: used, target, hasWholeClasses, kept, maxCategories, csv },
-    notes,
-  }
+  const sampled = (column: StreamColumn) => ({ ...column, present: presentIn(column.field), isText: isText(column) })
+  const derived = derivesFor ? chooseDerived(used.map(sampled), rows.length, derivesFor === 'codes and gaps') : []
+  const table = { task: chosen, names: unique, isNamed: names !== undefined, features: used, target, hasWholeClasses, kept, maxCategories, csv }
+  return { table: derived.length > 0 ? { ...table, derived } : table, notes }
 }
 
 /** A few targets that are not numbers are bad rows, and not classes. */

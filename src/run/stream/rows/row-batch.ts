@@ -4,7 +4,8 @@ import { amountOf, numberOf } from '../../../data/readers/number-text.ts'
 import { missingLabels, missingWords } from '../../../data/readers/table-columns.ts'
 import { meaningOf, numbersIn } from '../../../data/preprocessing/table.ts'
 import { mostLiveClasses, type RawRows } from '../../../systems/streams/parts/live-rows.ts'
-import { type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
+import { derive } from './derived-features.ts'
+import { categoriesOf, type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
 
 /** Longer texts get no code of their own, and cannot be classes. */
 const mostWordLength = 200
@@ -72,6 +73,8 @@ class ColumnReader {
 /** Collects rows as numbers until the workers take them. It counts and reports the rows that it cannot use. */
 export class RowBatch {
   readonly table: StreamTable
+  /** The number of values of a row, including the derived ones. */
+  readonly width: number
   /** The number of all rows so far, and of the bad ones among them. */
   readonly counts: { rows: number; badRows: number }
   /** Set while a last line without a line end is read. If `leavesBad`, a bad row is neither counted nor reported, but sets `isLeft`. */
@@ -96,6 +99,7 @@ export class RowBatch {
     onBadRow: (row: number, line: number | undefined, problem: string) => void,
   ) {
     this.table = table
+    this.width = categoriesOf(table).length
     this.counts = counts
     this.#lastRow = lastRow
     this.#seenNames = new Set(table.names)
@@ -149,9 +153,9 @@ export class RowBatch {
   /** Adds a row, or rejects it. A bad row adds no category and no class. @param cells - In the order of `table.names` */
   add(cells: ArrayLike<unknown>, line?: number): void {
     const readers = this.#readers
-    const first = this.rows * readers.length
-    if (first + readers.length > this.#features.length) {
-      const grown = new Float64Array(2 * (first + readers.length))
+    const first = this.rows * this.width
+    if (first + this.width > this.#features.length) {
+      const grown = new Float64Array(2 * (first + this.width))
       grown.set(this.#features)
       this.#features = grown
     }
@@ -169,6 +173,7 @@ export class RowBatch {
     const target = this.#targetIn(cells)
     if (typeof target === 'string') return this.reject(line, target)
     if (hasNewWords) this.#learnWords(cells, first)
+    if (this.table.derived) this.#derive(cells, first)
     this.#targets.push(target)
     this.#numbers.push(++this.counts.rows)
     if (this.table.kept.length > 0) this.#kept.push(this.table.kept.map((field) => textOfCell(cells[field]) ?? ''))
@@ -177,12 +182,17 @@ export class RowBatch {
   /** Removes and returns the waiting rows. */
   take(): LabelledRows {
     const { rows } = this
-    const features = this.#features.slice(0, rows * this.#readers.length)
+    const features = this.#features.slice(0, rows * this.width)
     const taken = { rows, features, targets: new Float64Array(this.#targets), numbers: this.#numbers, kept: this.#kept }
     this.#targets = []
     this.#numbers = []
     this.#kept = []
     return taken
+  }
+
+  #derive(cells: ArrayLike<unknown>, first: number): void {
+    const { derived, features } = this.table
+    derive(derived!, this.#features.subarray(first), features.length, (j) => textOfCell(cells[features[j]!.field])!)
   }
 
   #learnWords(cells: ArrayLike<unknown>, first: number): void {

@@ -2,6 +2,7 @@
 import type { CellSyntax } from '../../../base/kernels/cells.ts'
 import type { StreamTask } from '../../../systems/streams/parts/block.ts'
 import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
+import { type DerivedFeature, derivedValues } from './derived-features.ts'
 
 /** A column that the model uses. The `words` of a text column grow while the stream is read. */
 export interface StreamColumn extends ColumnInfo {
@@ -22,6 +23,8 @@ export interface StreamTable {
   readonly names: readonly string[]
   readonly isNamed: boolean
   readonly features: readonly StreamColumn[]
+  /** Absent if there are none, and in streams that tutti 0.3.0 began. */
+  readonly derived?: readonly DerivedFeature[]
   /** Its `words` are the classes, in the order of their first rows. */
   readonly target: StreamColumn | undefined
   /** Whether the task was guessed from targets that are all integers, so that a fraction shows that the guess was wrong. */
@@ -35,8 +38,13 @@ export interface StreamTable {
 }
 
 /** The number of codes of each feature; 0 for numbers. */
-export function categoriesOf({ features, maxCategories }: StreamTable): number[] {
-  return features.map(({ words }) => (words ? maxCategories : 0))
+export function categoriesOf({ features, derived, maxCategories }: StreamTable): number[] {
+  return [...features.map(({ words }) => (words ? maxCategories : 0)), ...derivedValues(derived).map(({ categories }) => categories)]
+}
+
+/** Describes each value of a row for messages. */
+export function valueColumns({ features, derived }: StreamTable): ColumnInfo[] {
+  return [...features, ...derivedValues(derived).map(({ kind, of }) => ({ name: `${features[of]!.name} (${kind})` }))]
 }
 
 /** Lines above this length are rejected, in bytes, unless the table is very wide. */
