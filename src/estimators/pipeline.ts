@@ -5,7 +5,6 @@ import { changeDataset } from '../data/make-dataset.ts'
 import { CheckpointError, ConfigError, NotFittedError } from '../base/errors.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { type Kind, kinds, requireKind } from '../base/option-checks.ts'
-import { automaticPreparation } from '../data/preprocessing/automatic.ts'
 import { checkedRows } from '../data/preprocessing/checked-rows.ts'
 import { transformerFrom } from '../data/preprocessing/column-transformer.ts'
 import type { TargetUse } from '../data/preprocessing/fit-target.ts'
@@ -23,6 +22,7 @@ import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type
 import { type ModelNotes, packModel, unpackModel } from './nested-files.ts'
 import type { GroupedFitOptions } from './model-selection/groups.ts'
 import { LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
+import { preparationFor } from './preparation-for.ts'
 import { registerModels } from './registry.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 
@@ -82,7 +82,8 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     let rows = tableRows(x)
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {
       throwIfAborted(how.signal)
-      const step = given === 'auto' ? automaticPreparation(rows, last.takes) : given.clone()
+      const hasMoreSteps = before.length < this.steps.length - 2
+      const step = given === 'auto' ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps }) : given.clone()
       if (!(step instanceof Transformer))
         rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
       else if (step.usesTarget) rows = step.crossFit(rows, y as Target | undefined, targetUseOf(last))

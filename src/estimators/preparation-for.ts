@@ -28,7 +28,11 @@ interface Circumstances {
 }
 
 /** Returns the unfitted automatic preprocessing of an estimator. */
-export function preparationFor(estimator: AnyEstimator, rows: TableRows, { embedded, y, resume, hasMoreSteps }: Circumstances = {}): ColumnTransformer {
+export function preparationFor(
+  estimator: AnyEstimator,
+  rows: TableRows,
+  { embedded, y, resume, hasMoreSteps }: Circumstances = {},
+): ColumnTransformer {
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
   return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, targetFor(estimator, rows, y))
 }

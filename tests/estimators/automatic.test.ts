@@ -31,12 +31,16 @@ const orders = Array.from({ length: 2000 }, (_, i) => {
     cost: 10 * causes,
   }
 })
-const tableOf = (rows: readonly object[], dtype: 'float32' | 'float64' = 'float32') => data.fromRecords(rows, { target: 'cost', task: 'values', dtype })
+const tableOf = (rows: readonly object[], dtype: 'float32' | 'float64' = 'float32') =>
+  data.fromRecords(rows, { target: 'cost', task: 'values', dtype })
 const [earlier, later] = [orders.slice(0, 1600), orders.slice(1600)]
 const namesOf = ({ steps_ }: tutti.Pipeline) => (steps_[0] as tutti.ColumnTransformer).getFeatureNamesOut()
 const withGaps = [...later.slice(0, 50), { ...later[0]!, placed: null, shop_id: 999, size: 'XL', note: '' }]
 
-async function expectSameInOnnx(model: { save(path: string): unknown } & Pick<tutti.Pipeline, 'predictRows'>, dtype: 'float32' | 'float64') {
+async function expectSameInOnnx(
+  model: { save(path: string): unknown } & Pick<tutti.Pipeline, 'predictRows'>,
+  dtype: 'float32' | 'float64',
+) {
   const path = join(folder, 'model.onnx')
   await model.save(path)
   const session = await InferenceSession.create(path)
@@ -44,20 +48,24 @@ async function expectSameInOnnx(model: { save(path: string): unknown } & Pick<tu
     const cells = withGaps.map((row) => row[name as keyof typeof row])
     const numbers = cells.map((cell) => (cell instanceof Date ? cell.getTime() / (24 * hour) : Number(cell ?? Number.NaN)))
     const shape = [cells.length, 1]
-    return [name, typeof cells[0] === 'string' ? new Tensor('string', cells as string[], shape) : new Tensor(dtype as 'float32', numbers, shape)]
+    return [
+      name,
+      typeof cells[0] === 'string' ? new Tensor('string', cells as string[], shape) : new Tensor(dtype as 'float32', numbers, shape),
+    ]
   })
   const [output] = Object.values(await session.run(Object.fromEntries(feeds)))
-  for (const [row, { prediction }] of (await model.predictRows(withGaps)).entries()) expect(output!.data[row]).toBeCloseTo(prediction as number, 2)
+  for (const [row, { prediction }] of (await model.predictRows(withGaps)).entries())
+    expect(output!.data[row]).toBeCloseTo(prediction as number, 2)
 }
 
 describe('a pipeline', () => {
   it.each([
-    ['Ridge', 'float32'],
-    ['Ridge', 'float64'],
-    ['HistGradientBoostingRegressor', 'float32'],
-    ['LinearRegression', 'float64'],
-  ] as const)('with %s predicts later %s rows, also after saving', slowExcept(0), async (name, dtype) => {
-    const model = await new Pipeline(['auto', new tutti[name]()]).fit(tableOf(earlier, dtype))
+    ['Ridge', 'float32', tutti.Ridge],
+    ['Ridge', 'float64', tutti.Ridge],
+    ['HistGradientBoostingRegressor', 'float32', tutti.HistGradientBoostingRegressor],
+    ['LinearRegression', 'float64', tutti.LinearRegression],
+  ] as const)('with %s predicts later %s rows, also after saving', slowExcept(0), async (_, dtype, Model) => {
+    const model = await new Pipeline(['auto', new Model()]).fit(tableOf(earlier, dtype))
     expect(model.score(tableOf(later, dtype))).toBeGreaterThan(0.9)
     model.save(join(folder, 'model.safetensors'))
     expect(await tutti.loadEstimator(join(folder, 'model.safetensors')).predictRows(withGaps)).toEqual(await model.predictRows(withGaps))

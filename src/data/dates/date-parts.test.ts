@@ -7,7 +7,9 @@ test.each([false, true])('the parts equal those of the calendar (rounded to floa
   const dates = [...edges, ...spread].map((time) => new Date(time))
   const parts = ['year', 'month', 'day', 'weekday', 'hour', 'minute'] as const
   expect(dates.map((date) => parts.map((part) => datePart(date.getTime() / 86_400_000, part, isRounded)).join())).toEqual(
-    dates.map((d) => [d.getUTCFullYear(), d.getUTCMonth(), d.getUTCDate() - 1, (d.getUTCDay() + 6) % 7, d.getUTCHours(), d.getUTCMinutes()].join()),
+    dates.map((d) =>
+      [d.getUTCFullYear(), d.getUTCMonth(), d.getUTCDate() - 1, (d.getUTCDay() + 6) % 7, d.getUTCHours(), d.getUTCMinutes()].join(),
+    ),
   )
 })
 

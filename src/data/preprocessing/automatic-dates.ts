@@ -51,7 +51,8 @@ function partSteps(table: Table, at: number, { isForTrees, isWide, numbers }: En
   const oneHot = parts.filter((part) => part === 'hour' || part === 'weekday' || (isWide && part === 'month'))
   // A linear model cannot combine two columns, but Sunday morning differs from Monday morning.
   if (isWide && parts.includes('hour') && parts.includes('weekday')) oneHot.push('hourOfWeek')
-  const isFrequent = (part: DatePart): boolean => days.length >= rowsPerValue * new Set(days.map((each) => datePart(each, part, isRounded))).size
+  const isFrequent = (part: DatePart): boolean =>
+    days.length >= rowsPerValue * new Set(days.map((each) => datePart(each, part, isRounded))).size
   const cycles = useful.flatMap(({ cycle = [] }) => cycle)
   return [...entry('date cycles', cycles, numbers), ...entry('date parts', oneHot.filter(isFrequent), [new OneHotEncoder()])]
 }

@@ -3,7 +3,7 @@ import { isDataset } from '../dataset.ts'
 import { lazyOf, rowLength } from '../disk/lazy-tensor.ts'
 import { sparseOf } from '../sparse.ts'
 import { dateSteps } from './automatic-dates.ts'
-import { codesPart } from './code-positions.ts'
+import { codesPart } from './declared-codes.ts'
 import { type ColumnKind, columnKinds, fewCategories, presentIn, sampleOf } from './column-kinds.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
 import { MissingIndicator } from './derived-columns.ts'
@@ -54,7 +54,12 @@ const mostClasses = 20
 const mostSparse = 20_000
 
 /** Returns the unfitted preprocessing of a table. The training rows must go through `fitTransform`, because some steps use the target. */
-export function automaticPreparation(rows: TableRows, takes: ModelInput = 'scaled', embedded?: Embedded, target = targetKindOf(rows)): ColumnTransformer {
+export function automaticPreparation(
+  rows: TableRows,
+  takes: ModelInput = 'scaled',
+  embedded?: Embedded,
+  target = targetKindOf(rows),
+): ColumnTransformer {
   const table = tableOf(rows)
   const judged = columnKinds(table)
   const places = (...kinds: ColumnKind[]): number[] =>
@@ -78,6 +83,13 @@ export function automaticPreparation(rows: TableRows, takes: ModelInput = 'scale
   ]
   return new ColumnTransformer(entries)
 }
+
+/** The names of the columns that {@link automaticPreparation} drops. */
+export function idColumns(table: Table): string[] {
+  return columnKinds(table).flatMap(({ name, kind }) => (kind === 'id' ? [name] : []))
+}
+
+export { isFreeText } from './legacy-preparation.ts'
 
 /** The target of a dataset. Encoders cannot use one with several columns. */
 export function targetKindOf(rows: TableRows): TargetKind {
@@ -128,4 +140,3 @@ export function embeddingSteps(takes: ModelInput, embedded: Embedded | undefined
   const embedder = new (embedded.isLegacy ? LegacyEmbedder : TextEmbedder)({ model: embedded.model })
   return [['embeddings', takes.endsWith('shares') ? [embedder, new MinMaxScaler({ clip: true })] : embedder, embedded.columns]]
 }
-

@@ -3,6 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { type Kind, kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { CountVectorizer } from './count-vectorizer.ts'
+import { DateDifference, DateParts, MissingIndicator } from './derived-columns.ts'
 import { TextEmbedder } from './embedding/text-embedder.ts'
 import { KBinsDiscretizer } from './k-bins-discretizer.ts'
 import { KNNImputer } from './knn-imputer.ts'
@@ -114,6 +115,9 @@ const transformers: readonly (new (options?: object) => Transformer)[] = [
   KNNImputer,
   SelectKBest,
   TextEmbedder,
+  DateParts,
+  DateDifference,
+  MissingIndicator,
 ]
 
 /** Restores any saved transformer with its steps, so that it can transform or be fitted again. @throws {CheckpointError} for other JSON */

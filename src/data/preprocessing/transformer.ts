@@ -5,6 +5,7 @@ import { CheckpointError, NotFittedError } from '../../base/errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
+import { declaredCodes } from './declared-codes.ts'
 import { costlyColumns, type Fitted, outputNames, type Training, Transformation } from './fitted.ts'
 import { invert, type TransformedRows } from './invert.ts'
 import { learn } from './learn.ts'
@@ -108,7 +109,8 @@ export abstract class Transformer {
   #transform(rows: TableRows, training?: Training): Dataset {
     const featureNames = outputNames(this.fitted)
     const features = this.#features(rows, training)
-    return withColumns(rows, { features, featureNames, test: isDataset(rows) ? rows.test && this.transform(rows.test) : undefined })
+    const test = isDataset(rows) ? rows.test && this.transform(rows.test) : undefined
+    return withColumns(rows, { features, featureNames, declared: declaredCodes(this.fitted), test })
   }
 
   /**

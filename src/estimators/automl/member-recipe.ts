@@ -3,7 +3,7 @@ import { recipeOf } from '../recipe.ts'
 import type { Recipe } from '../../systems/shared/recipe.ts'
 import type { Candidate } from '../../systems/search/parts/space.ts'
 import { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
-import { preparationSteps } from '../../data/preprocessing/automatic.ts'
+import { preparationSteps } from '../../data/preprocessing/legacy-preparation.ts'
 import type { TableShape } from './families.ts'
 
 /** The estimator of an id for a task, with its defaults. Undefined if there is none. */

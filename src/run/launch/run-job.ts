@@ -124,7 +124,10 @@ async function runOnce(
   const cpuAtStart = process.cpuUsage()
   const versions = { ...installedVersions(), ...(await mpiVersion()) }
   const savesTo = spec.out ?? spec.resume
-  const forResume = savesTo !== undefined && { ...givenHashOf(spec.data), preparationVersion: resumesLegacyPreparation(spec.resume) ? 1 : 2 }
+  const forResume = savesTo !== undefined && {
+    ...givenHashOf(spec.data),
+    preparationVersion: resumesLegacyPreparation(spec.resume) ? 1 : 2,
+  }
   const config = { ...runConfig(job, described, startedAt, versions), ...forResume }
   const before = beforeResume(job, spec)
   if (spec.resume !== undefined) requireSameRows(spec.resume, config, spec.data)

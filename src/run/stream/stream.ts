@@ -179,7 +179,12 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   return { ...record, ...progress, extremeRows, model: driver.modelOf(state), endedBy, ...(spec.out !== undefined && { dir: spec.out }) }
 }
 
-function opener(spec: StreamSpec, { name }: Source, learner: Pick<TableChoices, 'tasks' | 'derivesFor'>, note: (message: string) => void): OpenReader {
+function opener(
+  spec: StreamSpec,
+  { name }: Source,
+  learner: Pick<TableChoices, 'tasks' | 'derivesFor'>,
+  note: (message: string) => void,
+): OpenReader {
   const target = spec.target ?? (learner.tasks.some(isSupervised) ? undefined : 'none')
   const reading = { ...Object.fromEntries(readingNames.map((option) => [option, spec[option]])), ...(target !== undefined && { target }) }
   return (first, isWhole, isLast) => {
@@ -189,7 +194,12 @@ function opener(spec: StreamSpec, { name }: Source, learner: Pick<TableChoices, 
       throw new DataError(
         shownText(`stream: ${name} has no rows${isWhole ? '' : ' at its beginning'} — expected CSV, or one JSON object per line`),
       )
-    const { table, notes } = findTable(name, sample, { ...reading, ...learner, keep: spec.keep ?? [], maxCategories: spec.maxCategories ?? 50 })
+    const { table, notes } = findTable(name, sample, {
+      ...reading,
+      ...learner,
+      keep: spec.keep ?? [],
+      maxCategories: spec.maxCategories ?? 50,
+    })
     for (const text of notes) note(text)
     const unused = sample.csv ? [] : (['delimiter', 'header', 'decimal'] as const).filter((option) => spec[option] !== undefined)
     for (const option of unused) warn(spec, `${option} has no effect, because the rows are not CSV`)

@@ -6,7 +6,9 @@ import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { isTable } from '../../is-table.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { availableCores, requireRowMemory } from '../../../base/memory/machine.ts'
-import { type Embedded, isFreeText } from '../automatic.ts'
+import type { Embedded } from '../automatic.ts'
+import { columnKinds } from '../column-kinds.ts'
+import { isFreeText } from '../legacy-preparation.ts'
 import { tableOf } from '../table.ts'
 import type { Encoder } from './encoder.ts'
 
@@ -44,8 +46,11 @@ export function embeddedOf(
   const unknown = asked?.find((wanted) => !texts.some(({ name }) => name === wanted))
   if (unknown !== undefined)
     throw new ConfigError(faultText(`${option}: ${data.name} has no such text column`, `one of ${all}`, `'${unknown}'`, 'correct the name'))
-  const chosen = texts.filter(({ name, at }) => asked?.includes(name) ?? isFreeText(table!, at))
+  const chosen = texts.filter(({ name, at }) => asked?.includes(name) ?? (table!.columns[at].declared === 'text' || isFreeText(table!, at)))
   if (chosen.length > 0) return { model, columns: chosen.map(({ at }) => at) }
+  // Embedding is slow, so short or repeated texts are chosen only if there are no others.
+  const short = columnKinds(table!).flatMap(({ kind }, at) => (kind === 'text' && !asked ? [at] : []))
+  if (short.length > 0) return { model, columns: short }
   const got = `few, short or repeated texts in ${all}`
   throw new ConfigError(faultText(`embed: ${data.name} has no free text`, 'a column of sentences', got, `name the columns with ${option}`))
 }

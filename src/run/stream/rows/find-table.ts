@@ -109,7 +109,17 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   const target = field < 0 || chosen === 'clustering' ? undefined : columnOf(field, chosen !== 'regression')
   const sampled = (column: StreamColumn) => ({ ...column, present: presentIn(column.field), isText: isText(column) })
   const derived = derivesFor ? chooseDerived(used.map(sampled), rows.length, derivesFor === 'codes and gaps') : []
-  const table = { task: chosen, names: unique, isNamed: names !== undefined, features: used, target, hasWholeClasses, kept, maxCategories, csv }
+  const table = {
+    task: chosen,
+    names: unique,
+    isNamed: names !== undefined,
+    features: used,
+    target,
+    hasWholeClasses,
+    kept,
+    maxCategories,
+    csv,
+  }
   return { table: derived.length > 0 ? { ...table, derived } : table, notes }
 }
 

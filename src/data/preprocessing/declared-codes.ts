@@ -1,0 +1,12 @@
+import type { Dataset } from '../dataset.ts'
+import { type Fitted, partWidths } from './fitted.ts'
+import { remembered } from './remembered.ts'
+
+/** The name of the part in which automatic preprocessing gives codes from 0 to 254, or NaN. */
+export const codesPart = 'category codes'
+
+/** Marks the output columns that boosting can split as categories. */
+export const declaredCodes = remembered((fitted: Fitted): Dataset['declared'] => {
+  if (!fitted.parts.some(({ name }) => name === codesPart)) return undefined
+  return Object.entries(partWidths(fitted)).flatMap(([name, width]) => Array(width).fill(name === codesPart ? 'categorical' : null))
+})
