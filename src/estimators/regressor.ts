@@ -1,3 +1,5 @@
+import type { OnnxBuilder } from '../base/files/onnx.ts'
+import type { Graph, Lowered } from './form.ts'
 import { r2Score } from '../data/metrics/regression.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { Estimator } from './estimator.ts'
@@ -10,6 +12,18 @@ export abstract class Regressor<Options extends object, Model> extends Estimator
 
   /** Predicts the value of every row, float64 `[rows]`. */
   abstract predict(x: Rows): Float64Array
+
+  /** Raises the predictions to the floor of `keepAbove`. A model that only averages its targets need not call it. @internal */
+  protected floored(values: Float64Array): Float64Array {
+    const { floor } = this.seen
+    return floor === undefined ? values : values.map((value) => Math.max(floor, value))
+  }
+
+  override lower(onnx: OnnxBuilder, x: string, dtype = this.exportsAs, method?: Graph['method']): Lowered {
+    const [found, { floor }] = [super.lower(onnx, x, dtype, method), this.seen]
+    if (floor === undefined || !('values' in found)) return found
+    return { ...found, values: onnx.emit('Max', [found.values, onnx.constant([floor], [1], dtype)]) }
+  }
 
   /**
    * The coefficient of determination R²: 1 for perfect predictions, and 0 for always predicting the mean.

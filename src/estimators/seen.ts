@@ -22,6 +22,8 @@ export interface Seen {
   readonly columns?: readonly ColumnInfo[]
   /** Present if float32 would change the rows or the regression targets. */
   readonly dtype?: 'float64'
+  /** For a regressor: lower predictions are raised to this value. */
+  readonly floor?: number
 }
 
 export function seenOf({ data, labels }: Labelled, task: Task): Seen {

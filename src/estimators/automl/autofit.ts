@@ -60,6 +60,7 @@ const known: KnownOptions = {
   ensemble: kinds.flag,
   estimator: kinds.text,
   refit: kinds.flag,
+  weight: kinds.text,
   embed: kinds.text,
   embedColumns: { expected: 'a list of column names', fits: (names) => Array.isArray(names) && names.length > 0 },
   onProgress: true,
@@ -118,7 +119,9 @@ export async function autofit(table: Dataset, options: WorkflowOptions = {}): Pr
 }
 
 /** Unlike the result of a search, one estimator may have no probabilities, which most metrics need. */
-async function testScoresOf({ parts: { test }, scored, scores, search }: Fitted): Promise<AutofitResult['testScores']> {
+async function testScoresOf({ parts: { test, weights }, scored, scores, search }: Fitted): Promise<AutofitResult['testScores']> {
   if (!test || !scores) return undefined
-  return search || scores.task === 'values' ? scoresOn(scored, test, scores, search?.positive) : { accuracy: scores.accuracy }
+  return search || scores.task === 'values'
+    ? scoresOn(scored, test, scores, search?.positive, weights?.test)
+    : { accuracy: scores.accuracy }
 }

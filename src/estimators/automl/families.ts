@@ -11,6 +11,8 @@ export interface ColumnLayout {
   readonly unscaled: readonly number[]
   /** For images and wide sparse rows: the variance of all values together, times the number of columns. */
   readonly variance?: number
+  /** For a raw table: the number of columns that trees get, and the sum of the variances of those that a kernel gets. */
+  readonly derived?: { readonly width: number; readonly variance: number } | undefined
 }
 
 /** The facts about a table that decide which options are worth trying. */
@@ -22,6 +24,8 @@ export interface TableShape extends ColumnLayout {
   readonly classes: number
   /** The standard deviation of a target of values. */
   readonly targetStd: number
+  /** Whether the target has counts or amounts, for which no model may predict a negative value. */
+  readonly isPositive: boolean
 }
 
 /** How to search the options of one estimator. */
@@ -38,6 +42,7 @@ export interface Family {
 
 const logScale = (low: number, high: number) => ({ low, high, log: true })
 const logCount = (low: number, high: number) => ({ low, high: Math.max(low, Math.round(high)), log: true, integer: true })
+const losses = ['squaredError', 'poisson']
 const scaling = ['standard', 'range']
 
 const forest = (starts: readonly (readonly [features: number, leaf: number])[]): Family => ({
@@ -54,27 +59,33 @@ const forest = (starts: readonly (readonly [features: number, leaf: number])[]):
 })
 
 /** The number of columns after one-hot encoding, roughly. */
-const encodedWidth = ({ width, codes }: TableShape): number => width + 4 * codes.length
+const encodedWidth = ({ width, codes, derived }: TableShape): number => derived?.variance ?? width + 4 * codes.length
 
 /** By the id of the estimator, in the order in which they are tried. */
 export const families: Readonly<Record<string, Family>> = {
   'hist-gradient-boosting': {
-    starts: ({ rows }) => {
+    starts: ({ rows, isPositive }) => {
       const leaf = Math.max(2, Math.min(20, Math.round(rows / 40)))
-      return [
+      const starts = [
         { learningRate: 0.1, maxIter: 100, maxLeafNodes: rows < 1000 ? 8 : 31, minSamplesLeaf: leaf, l2Regularization: 0.01 },
         { learningRate: 0.08, maxIter: 300, maxLeafNodes: rows < 1000 ? 4 : 10, minSamplesLeaf: Math.min(leaf, 5), l2Regularization: 1 },
         { learningRate: 0.08, maxIter: 160, maxLeafNodes: rows < 1000 ? 16 : 96, minSamplesLeaf: Math.min(leaf, 8), l2Regularization: 0.1 },
       ]
+      return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
-    space: ({ rows }) => ({
+    space: ({ rows, isPositive }) => ({
       learningRate: logScale(0.02, 0.25),
       maxIter: logCount(60, 600),
       maxLeafNodes: logCount(3, Math.min(192, rows / 12)),
       minSamplesLeaf: logCount(2, Math.min(100, rows / 10)),
       l2Regularization: logScale(0.01, 30),
+      ...(isPositive && { loss: losses }),
     }),
-    options: (candidate, { fewCodes }) => ({ ...candidate, earlyStopping: false, categoricalFeatures: fewCodes }),
+    options: (candidate, { fewCodes }) => ({
+      ...candidate,
+      earlyStopping: false,
+      ...(fewCodes.length > 0 && { categoricalFeatures: fewCodes }),
+    }),
   },
   'logistic-regression': {
     starts: () => [{ C: 1 }, { C: 0.05 }, { C: 30 }],

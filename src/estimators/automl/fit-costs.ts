@@ -2,12 +2,18 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 
-/** The size of the rows of a fit. */
-export interface FitSize {
-  readonly rows: number
+/** The size of one row after its preprocessing. */
+export interface RowSize {
   readonly width: number
-  /** The stored values of one row. Sparse rows have fewer than `width`. */
+  /** The stored values. Sparse rows have fewer than `width`. */
   readonly filled: number
+  /** The length of the texts that are encoded (default: 0). */
+  readonly characters?: number
+}
+
+/** The size of the rows of a fit. */
+export interface FitSize extends RowSize {
+  readonly rows: number
   /** The number of classes; 1 for values. */
   readonly outputs: number
 }
@@ -59,8 +65,8 @@ const costs: Readonly<Record<string, (size: FitSize) => FitCost>> = {
 
 /** The cost of preprocessing, fitting, and predicting a quarter as many rows. An estimator without a formula counts as cheap. */
 export function fitCost(id: string, size: FitSize): FitCost {
-  const { rows, width, filled, outputs } = size
+  const { rows, width, filled, outputs, characters = 0 } = size
   const own = costs[id]?.(size) ?? { seconds: 5e-10 * rows * outputs * width, bytes: 32 * outputs * width }
-  const seconds = rows * (5e-8 * filled + 3e-8 * outputs) + 1.5e-4 * filled
+  const seconds = rows * (5e-8 * filled + 3e-8 * outputs + 1e-6 * characters) + 1.5e-4 * filled
   return { seconds: own.seconds + seconds, bytes: own.bytes + 8 * rows * filled + 1.2e4 * filled }
 }

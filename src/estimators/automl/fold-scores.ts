@@ -1,3 +1,6 @@
+import type { ModelInput } from '../../data/preprocessing/automatic.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
+import { pick } from '../model-selection/rows.ts'
 import { fitTemperature } from '../ensemble/calibration/temperature.ts'
 import { softmax } from '../../systems/shared/softmax.ts'
 import type { Recipe } from '../../systems/shared/recipe.ts'
@@ -16,6 +19,7 @@ export interface Entry {
   readonly candidate: Candidate
   readonly options: Candidate
   readonly model: Recipe
+  readonly input: ModelInput | undefined
   /** The training rows of each trial. */
   readonly rows: number
   /** The time of a fit grows with this power of the rows. */
@@ -41,6 +45,7 @@ const coldest = 0.2
 /** Scores the predictions that models made for the test rows of the folds. These rows are laid end to end, in the order of the folds. */
 export class FoldScores {
   readonly truth: Float64Array
+  readonly #weights: Float64Array | undefined
   readonly #setup: SearchSetup
   /** The first row of each fold, and the end of the last one. */
   readonly #starts = [0]
@@ -48,18 +53,21 @@ export class FoldScores {
   constructor(targets: ArrayLike<number>, setup: SearchSetup) {
     this.#setup = setup
     for (const [, test] of setup.folds) this.#starts.push(this.#starts.at(-1)! + test.length)
-    this.truth = new Float64Array(this.#starts.at(-1)!)
-    for (const [fold, [, test]] of setup.folds.entries())
-      for (const [at, row] of test.entries()) this.truth[this.#starts[fold] + at] = targets[row]
+    const rows = concatenate(
+      Int32Array,
+      setup.folds.map(([, test]) => test),
+    )
+    this.truth = Float64Array.from(rows, (row) => targets[row])
+    this.#weights = setup.weights && pick(setup.weights, rows)
   }
 
   /** The values or the calibrated probabilities of an entry on its first folds, and the temperature that calibrates them. */
   predictionsOf({ results, kind }: Entry, folds = results.length): { readonly values: Float64Array; readonly temperature: number } {
-    const { classes } = this.#setup.shape
+    const { classes, isPositive } = this.#setup.shape
     const width = Math.max(1, classes)
     const values = new Float64Array(this.#starts[folds] * width)
     for (let fold = 0; fold < folds; fold++) values.set(results[fold].predictions!, this.#starts[fold] * width)
-    if (classes === 0) return { values, temperature: 1 }
+    if (classes === 0) return { values: isPositive ? values.map((value) => Math.max(0, value)) : values, temperature: 1 }
     const temperature = kind === 'baseline' ? 1 : this.temperatureOf(values)
     const cooled = values.map((score) => score / temperature)
     return { values: softmax(cooled, classes), temperature }
@@ -68,7 +76,7 @@ export class FoldScores {
   /** The temperature that gives class scores the lowest log loss. */
   temperatureOf(scores: Float64Array): number {
     const { classes } = this.#setup.shape
-    return Math.max(coldest, fitTemperature(scores, this.truth.subarray(0, scores.length / classes)))
+    return Math.max(coldest, fitTemperature(scores, this.truth.subarray(0, scores.length / classes), this.#weights))
   }
 
   /** The loss and the score of an entry on its first folds. */
@@ -95,7 +103,13 @@ export class FoldScores {
     for (let fold = 0; this.#starts[fold + 1] * width <= predictions.length; fold++) {
       const [start, end] = [this.#starts[fold], this.#starts[fold + 1]]
       const own = predictions.subarray(start * width, end * width)
-      const score = searchMetrics[metric].score(this.truth.subarray(start, end), own, classes, this.#setup.positive ?? 1)
+      const sampleWeight = this.#weights?.subarray(start, end)
+      if (sampleWeight?.every((weight) => weight === 0)) continue
+      const score = searchMetrics[metric].score(this.truth.subarray(start, end), own, {
+        classes,
+        positive: this.#setup.positive ?? 1,
+        sampleWeight,
+      })
       if (!Number.isNaN(score)) scores.push(score)
     }
     const score = mean(scores)

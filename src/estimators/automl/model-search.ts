@@ -2,13 +2,14 @@
  * Decides which trial `autofit` runs next. Rank 0 of `automl-autofit` loads this file.
  *
  *   1. time each family on growing samples, if the table is large; a family that is too slow keeps a sample or is left out
- *   2. screen the default of each family on the first folds
+ *   2. screen the default of each family on the first folds; the first family gets all folds, so that a model exists early
  *   3. promote the best third of each family to the remaining folds                          successive halving
  *   4. pick the family that is furthest behind its share of the time, which grows with its rank,
  *      and screen its next start, or else the suggestion of TPE                              model-based search
  *
  * The decisions depend only on the results and the times that the pool passes in, so a resumed search repeats them.
  */
+import { refusesWeights } from '../model-selection/row-weights.ts'
 import { byLoss, type Candidate } from '../../systems/search/parts/space.ts'
 import { suggestTpe } from '../../systems/search/parts/suggest-tpe.ts'
 import { rng } from '../../base/rng.ts'
@@ -16,8 +17,8 @@ import type { SearchTrial, Searcher } from '../../systems/search/autofit.ts'
 import type { TrialResult } from '../../systems/search/parts/trials.ts'
 import { type Family, families, untuned } from './families.ts'
 import { type Entry, FoldScores } from './fold-scores.ts'
-import { estimatorFor, memberRecipe } from './member-recipe.ts'
-import { heldOutLosses, outcomeOf, refitSeconds, type SearchOutcome } from './search-outcome.ts'
+import { describeMember } from './describe-member.ts'
+import { heldOutLosses, outcomeOf, prepareSeconds, refitSeconds, type SearchOutcome } from './search-outcome.ts'
 import { signed } from './search-metrics.ts'
 import { type SearchSetup, type SearchSite, setupOfSite } from './search-setup.ts'
 
@@ -106,10 +107,14 @@ class ModelSearch implements Searcher {
     if (!entry && unstarted && !unstarted.isTimed) {
       unstarted.isTiming = true
       const [start] = unstarted.family.starts(this.#setup.shape)
-      return { ...this.#trial(this.#describe(unstarted, start).model, 0, unstarted.rows), ...limit, timed: unstarted.id }
+      return {
+        ...this.#trial(describeMember(unstarted.id, start, this.#setup, this.#seed), 0, unstarted.rows),
+        ...limit,
+        timed: unstarted.id,
+      }
     }
     entry ??= unstarted ? this.#suggested(unstarted) : (this.#promoted(left) ?? (left > 0 ? this.#tuned() : undefined))
-    return entry && { ...this.#trial(entry.model, entry.asked++, entry.rows), ...limit, entry: this.#entries.indexOf(entry) }
+    return entry && { ...this.#trial(entry, entry.asked++, entry.rows), ...limit, entry: this.#entries.indexOf(entry) }
   }
 
   done({ timed, entry: number, fold }: SearchTrial, result: TrialResult): void {
@@ -130,7 +135,8 @@ class ModelSearch implements Searcher {
     }
   }
 
-  failed({ timed, entry }: SearchTrial, cause: string): void {
+  failed({ timed, entry }: SearchTrial, message: string): void {
+    const cause = refusesWeights(message) ? 'it takes no row weights' : message
     if (timed === undefined) this.#entries[entry!].problem = cause
     else this.#branchOf(timed)!.problem = cause
   }
@@ -169,15 +175,16 @@ class ModelSearch implements Searcher {
     const bests = byLoss(this.#branches.flatMap(({ entries }) => byLoss(entries.filter(isComplete)).slice(0, 1)))
     const costs = bests.slice(0, 4).map((entry) => refitSeconds(entry, this.#setup))
     const reserve = Math.max(...costs, costs.reduce((sum, cost) => sum + cost, 0) / refitWorkers, 0)
-    return 0.95 * limit - Math.min(reserve, 0.3 * limit) - seconds
+    return 0.95 * limit - Math.min(reserve + prepareSeconds(bests.slice(0, 4), this.#setup), 0.3 * limit) - seconds
   }
 
   #branchOf(id: string): Branch | undefined {
     return this.#branches.find((branch) => branch.id === id)
   }
 
-  #trial(model: Entry['model'], fold: number, rows: number): SearchTrial {
-    return { model, fold, scoring: [], predicts: true, ...(rows < this.#setup.shape.rows && { rows }) }
+  #trial({ id, model, input }: Pick<Entry, 'id' | 'model' | 'input'>, fold: number, rows: number): SearchTrial {
+    // The baseline reads no column.
+    return { model, ...(id !== 'dummy' && { input }), fold, scoring: [], predicts: true, ...(rows < this.#setup.shape.rows && { rows }) }
   }
 
   /** Takes the time of a sample. Fixed costs make the estimate too high, so a family gets a larger sample before it is limited. */
@@ -193,17 +200,11 @@ class ModelSearch implements Searcher {
     else branch.rows = Math.max(timedRows, branch.isTimed ? reach : Math.min(reach, 4 * branch.rows))
   }
 
-  #describe({ id, family }: Pick<Branch, 'id' | 'family'>, candidate: Candidate): Pick<Entry, 'options' | 'model'> {
-    const { shape, fixed } = this.#setup
-    const seed = 'seed' in estimatorFor(id, shape.classes > 0 ? 'classes' : 'values')!.options ? { seed: this.#seed } : {}
-    const options = { ...(family.options?.(candidate, shape) ?? candidate), ...fixed[id] }
-    return { options, model: memberRecipe(id, { ...seed, ...options }, shape) }
-  }
-
   #add(branch: Pick<Branch, 'id' | 'family' | 'rows'>, candidate: Candidate, kind: Entry['kind']): Entry {
     const { id, rows, family } = branch
+    const member = describeMember(id, candidate, this.#setup, this.#seed)
     const state = { results: [], asked: 0, wanted: this.#screenFolds, loss: Number.POSITIVE_INFINITY }
-    const entry = { id, kind, candidate, rows, growth: family.isQuadratic ? 2 : 1, ...this.#describe(branch, candidate), ...state }
+    const entry = { ...member, kind, candidate, rows, growth: family.isQuadratic ? 2 : 1, ...state }
     this.#entries.push(entry)
     return entry
   }
@@ -219,6 +220,7 @@ class ModelSearch implements Searcher {
     const random = rng(this.#seed, suggestionStream + this.#entries.length)
     const candidate = starts[entries.length] ?? suggestTpe(family.space(shape), observed, pending, random, { startup: 3, gamma: 0.25 })
     const entry = this.#add(branch, candidate, entries.length === 0 ? 'default' : 'tuned')
+    if (this.#setup.isEager && this.#entries.length === 2) entry.wanted = this.#setup.folds.length
     entries.push(entry)
     return entry
   }

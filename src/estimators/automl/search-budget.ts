@@ -1,10 +1,13 @@
 /** Decides before a search which estimators, folds and test rows its limits of time and memory allow. */
+import { inputOf } from '../preparation-for.ts'
+import { estimatorFor } from './member-recipe.ts'
+import { type PreparedSize, rowSize } from './prepared-size.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { machineMemory } from '../../base/memory/machine.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { counted, formatBytes, formatCount, formatSeconds } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { isSparse, sparseOf, widthOf } from '../../data/sparse.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
 import { evenSample } from '../trust/sample.ts'
 import { type FitCost, fitCost, isBroad } from './fit-costs.ts'
 import type { SearchOutcome } from './search-outcome.ts'
@@ -21,7 +24,7 @@ export interface SearchBudget {
 }
 
 /** A search and its limits. */
-export interface BudgetRequest {
+export interface BudgetRequest extends Pick<PreparedSize, 'sizes'> {
   readonly train: Dataset
   /** The rows of each final fit. */
   readonly refitRows: readonly number[]
@@ -120,12 +123,16 @@ export function largeModelNote(id: string, train: Dataset, memoryBytes: number |
   return faultText(`memory: ${id} may exceed the limit`, `at most ${formatBytes(memoryBytes)}`, got, fix)
 }
 
+/** Returns the cost of one fit for a number of rows. */
+export function costsOf(id: string, train: Dataset, sizes: PreparedSize['sizes']): (rows: number) => FitCost {
+  const prepared = sizes?.[inputOf(estimatorFor(id, train.classes ? 'classes' : 'values')!)]
+  const size = prepared ?? rowSize(isSparse(train.features) ? evenSample(train, 100) : train)
+  return (rows) => fitCost(id, { ...size, rows, outputs: train.classes?.length ?? 1 })
+}
+
 /** The time of the smallest search with one estimator, and the memory of its largest fit. */
-function needOf(id: string, { train, refitRows, workers }: Pick<BudgetRequest, 'train' | 'refitRows' | 'workers'>): Need {
-  const width = widthOf(train)
-  const sample = isSparse(train.features) ? evenSample(train, 100) : undefined
-  const filled = sample ? sparseOf(sample.features)!.values.length / sample.rows : width
-  const costOf = (rows: number): FitCost => fitCost(id, { rows, width, filled, outputs: train.classes?.length ?? 1 })
+function needOf(id: string, { train, refitRows, workers, sizes }: Pick<BudgetRequest, 'train' | 'refitRows' | 'workers' | 'sizes'>): Need {
+  const costOf = costsOf(id, train, sizes)
   const trialSeconds = Math.ceil(fewest.folds / workers) * costOf(Math.min(train.rows, fewest.trialRows)).seconds
   const refitSeconds = refitRows.reduce((sum, rows) => sum + costOf(rows).seconds, 0)
   // Only a part of a final fit runs in parallel.

@@ -12,14 +12,16 @@ import { listed } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import type { Scores } from '../trust/held-out-scores.ts'
 import { classCounts } from '../trust/rare-classes.ts'
-import { evenSample } from '../trust/sample.ts'
+import { take } from '../../data/rows/take.ts'
+import { pick } from '../model-selection/rows.ts'
+import { evenRows } from '../trust/sample.ts'
 import { many } from './fit-costs.ts'
 
-/**
- * @param predictions - One value per row, or the probabilities `[rows, classes]`
- * @param positive - The number of the class to score, if there are two
- */
-type Score = (truth: Float64Array, predictions: Float64Array, classes: number, positive: number) => number
+/** `positive` is the number of the class to score, if there are two. */
+type Scoring = Readonly<{ classes: number; positive: number; sampleWeight: Float64Array | undefined }>
+
+/** @param predictions - One value per row, or the probabilities `[rows, classes]` */
+type Score = (truth: Float64Array, predictions: Float64Array, scoring: Scoring) => number
 
 /** A metric, with the name that users see. */
 export interface SearchMetric {
@@ -31,14 +33,11 @@ export interface SearchMetric {
 
 const labelsOf = (truth: Float64Array): Int32Array => Int32Array.from(truth)
 
-const ofClasses = (
-  name: string,
-  score: (truth: Int32Array, predicted: Int32Array, classes: number, positive: number) => number,
-): SearchMetric => ({
+const ofClasses = (name: string, score: (truth: Int32Array, predicted: Int32Array, scoring: Scoring) => number): SearchMetric => ({
   name,
   better: 'higher',
   task: 'classes',
-  score: (truth, probabilities, classes, positive) => score(labelsOf(truth), highestClass(probabilities, classes), classes, positive),
+  score: (truth, probabilities, scoring) => score(labelsOf(truth), highestClass(probabilities, scoring.classes), scoring),
 })
 
 /** A ranking metric is undefined for rows that lack a class. With many classes, it is the mean of those that have rows. */
@@ -46,13 +45,13 @@ const ofRanking = (name: string, score: typeof metrics.rocAucScore): SearchMetri
   name,
   better: 'higher',
   task: 'classes',
-  score(truth, probabilities, classes, positive) {
-    const present = [...new Set(truth)].sort((a, b) => a - b)
+  score(truth, probabilities, { classes, positive, sampleWeight }) {
+    const present = [...new Set(sampleWeight ? truth.filter((_, row) => sampleWeight[row] > 0) : truth)].sort((a, b) => a - b)
     if (present.length < (classes > many.classes ? 2 : classes)) return Number.NaN
     const ofClass = (label: number): number => {
       const isOfClass = labelsOf(truth).map((own) => Number(own === label))
       const column = truth.map((_, row) => probabilities[row * classes + label])
-      return score(isOfClass, column)
+      return score(isOfClass, column, { sampleWeight })
     }
     return classes === 2 ? ofClass(positive) : mean(present.map(ofClass))
   },
@@ -60,24 +59,32 @@ const ofRanking = (name: string, score: typeof metrics.rocAucScore): SearchMetri
 
 const ofValues = (name: string, better: SearchMetric['better'], score: Score): SearchMetric => ({ name, better, task: 'values', score })
 
-function logLoss(truth: Float64Array, probabilities: Float64Array, classes: number): number {
-  let sum = 0
-  for (let row = 0; row < truth.length; row++) sum -= Math.log(Math.max(Number.EPSILON, probabilities[row * classes + truth[row]]))
-  return sum / truth.length
+function logLoss(truth: Float64Array, probabilities: Float64Array, { classes, sampleWeight }: Scoring): number {
+  let [sum, total] = [0, 0]
+  for (let row = 0; row < truth.length; row++) {
+    const weight = sampleWeight ? sampleWeight[row] : 1
+    sum -= weight * Math.log(Math.max(Number.EPSILON, probabilities[row * classes + truth[row]]))
+    total += weight
+  }
+  return sum / total
 }
 
 export const searchMetrics = {
   logLoss: { name: 'log loss', better: 'lower', task: 'classes', score: logLoss },
-  accuracy: ofClasses('accuracy', (truth, predicted) => metrics.accuracyScore(truth, predicted)),
-  balancedAccuracy: ofClasses('balanced accuracy', (truth, predicted) => metrics.balancedAccuracyScore(truth, predicted)),
-  f1: ofClasses('F1', (truth, predicted, classes, posLabel) =>
-    metrics.f1Score(truth, predicted, classes > 2 ? { average: 'macro' } : { posLabel }),
+  accuracy: ofClasses('accuracy', (truth, predicted, { sampleWeight }) => metrics.accuracyScore(truth, predicted, { sampleWeight })),
+  balancedAccuracy: ofClasses('balanced accuracy', (truth, predicted, { sampleWeight }) =>
+    metrics.balancedAccuracyScore(truth, predicted, { sampleWeight }),
+  ),
+  f1: ofClasses('F1', (truth, predicted, { classes, positive, sampleWeight }) =>
+    metrics.f1Score(truth, predicted, { sampleWeight, ...(classes > 2 ? { average: 'macro' } : { posLabel: positive }) }),
   ),
   rocAuc: ofRanking('ROC AUC', metrics.rocAucScore),
   averagePrecision: ofRanking('average precision', metrics.averagePrecisionScore),
-  rmse: ofValues('RMSE', 'lower', (truth, values) => metrics.rootMeanSquaredError(truth, values)),
-  mae: ofValues('MAE', 'lower', (truth, values) => metrics.meanAbsoluteError(truth, values)),
-  r2: ofValues('R²', 'higher', (truth, values) => (truth.length < 2 ? Number.NaN : metrics.r2Score(truth, values))),
+  rmse: ofValues('RMSE', 'lower', (truth, values, { sampleWeight }) => metrics.rootMeanSquaredError(truth, values, { sampleWeight })),
+  mae: ofValues('MAE', 'lower', (truth, values, { sampleWeight }) => metrics.meanAbsoluteError(truth, values, { sampleWeight })),
+  r2: ofValues('R²', 'higher', (truth, values, { sampleWeight }) =>
+    truth.length < 2 ? Number.NaN : metrics.r2Score(truth, values, { sampleWeight }),
+  ),
 } as const satisfies Readonly<Record<string, SearchMetric>>
 
 /** The id of a metric of `autofit`. */
@@ -117,26 +124,33 @@ export function positiveClass(data: Dataset, given: metrics.Label | undefined): 
 const mostProbabilities = 2 ** 21
 
 /** The scores of a fitted model on some rows, for every metric of its task. @param known - The result of `scoreRows` for these rows */
-export async function scoresOn(model: Pipeline, rows: Dataset, known: Scores, positive?: string): Promise<Record<string, number>> {
-  if (known.task === 'values' || known.classes.length <= many.classes) return allScores(model, rows, positive)
+export async function scoresOn(
+  model: Pipeline,
+  rows: Dataset,
+  known: Scores,
+  positive?: string,
+  weights?: Float64Array,
+): Promise<Record<string, number>> {
+  if (known.task === 'values' || known.classes.length <= many.classes) return allScores(model, rows, positive, weights)
   const { cells, classes, accuracy } = known
   const [truth, predicted, sampleWeight] = (['truth', 'predicted', 'rows'] as const).map((key) => cells.map((cell) => cell[key]))
+  const sample = evenRows(rows.rows, Math.ceil(mostProbabilities / classes.length))
   return {
-    ...(await allScores(model, evenSample(rows, Math.ceil(mostProbabilities / classes.length)))),
+    ...(await allScores(model, take(rows, sample), undefined, weights && pick(weights, sample))),
     accuracy,
     balancedAccuracy: metrics.balancedAccuracyScore(truth, predicted, { sampleWeight }),
     f1: metrics.f1Score(truth, predicted, { sampleWeight, average: 'macro' }),
   }
 }
 
-async function allScores(model: Pipeline, rows: Dataset, positive?: string): Promise<Record<string, number>> {
+async function allScores(model: Pipeline, rows: Dataset, positive?: string, sampleWeight?: Float64Array): Promise<Record<string, number>> {
   const classes = rows.classes && model.classes_.map(String)
   const known = withTargetInMemory(rows)
   const truth = Float64Array.from((classes ? alignClasses(known, { name: 'the training rows', classes }) : known).target!.values)
   const predictions = Float64Array.from(await (classes ? model.predictProba(rows) : model.predict(rows)))
   const own = Object.entries(searchMetrics).filter(([, { task }]) => task === (classes ? 'classes' : 'values'))
-  const scored = positive === classes?.[0] ? 0 : 1
-  return Object.fromEntries(own.map(([id, { score }]) => [id, score(truth, predictions, classes?.length ?? 0, scored)]))
+  const scoring = { classes: classes?.length ?? 0, positive: positive === classes?.[0] ? 0 : 1, sampleWeight }
+  return Object.fromEntries(own.map(([id, { score }]) => [id, score(truth, predictions, scoring)]))
 }
 
 /** @throws {ConfigError} for an unknown metric, or one of the other task */

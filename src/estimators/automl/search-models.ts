@@ -1,4 +1,10 @@
 /** The driver's side of the search: checks the options, prepares the rows and folds, and runs the system `automl-autofit`. */
+import { upTo } from '../../base/up-to.ts'
+import { isTable } from '../../data/is-table.ts'
+import { pick } from '../model-selection/rows.ts'
+import { isPositiveTarget } from './positive-target.ts'
+import { withEmbeddings } from './prepared-folds.ts'
+import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
 import { present } from '../../base/present.ts'
 import { memoryOf } from '../../run/launch/spread.ts'
@@ -25,7 +31,7 @@ import { fit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Search } from '../charts/leaderboard.ts'
 import { classCounts } from '../trust/rare-classes.ts'
-import { encodeTable } from './encode-table.ts'
+import { type Encoding, encodeTable } from './encode-table.ts'
 import { estimatorFor } from './member-recipe.ts'
 import {
   hasPositive,
@@ -39,7 +45,7 @@ import {
 } from './search-metrics.ts'
 import type { SearchOutcome } from './search-outcome.ts'
 import { defaultEstimators, type SearchRequest } from './search-setup.ts'
-import { availableCores } from '../../base/memory/machine.ts'
+import { availableCores, machineMemory } from '../../base/memory/machine.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -70,6 +76,8 @@ export interface SearchProgress {
   /** The class that the metric scores, if it scores only one. */
   readonly positive?: string
   readonly best: number | undefined
+  /** With `out`: the file of a first, quick model, once it is saved. The best model replaces it after the search. */
+  readonly modelPath?: string
 }
 
 /** The result of {@link searchModels}. */
@@ -80,6 +88,7 @@ export interface Found extends Omit<SearchOutcome, 'score'>, Search {
   /** The number of rows that the search used. */
   readonly rows: number
   readonly seconds: number
+  /** The first step of a search that an earlier version has started. */
   readonly encoder: ColumnTransformer | undefined
   readonly run: FitRun
 }
@@ -93,18 +102,27 @@ export function limitsOf({ minutes, trials }: SearchOptions): Pick<SearchOptions
 const largest = { rows: 300_000, values: 2 ** 26 } as const
 /** A worker does not respond while it preprocesses, which can take minutes with very many columns. */
 const broadTimeoutMs = 600_000
+/** The memory for prepared folds: a fraction of the memory for all workers, and a maximum for each. */
+const cache = { share: 1 / 8, bytes: 2 ** 29 } as const
 const fewestRows = 10
 const sampleStream = 32
 const testStream = 33
 
 /** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
-export interface SearchPlan extends SearchBudget {
+export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive'> {
+  /** Present if the workers preprocess the folds. The plans of earlier versions lack it, and those for rows that are no table. */
+  readonly cacheBytes?: number
   /** The class to score unless the options name one (default: the second). */
   readonly positive?: string | undefined
 }
 
 /** Checks the options of a search, and fits it to its limits. @throws the errors of {@link budgetOf} and {@link searchModels} */
-export function planSearch(parts: HeldOut, options: SearchOptions & SpreadOptions, note: (text: string) => void): SearchPlan {
+export function planSearch(
+  parts: HeldOut,
+  options: SearchOptions & SpreadOptions,
+  note: (text: string) => void,
+  embedded?: Embedded,
+): SearchPlan {
   const request = {
     train: parts.train,
     refitRows: refitRowsOf(parts),
@@ -115,14 +133,17 @@ export function planSearch(parts: HeldOut, options: SearchOptions & SpreadOption
     hasOwnLimit: options.minutes !== undefined,
     memoryBytes: memoryOf(options),
   }
-  return { positive: positiveClass(parts.all, options.positive), ...budgetOf(request, note) }
+  const positive = positiveClass(parts.all, options.positive)
+  const cacheBytes = Math.min(cache.bytes, (cache.share * (request.memoryBytes ?? machineMemory().freeBytes)) / searchWorkers(options))
+  const table = isTable(parts.train) && { ...preparedSize(parts.train, embedded), cacheBytes }
+  return { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
 }
 
 const refitRowsOf = ({ train, all }: HeldOut): number[] => (train === all ? [all.rows] : [train.rows, all.rows])
 
 /**
  * Searches the best model for the training rows. If `signal` is aborted, it resolves with the models that were scored until then.
- * @param embedded - Their embeddings are computed here, so the workers get only numbers
+ * @param embedded - Their embeddings are computed here, so the workers need no encoder
  * @throws {ConfigError} for invalid options; {@link DataError} if the rows cannot be learned, or no estimator works
  */
 export async function searchModels(
@@ -137,9 +158,10 @@ export async function searchModels(
   const request = { ...requestOf(parts, options), ...present({ estimators: plan.estimators }) }
   const positive = train.classes?.length === 2 ? positiveClass(train, named ?? plan.positive ?? train.classes[1]) : undefined
   const scoredClass = hasPositive(request.metric) ? present({ positive }) : {}
-  const { data, folds: allFolds } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
+  const { data, folds: allFolds, kept } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
   const folds = limitedFolds(allFolds, plan, seed)
-  const { encoder, rows, columns } = encodeTable(data, embedded)
+  const { encoder, rows, columns, preparation } = searchedRows(data, plan, embedded)
+  const weights = parts.weights && relativeWeights(kept ? pick(parts.weights.train, kept) : parts.weights.train)
   const limits = limitsOf({ minutes, trials })
   const { name, better } = searchMetrics[request.metric]
   // The input is part of the fingerprint of a checkpoint, so it has `positive` only if that differs from the default.
@@ -155,7 +177,7 @@ export async function searchModels(
       system: 'automl-autofit',
       data: rows,
       systemOptions,
-      input,
+      input: { ...input, ...present({ preparation, weights, isEager: plan.isEager, isPositive: plan.isPositive }) },
       maxSteps: anySteps,
     },
     {
@@ -199,11 +221,30 @@ export async function searchModels(
   }
 }
 
+/** The rows for the workers. Those of a table stay raw. */
+export function searchedRows(
+  data: Dataset,
+  { cacheBytes, derived }: SearchPlan,
+  embedded?: Embedded,
+): Encoding & Pick<SearchRequest, 'preparation'> {
+  if (cacheBytes === undefined) return encodeTable(data, embedded)
+  // Without a source, the rows are sent, so other hosts need no copy of the file.
+  const rows = changeDataset(embedded ? withEmbeddings(data, embedded) : data, { source: undefined })
+  const preparation = { cacheBytes, embedded, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  return { encoder: undefined, rows, columns: { numbers: [], codes: [], fewCodes: [], unscaled: [], derived }, preparation }
+}
+
+/** Scales weights to a mean of 1, because the ranges of the penalties assume that. */
+export function relativeWeights(weights: Float64Array): Float64Array {
+  const mean = weights.reduce((sum, weight) => sum + weight / weights.length, 0)
+  return weights.map((weight) => weight / mean)
+}
+
 /** The number of workers that run trials (default: one per core). */
 export const searchWorkers = ({ workers }: SpreadOptions): number => workers ?? availableCores()
 
 /** Checks the options that depend on the task. */
-function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
+export function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
   const { name, target, classes, rows } = data
   if (target === undefined || target.shape.length > 1)
     throw new DataError(`autofit: ${name} has no target to predict — expected one class or value per row (name the target column)`)
@@ -276,11 +317,15 @@ function limitedFolds(all: readonly Fold[], { maxFolds, maxTestRows = Number.POS
   return folds.map(([train, test]) => [train, test.length > most ? some(test).sort() : test])
 }
 
-function sampled(data: Dataset, folds: readonly Fold[], seed: number): { readonly data: Dataset; readonly folds: readonly Fold[] } {
+function sampled(
+  data: Dataset,
+  folds: readonly Fold[],
+  seed: number,
+): Readonly<{ data: Dataset; folds: readonly Fold[]; kept?: Int32Array }> {
   const most = Math.min(largest.rows, isSparse(data.features) ? largest.rows : largest.values / widthOf(data))
   if (data.rows <= most) return { data, folds }
   const kept: number[] = []
   const places = new Int32Array(data.rows).map((_, row) => (u(seed, sampleStream, row, 0) < most / data.rows ? kept.push(row) - 1 : -1))
   const within = (rows: Int32Array): Int32Array => rows.map((row) => places[row]).filter((place) => place >= 0)
-  return { data: take(data, kept), folds: folds.map(([train, test]) => [within(train), within(test)] as Fold) }
+  return { data: take(data, kept), kept: Int32Array.from(kept), folds: folds.map(([train, test]) => [within(train), within(test)] as Fold) }
 }

@@ -1,7 +1,6 @@
 /** Turns the scored entries of a search into a leaderboard and the model to fit. */
 import type { LeaderboardRow } from '../charts/leaderboard.ts'
 import { calibrated, logitsOf } from '../ensemble/calibration.ts'
-import type { Recipe } from '../../systems/shared/recipe.ts'
 import { byLoss } from '../../systems/search/parts/space.ts'
 import { mean } from '../../base/statistics.ts'
 import type { Entry, FoldScores } from './fold-scores.ts'
@@ -12,7 +11,7 @@ import { selectEnsemble } from './select-ensemble.ts'
 /** The model that a search has chosen, as plain data. With several members, it is their weighted average. */
 export interface Chosen {
   /** The slowest come first. For classes, the scores of each are divided by its `temperature` before the softmax. */
-  readonly members: readonly { readonly id: string; readonly model: Recipe; readonly weight: number; readonly temperature: number }[]
+  readonly members: readonly (Pick<Entry, 'id' | 'model' | 'input'> & { readonly weight: number; readonly temperature: number })[]
   /** The temperature of the average, which is less confident than its members. */
   readonly temperature: number
 }
@@ -41,6 +40,13 @@ const refitShare = 0.3
 export function refitSeconds({ results, rows, growth }: Entry, { refitRows }: SearchSetup): number {
   const seconds = mean(results.map(({ fitSeconds }) => fitSeconds))
   return refitRows.reduce((sum, all) => sum + seconds * (all / rows) ** growth, 0)
+}
+
+/** The expected time of the preprocessing for all final fits of some entries. Entries with the same input share it. */
+export function prepareSeconds(entries: readonly Entry[], { refitRows }: SearchSetup): number {
+  // The first folds of a worker are slower, because its code is not compiled yet.
+  const perRow = new Map(entries.map(({ input, results, rows }) => [input, (results.at(-1)!.prepareSeconds ?? 0) / rows]))
+  return [...perRow.values()].reduce((a, b) => a + b, 0) * refitRows.reduce((a, b) => a + b, 0)
 }
 
 /** Ranks the entries, and chooses the best one or an ensemble. @param complete - The entries that have all folds */
@@ -74,7 +80,7 @@ export function outcomeOf(
   })
   const listed = members
     .toSorted((a, b) => b.cost - a.cost)
-    .map(({ entry: { id, model }, weight, temperature }) => ({ id, model, weight, temperature }))
+    .map(({ entry: { id, model, input }, weight, temperature }) => ({ id, model, input, weight, temperature }))
   if (!isEnsemble) return { leaderboard: rows, chosen: { members: listed, temperature: 1 } }
   const { values, temperature } = averageOf(members, scores, setup)
   const total = (key: 'fitSeconds' | 'predictSeconds'): number => rows.reduce((sum, row) => sum + (row.weight ? row[key] : 0), 0)

@@ -1,4 +1,5 @@
 /** The settings of a search, as the driver sends them and as the searcher completes them. */
+import type { TrialSetup } from '../../systems/search/parts/trials.ts'
 import { DataError } from '../../base/errors.ts'
 import type { Candidate } from '../../systems/search/parts/space.ts'
 import type { Fold } from '../model-selection/folds.ts'
@@ -13,7 +14,10 @@ import { type MetricId, shownMetrics } from './search-metrics.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
 /** The input of the system `automl-autofit`. */
-export interface SearchRequest {
+export interface SearchRequest extends Pick<TrialSetup, 'preparation' | 'weights'> {
+  /** Whether the first model gets all folds at once. */
+  readonly isEager?: boolean | undefined
+  readonly isPositive?: boolean | undefined
   readonly folds: readonly Fold[]
   readonly columns: ColumnLayout
   readonly estimators: readonly string[]
@@ -27,7 +31,7 @@ export interface SearchRequest {
 }
 
 /** Everything that the decisions of a search depend on, apart from the results. */
-export interface SearchSetup extends Omit<SearchRequest, 'columns'> {
+export interface SearchSetup extends Omit<SearchRequest, 'columns' | 'isPositive'> {
   readonly shape: TableShape
   readonly seconds: number | undefined
   readonly trials: number | undefined
@@ -53,20 +57,32 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   const task = classes > 0 ? 'classes' : 'values'
   const { folds = holdOut(siteRows(site), { test: 0, seed }).folds(), estimators = defaultEstimators(task), fixed = {} } = input
   const { columns = { numbers: upTo(width), codes: [], fewCodes: [], unscaled: [] }, metric = shownMetrics[task][0] } = input
-  const targets = Array.from(data.targets)
-  const middle = mean(targets)
-  const targetStd = Math.sqrt(mean(targets.map((target) => (target - middle) ** 2)))
   const [workers, refitWorkers] = firstWorkers(site)
+  const { positive, preparation, weights, isEager, isPositive = false } = input
   return {
-    shape: { ...columns, rows: Math.max(...folds.map(([train]) => train.length)), width, classes, targetStd },
+    shape: {
+      ...columns,
+      rows: Math.max(...folds.map(([train]) => train.length)),
+      width: columns.derived?.width ?? width,
+      classes,
+      targetStd: stdOf(data.targets),
+      isPositive,
+    },
     ...{ folds, estimators, fixed, metric, workers, refitWorkers },
-    positive: input.positive,
+    ...{ positive, preparation, weights, isEager },
     refitRows: input.refitRows ?? [rows],
     seconds: options.seconds || undefined,
     trials: options.trials || undefined,
     members: options.members,
     heldOutFolds: Math.min(options.heldOutFolds, folds.length - 1),
   }
+}
+
+/** The standard deviation of a target. */
+export function stdOf(values: ArrayLike<number>): number {
+  const targets = Array.from(values)
+  const middle = mean(targets)
+  return Math.sqrt(mean(targets.map((target) => (target - middle) ** 2)))
 }
 
 /** The numbers of workers with which the search began. They are in the journal, so that a run can resume with other numbers. */

@@ -109,7 +109,7 @@ export abstract class LinearRegressor<Options extends object> extends Regressor<
   }
 
   predict(x: Rows): Float64Array {
-    return multiplyRows(this.rowsOf(x), this.coef_, [this.intercept_])
+    return this.floored(multiplyRows(this.rowsOf(x), this.coef_, [this.intercept_]))
   }
 
   /** Coefficients, float64 `[d]`. */

@@ -34,3 +34,6 @@ export function withWeights(parts: HeldOut, column: string | undefined): HeldOut
   const weights = { column, all: all.weights, train: train.weights, test: test?.weights }
   return { ...parts, all: all.rows, train: train.rows, ...(test && { test: test.rows }), weights }
 }
+
+/** Whether the message of a failed fit says that its estimator takes no weights. That may depend on the system and the options. */
+export const refusesWeights = (message: string): boolean => message.includes('expected no sampleWeight')

@@ -8,8 +8,10 @@ import type { Site } from '../../engine/roles/role.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The names of a dataset, as plain data for the `input` of a fit. */
-export function rowNamesOf({ name, targetName, classes, featureNames, categories, dates }: Dataset): RowNames {
-  return { name, targetName, classes, featureNames, categories, dates }
+export function rowNamesOf({ name, targetName, classes, featureNames, categories, dates, amounts, declared }: Dataset): RowNames {
+  const names = { name, targetName, classes, featureNames, categories, dates }
+  // The fingerprint of a run contains the JSON of its input. It leaves out the newer fields, so that older checkpoints still match.
+  return Object.defineProperty({ ...names, amounts, declared }, 'toJSON', { value: () => names })
 }
 
 /** The rows of a worker, without a copy: all rows for a system with `rows: 'all'`, and otherwise its own block. */

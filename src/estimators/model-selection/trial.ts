@@ -1,4 +1,6 @@
 /** Runs the trials of a search on a worker. `systems/search/parts/trials.ts` describes them, and loads this file. */
+import { type FoldRows, PreparedFolds } from '../automl/prepared-folds.ts'
+import { pick } from './rows.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { logitsFor } from '../ensemble/calibrated-classifier.ts'
@@ -14,16 +16,24 @@ import { siteRows } from './site-rows.ts'
 const sampleStream = 31
 
 /** Returns the function that runs a trial on the rows of this worker. */
-export function trialRunner(site: Site, { names, labels, folds = 5 }: TrialSetup): (trial: Trial) => Promise<TrialResult> {
+export function trialRunner(
+  site: Site,
+  { names, labels, folds = 5, preparation, weights }: TrialSetup,
+): (trial: Trial) => Promise<TrialResult> {
   // A search tries bad options on purpose, so their warnings would flood the terminal. This affects only the worker's own thread.
   process.removeAllListeners('warning')
   const data = siteRows(site, names)
   const { seed } = site
   const Kind = data.classes ? StratifiedKFold : KFold
   const all: readonly Fold[] = typeof folds === 'number' ? new Kind({ nSplits: folds, shuffle: true, seed }).split(data) : folds
-  return (trial) => {
+  const prepared = preparation && new PreparedFolds(preparation)
+  return async (trial) => {
     const [train, test] = all[trial.fold]
-    return runTrial(trial, take(data, sampleOf(train, trial.rows, data, seed)), take(data, test), labels)
+    const sample = sampleOf(train, trial.rows, data, seed)
+    const raw = (): FoldRows => ({ train: take(data, sample), test: take(data, test) })
+    const rows = prepared && trial.input ? prepared.get(`${trial.fold} ${sample.length}`, trial.input, raw) : raw()
+    const result = await runTrial(trial, rows, labels, weights && pick(weights, sample))
+    return rows.seconds === undefined ? result : { ...result, prepareSeconds: rows.seconds }
   }
 }
 
@@ -38,7 +48,12 @@ export function sampleOf(rows: Int32Array, count: number | undefined, { classes,
   return Int32Array.from([...firsts, ...others]).sort()
 }
 
-async function runTrial(trial: Trial, train: Dataset, test: Dataset, labels: TrialSetup['labels']): Promise<TrialResult> {
+async function runTrial(
+  trial: Trial,
+  { train, test }: FoldRows,
+  labels: TrialSetup['labels'],
+  sampleWeight?: Float64Array,
+): Promise<TrialResult> {
   const { scoring = ['score'], limitSeconds } = trial
   const model = withOptions(modelFrom(trial.model), trial.options ?? {})
   const scorers = scoring.flatMap((name) => [...scorersOf(model, name === 'score' ? rankingOf(model) : (name as Scoring)).values()])
@@ -46,7 +61,7 @@ async function runTrial(trial: Trial, train: Dataset, test: Dataset, labels: Tri
   const started = performance.now()
   const signal = limitSeconds === undefined ? undefined : AbortSignal.timeout(Math.ceil(1000 * limitSeconds))
   try {
-    await model.fit(train, yOf(train), { ...(signal && { signal }) })
+    await model.fit(train, yOf(train), { ...(signal && { signal }), ...(sampleWeight && { sampleWeight }) })
   } catch (error) {
     if (signal?.aborted !== true) throw error
     return { scores: [], fitSeconds: (performance.now() - started) / 1000, scoreSeconds: 0, isLate: true }

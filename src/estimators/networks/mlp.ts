@@ -185,7 +185,7 @@ export class MLPRegressor extends Regressor<MLPRegressorOptions, State> {
   }
 
   predict(x: Rows): Float64Array {
-    return outputsOf(this.model, this.rowsOf(x))
+    return this.floored(outputsOf(this.model, this.rowsOf(x)))
   }
 
   /** The gradient of the prediction with respect to each row, float64 `[rows, features]`. */

@@ -58,7 +58,7 @@ export class SVR extends Regressor<SVROptions, KernelMachine | SpatialMachine> {
 
   predict(x: Rows): Float64Array {
     const { model } = this
-    return this.eachBlock(x, 1, 'locals' in model ? voterOf(model) : deciderOf(model))
+    return this.floored(this.eachBlock(x, 1, 'locals' in model ? voterOf(model) : deciderOf(model)))
   }
 
   get #machine(): KernelMachine {

@@ -99,7 +99,7 @@ export abstract class BoostedRegressor<Options extends object> extends Regressor
 
   predict(x: Rows): Float64Array {
     const scores = this.eachBlock(x, 1, (rows, width) => scoresOf(this.model, rows, width))
-    return this.model.isLog ? scores.map(Math.exp) : scores
+    return this.model.isLog ? scores.map(Math.exp) : this.floored(scores)
   }
 
   /** The loss after each round, on the training rows or on the held-out rows. */

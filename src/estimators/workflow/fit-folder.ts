@@ -135,7 +135,7 @@ export class FitFolder {
     ]
     this.#files.pictures.push(...pictures.filter((path) => typeof path === 'string'))
     try {
-      this.#files.report = this.#write('report.html', await reportPage({ ...fit, model: fit.scored, importances }))
+      this.#files.report = this.#write('report.html', reportPage({ ...fit, model: fit.scored, importances }))
     } catch (error) {
       this.#listener.onNote(`no report was written: ${errorToJSON(error).message}`)
     }
@@ -178,8 +178,8 @@ export class FitFolder {
 
   /** The options that decide which model is fitted. */
   #script(): string {
-    const { estimator, set, split, test, seed, embed, embedColumns } = this.#options
-    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns })
+    const { estimator, set, split, test, seed, embed, embedColumns, weight } = this.#options
+    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns, weight })
   }
 
   #saveOnnx(model: Pipeline): string | undefined {

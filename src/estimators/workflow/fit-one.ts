@@ -1,9 +1,13 @@
+import { ConfigError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import { refusesWeights } from '../model-selection/row-weights.ts'
+import { preparationFor } from '../preparation-for.ts'
 import { memoryOf } from '../../run/launch/spread.ts'
 import { largeModelNote } from '../automl/search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
-import { automaticPreparation, type Embedded } from '../../data/preprocessing/automatic.ts'
+import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
@@ -13,7 +17,7 @@ import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './wor
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
 export async function fitOne(
-  { parts: { train, all }, refits, folder, listener }: Workflow,
+  { parts: { train, all, weights }, refits, folder, listener }: Workflow,
   { id, estimator }: { readonly id: string; readonly estimator: AnyEstimator },
   { set: _, workers = 1, ...others }: AutofitOptions,
   embedded?: Embedded,
@@ -21,26 +25,35 @@ export async function fitOne(
   const how = { ...others, workers }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
-  const preparation = embedded ? automaticPreparation(all, estimator.takes, embedded) : 'auto'
+  const preparation = embedded ? preparationFor(estimator, train, { embedded }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })
   const started = performance.now()
-  const scored = earlier ? pipeline.load(earlier.path) : await pipeline.fit(train, how)
+  const fit = (): Promise<Pipeline> =>
+    pipeline.fit(train, { ...how, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
+      if (!(weights && error instanceof ConfigError && refusesWeights(error.message))) throw error
+      throw new ConfigError(
+        `weight: ${how.system === undefined ? id : 'this system'} takes no row weights (choose another one, or leave out the option)`,
+      )
+    })
+  const scored = earlier ? pipeline.load(earlier.path) : await fit()
   const seconds = earlier?.seconds ?? (performance.now() - started) / 1000
   folder?.saveFit(scored, seconds)
   // Only a fit on rows from the disk takes long enough to need checkpoints of its own.
   const refit = (): Promise<Pipeline> =>
-    pipeline.clone().fit(all, { ...unrecorded(how), ...(lazyOf(all.features) && folder?.refitRecord()) })
+    pipeline
+      .clone()
+      .fit(all, { ...unrecorded(how), ...present({ sampleWeight: weights?.all }), ...(lazyOf(all.features) && folder?.refitRecord()) })
   return { id, name: scored.estimator_.constructor.name, scored, seconds, refit }
 }
 
 /** Checks whether one estimator could be fitted on `factor` times the rows of `first`. @throws {MemoryError} if not */
 export async function requireRoom(first: Dataset, factor: number, options: WorkflowOptions): Promise<void> {
-  const { estimator: id, set, split, test = 0, refit, embed: _, embedColumns: __, workers = 1, ...how } = options
+  const { estimator: id, set, split, test = 0, refit, embed: _, embedColumns: __, weight: ___, workers = 1, ...how } = options
   if (id === undefined) return
   const sample = holdOut(first, { split }).all
   const { estimator, task } = chooseEstimator(id, sample, set, how.seed)
-  const prepared = isTable(sample, factor) ? automaticPreparation(sample, estimator.takes).fitTransform(sample) : sample
+  const prepared = isTable(sample, factor) ? preparationFor(estimator, sample).fitTransform(sample) : sample
   await estimator.requireRoom(prepared, refit || task === 'nothing' ? factor : factor * (1 - test), { ...how, workers })
 }

@@ -1,16 +1,29 @@
 /** The task of every search: fit one model on the training rows of one fold, and score it on the other rows of that fold. */
+import type { Embedded, ModelInput } from '../../../data/preprocessing/automatic.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { Recipe } from '../../shared/recipe.ts'
 import { type Site, type Task, waitFor } from '../../../engine/roles/role.ts'
 
 /** The names of a dataset and its columns. Workers get them in the job, because the rows that they load are only numbers. */
 export type RowNames = Pick<Dataset, 'name'> & {
-  readonly [Key in 'targetName' | 'classes' | 'featureNames' | 'categories' | 'dates']?: Dataset[Key] | undefined
+  readonly [Key in 'targetName' | 'classes' | 'featureNames' | 'categories' | 'dates' | 'amounts' | 'declared']?: Dataset[Key] | undefined
+}
+
+/** How a worker preprocesses the folds for trials with an `input`. */
+export interface FoldPreparation {
+  /** The memory for the prepared folds of one worker. */
+  readonly cacheBytes: number
+  readonly embedded?: Embedded | undefined
+  /** The positions of the columns that contain the embeddings. */
+  readonly embeddings?: readonly number[]
 }
 
 /** The settings that all trials of a search share. They are part of its input. */
 export interface TrialSetup {
   readonly names?: RowNames
+  readonly preparation?: FoldPreparation | undefined
+  /** The weight of each row in the fits. */
+  readonly weights?: Float64Array | undefined
   /** The number that the caller used for each class, if `y` contained numbers. Metrics such as `f1` treat the class 1 as positive. */
   readonly labels?: readonly number[] | undefined
   /** The training and test rows of each fold, or the number of shuffled folds, which are stratified for classes (default: 5). */
@@ -20,6 +33,8 @@ export interface TrialSetup {
 /** A task for a worker. */
 export interface Trial {
   readonly model: Recipe
+  /** The model gets the rows after the automatic preprocessing for this input (default: the raw rows). */
+  readonly input?: ModelInput | undefined
   /** Options that replace those of `model`, as in `withOptions`. */
   readonly options?: Readonly<Record<string, unknown>>
   readonly fold: number
@@ -44,6 +59,8 @@ export interface TrialResult {
   readonly predictions?: Float32Array | Float64Array
   readonly fitSeconds: number
   readonly scoreSeconds: number
+  /** With `input`: the time that the preprocessing of the fold took, perhaps in an earlier trial. */
+  readonly prepareSeconds?: number
   /** With `predicts`, on the first fold: the time to predict 1000 rows. */
   readonly predictSeconds?: number
   /** The fit exceeded its `limitSeconds`, so there are no scores. */

@@ -1,0 +1,74 @@
+/** Fits the automatic preprocessing inside each fold of a search, so that the test rows of a fold are as new as rows to predict. */
+import type { Dataset } from '../../data/dataset.ts'
+import { emptyArray } from '../../data/disk/lazy-tensor.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
+import { type ColumnSteps, ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
+import { MinMaxScaler } from '../../data/preprocessing/min-max-scaler.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import { sparseOf, widthOf } from '../../data/sparse.ts'
+import type { FoldPreparation } from '../../systems/search/parts/trials.ts'
+
+/** The rows of a trial, and the time that their preprocessing took. */
+export interface FoldRows {
+  readonly train: Dataset
+  readonly test: Dataset
+  readonly seconds?: number
+}
+
+/** The prepared folds of one worker. Above `cacheBytes`, it forgets those that were used least recently. */
+export class PreparedFolds {
+  readonly #settings: FoldPreparation
+  readonly #cache = new Map<string, FoldRows>()
+
+  constructor(settings: FoldPreparation) {
+    this.#settings = settings
+  }
+
+  /** @param name - Identifies the rows that `raw` returns */
+  get(name: string, input: ModelInput, raw: () => FoldRows): FoldRows {
+    const key = `${name} ${input}`
+    const fold = this.#cache.get(key) ?? this.#prepare(raw(), input)
+    this.#cache.delete(key)
+    this.#cache.set(key, fold)
+    let bytes = 0
+    for (const [other, { train, test }] of [...this.#cache].reverse()) {
+      bytes += bytesOf(train) + bytesOf(test)
+      if (bytes > this.#settings.cacheBytes) this.#cache.delete(other)
+    }
+    return fold
+  }
+
+  #prepare({ train, test }: FoldRows, input: ModelInput): FoldRows {
+    const started = performance.now()
+    const { embedded, embeddings = [] } = this.#settings
+    const automatic = automaticPreparation(train, input, embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] })
+    const computed: ColumnSteps = ['embeddings', input === 'shares' ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
+    const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
+    const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic
+    return { train: preparation.fitTransform(train), test: preparation.transform(test), seconds: (performance.now() - started) / 1000 }
+  }
+}
+
+const isEmbedder = ([name]: ColumnSteps): boolean => name === 'embeddings'
+
+function bytesOf(data: Dataset): number {
+  const sparse = sparseOf(data.features)
+  return sparse ? 2 * sparse.values.byteLength : data.rows * widthOf(data) * (data.features.dtype === 'float64' ? 8 : 4)
+}
+
+/** Appends the embeddings to a table, so that the workers need no encoder. A pretrained encoder learns nothing from the rows. */
+export function withEmbeddings(data: Dataset, embedded: Embedded): Dataset {
+  const embedder = new ColumnTransformer(automaticPreparation(data, 'codes', embedded).transformers.filter(isEmbedder))
+  const tables = [data, embedder.fitTransform(data)].map(tableOf)
+  const columns = tables.flatMap((table) => table.columns.map((column, at) => ({ ...column, read: () => table.read(at, 0, data.rows) })))
+  const { dtype } = tables[0]
+  const values = emptyArray(dtype, data.rows * columns.length)
+  for (const [at, { read }] of columns.entries()) for (const [row, value] of read().entries()) values[row * columns.length + at] = value
+  return changeDataset(data, {
+    features: { dtype, shape: [data.rows, columns.length], values } as Dataset['features'],
+    featureNames: columns.map(({ name }) => name),
+    categories: columns.map(({ words }) => words ?? null),
+    normalize: { scale: 1, shift: 0 },
+  })
+}
