@@ -43,7 +43,7 @@ export class PreparedFolds {
     const started = performance.now()
     const { embedded, embeddings = [] } = this.#settings
     const automatic = automaticPreparation(train, input, embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] })
-    const computed: ColumnSteps = ['embeddings', input === 'shares' ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
+    const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
     const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
     const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic
     return { train: preparation.fitTransform(train), test: preparation.transform(test), seconds: (performance.now() - started) / 1000 }

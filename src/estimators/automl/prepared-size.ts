@@ -30,7 +30,10 @@ export function preparedSize(data: Dataset, embedded: Embedded | undefined): Pre
     const [codes, scaled, sparse] = all.map((rows) => ({ ...rowSize(rows), characters }))
     // A kernel does best if each column of categories counts as about five numbers.
     const variance = totalVariance(all[1]) + 4.5 * (all[0].declared ?? []).filter((type) => type === 'categorical').length
-    return { derived: { width: codes.width, variance }, sizes: { 'codes and gaps': codes, codes, scaled, shares: scaled, sparse } }
+    return {
+      derived: { width: codes.width, variance },
+      sizes: { 'codes and gaps': codes, codes, scaled, shares: scaled, sparse, 'sparse shares': sparse },
+    }
   } catch (error) {
     // The sample may lack the few values of a column.
     if (error instanceof DataError) return {}

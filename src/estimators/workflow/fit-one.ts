@@ -1,3 +1,4 @@
+import { resumesLegacyPreparation } from '../../run/launch/same-rows.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
@@ -25,7 +26,8 @@ export async function fitOne(
   const how = { ...others, workers }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
-  const preparation = embedded ? preparationFor(estimator, train, { embedded }) : 'auto'
+  const preparation =
+    embedded || resumesLegacyPreparation(how.resume) ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })
