@@ -114,12 +114,18 @@ export function alignRows(who: string, sets: readonly TableRows[], known?: reado
 }
 
 /** Converts a stored value to the form that the user wrote. */
-export function shownValue({ words, date }: ColumnInfo, value: number): ShownValue {
+export function shownValue({ words, date }: ColumnInfo, value: number, dtype: Table['dtype']): ShownValue {
   if (Number.isNaN(value)) return null
   if (words) return words[value]
-  if (date) return textOfDays(value, date === 'time')
+  if (date) return textOfDays(dtype === 'float32' ? roundestTime(value) : value, date === 'time')
   if (Number.isInteger(value) || Math.fround(value) !== value) return value
   // The number 0.1 is stored as the float32 0.10000000149.
   const short = Number(value.toPrecision(7))
   return Math.fround(short) === value ? short : value
+}
+
+/** float32 stores a date only to about three minutes. This is the roundest time that is stored as `days`. */
+function roundestTime(days: number): number {
+  const times = [24, 96, 288, 1440, 86_400, 86_400_000].map((perDay) => Math.round(days * perDay) / perDay)
+  return times.find((time) => Math.fround(time) === days) ?? days
 }

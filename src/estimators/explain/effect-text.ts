@@ -18,7 +18,8 @@ export const label = (text: ClassName): string => shortened(shownText(String(tex
 /** A value of the table, in at most 40 characters. */
 export function valueText(value: ShownValue): string {
   if (value === null) return 'missing'
-  return typeof value === 'string' || Number.isInteger(value) ? label(value) : String(Number(value.toPrecision(5)))
+  if (typeof value === 'string') return label(value.replace(/^([\d-]{10})T(\d\d:\d\d)(?::00|(:\d\d))\.000Z$/, '$1 $2$3'))
+  return Number.isInteger(value) ? label(value) : String(Number(value.toPrecision(5)))
 }
 
 /** The name of the explained number, such as `probability of yes`. */

@@ -135,7 +135,7 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
   }
 
   const { columns } = tableOf(aligned)
-  const { values } = aligned.features
+  const [{ values }, { dtype }] = [aligned.features, tableOf(given)]
   const sizes = meanSizes(results, columns.length)
   return {
     method,
@@ -150,7 +150,7 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
         base: results[at + 1],
         contributions: columns.map((column, j) => ({
           column: column.name,
-          value: shownValue(column, values[row * columns.length + j]),
+          value: shownValue(column, values[row * columns.length + j], dtype),
           contribution: results[at + headLength + j],
         })),
         ...(method === 'ig' && { gap: results[at + 2] }),

@@ -4,7 +4,6 @@
  * reported, and divided among the columns in proportion to the size of their contributions.
  * @see Sundararajan, Taly, Yan, Axiomatic attribution for deep networks, ICML 2017
  */
-import { widthOf } from '../../data/sparse.ts'
 import { rowRange, sampleRows } from './aligned-rows.ts'
 import { columnMeans, type Explainer, type Setting, type Suited } from './explainer.ts'
 import { inputsOf, type ModelInputs } from './model-inputs.ts'
@@ -32,7 +31,7 @@ export function integratedGradients(setting: Setting): Suited | undefined {
 async function explainerOf(network: Differentiable, inputs: ModelInputs, setting: Setting): Promise<Explainer> {
   const { outputs, background, maxEvaluations } = setting
   const points = Math.max(fewestPoints, Math.min(mostPoints, Math.floor(maxEvaluations / background.rows)))
-  const [width, columns, K] = [inputs.origins.length, widthOf(background), outputWidth(outputs)]
+  const [width, columns, K] = [inputs.origins.length, inputs.numOrigins, outputWidth(outputs)]
   const z = inputs.of(background)
   const bases = columnMeans(await network.outputsOf(background), K)
   const total = background.rows * points
@@ -75,7 +74,7 @@ async function explainerOf(network: Differentiable, inputs: ModelInputs, setting
           prediction,
           base,
           gap,
-          contributions: found.map((part) => part + gap * (size > 0 ? Math.abs(part) / size : 1 / columns)),
+          contributions: inputs.byColumn(found.map((part) => part + gap * (size > 0 ? Math.abs(part) / size : 1 / columns))),
         })
       }
       return splits

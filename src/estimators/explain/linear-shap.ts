@@ -1,5 +1,4 @@
 /** Exact Shapley values of a linear model: input j contributes w_j · (x_j − the mean of x_j in the background). */
-import { widthOf } from '../../data/sparse.ts'
 import { LinearClassifier, LinearRegressor } from '../linear/linear-model.ts'
 import { columnMeans, type Explainer, type Setting, type Suited } from './explainer.ts'
 import { inputsOf } from './model-inputs.ts'
@@ -12,7 +11,7 @@ export function linearShap({ model, outputs, background }: Setting): Suited | un
   if (!(last instanceof LinearRegressor || last instanceof LinearClassifier)) return undefined
   const inputs = inputsOf(model, background)
   if (!inputs) return undefined
-  const [width, columns, K] = [inputs.origins.length, widthOf(background), outputWidth(outputs)]
+  const [width, columns, K] = [inputs.origins.length, inputs.numOrigins, outputWidth(outputs)]
   const open = (): Explainer => {
     const means = columnMeans(inputs.of(background), width)
     const bases = columnMeans(rawScores(model, background), K)
@@ -26,7 +25,7 @@ export function linearShap({ model, outputs, background }: Setting): Suited | un
           const contributions = new Float64Array(columns)
           for (let j = 0; j < width; j++)
             contributions[inputs.origins[j]] += sign * coefficients[first + j] * (x[row * width + j] - means[j])
-          return { prediction: scores[row * K + label], base: bases[label], contributions }
+          return { prediction: scores[row * K + label], base: bases[label], contributions: inputs.byColumn(contributions) }
         })
       },
     }

@@ -19,10 +19,13 @@ import { Transformer } from '../../data/preprocessing/transformer.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type Explainable, estimatorOf } from './model-outputs.ts'
 
-/** The inputs of the last step of a model, each of which depends on one column of the table only. */
+/** The inputs of the last step of a model. Each has one origin: a column of the table, or the time between two date columns. */
 export interface ModelInputs {
-  /** The position of the column from which each input is computed. */
+  /** The origin of each input. The pairs of dates are numbered after the columns. */
   readonly origins: Int32Array
+  readonly numOrigins: number
+  /** Converts the contributions of the origins to those of the columns. Each date gets half of the contribution of its pair. */
+  byColumn(contributions: Float64Array): Float64Array
   /** Computes the inputs of aligned rows, `[rows, inputs]`. */
   of(rows: Dataset): Float64Array
 }
@@ -58,16 +61,19 @@ export function tableRowsFor(who: string, name: string, model: Explainable, rows
 
 /** @param like - Aligned rows @returns undefined if a step mixes columns, as PCA does */
 export function inputsOf(model: Explainable, like: Dataset): ModelInputs | undefined {
-  let origins = upTo(widthOf(like))
+  const width = widthOf(like)
+  const pairs: number[][] = []
+  let origins = upTo(width)
   let names = like.featureNames && tableOf(like).columns.map(({ name }) => name)
   for (const step of stepsBefore(model)) {
     if (!(step instanceof Transformer)) return undefined
     const { fitted } = step
     const places = fitted.isNamed && names ? new Map(names.map((name, at) => [name, at])) : undefined
     const before = origins
-    const sources = sourceColumns(fitted)
+    const own = fitted.columns.map(({ name }, at) => before[places ? places.get(name)! : at])
+    const sources = originsAfter(fitted, own, (pair) => width + pairs.push(pair) - 1)
     if (!sources) return undefined
-    origins = sources.map((at) => before[places ? places.get(fitted.columns[at].name)! : at])
+    origins = sources
     names = [...step.getFeatureNamesOut()]
   }
   const of = (rows: Dataset): Float64Array => {
@@ -77,17 +83,28 @@ export function inputsOf(model: Explainable, like: Dataset): ModelInputs | undef
       values.set(block.values, block.first * origins.length)
     return values
   }
-  return { origins: Int32Array.from(origins), of }
+  const byColumn = (contributions: Float64Array): Float64Array => {
+    for (const [at, pair] of pairs.entries()) for (const column of pair) contributions[column] += contributions[width + at] / 2
+    return contributions.subarray(0, width)
+  }
+  return { origins: Int32Array.from(origins), numOrigins: width + pairs.length, byColumn, of }
 }
 
-/** For each output column of a transformer, the position of its input column. Undefined if a step mixes columns. */
-function sourceColumns({ columns, parts }: Fitted): number[] | undefined {
+/** The origins of the output columns of a transformer, from those of its input columns. Undefined if a step mixes columns. */
+function originsAfter({ columns, parts }: Fitted, origins: readonly number[], addPair: (pair: number[]) => number): number[] | undefined {
   const values = new Float64Array(0)
   const sources: number[][] = []
   for (const part of parts) {
-    let current = part.columns.map((source): { source: number; column: Column } => ({ source, column: { ...columns[source], values } }))
+    let current = part.columns.map((at): { source: number; column: Column } => ({
+      source: origins[at],
+      column: { ...columns[at], values },
+    }))
     for (const { rule, facts, options } of part.steps) {
       const before = current
+      if (rule.kind === 'DateDifference') {
+        current = [{ source: addPair(before.map(({ source }) => source)), column: { name: part.name, values } }]
+        continue
+      }
       const next = isRowRule(rule)
         ? (facts![0] as RowFact).kept?.map((at) => before[at])
         : before.flatMap(({ source, column }, at) => rule.apply(column, facts![at], options).map((made) => ({ source, column: made })))

@@ -92,7 +92,7 @@ export async function partialDependence(
   let end = 0
   return places.flatMap((place) => {
     const column = table.columns[place]
-    const values = gridOf(table, place, grid).map((value) => shownValue(column, value))
+    const values = gridOf(table, place, grid).map((value) => shownValue(column, value, table.dtype))
     const first = end
     end += values.length * K
     return (chosen === undefined ? [...outputs.classes.keys()] : [chosen]).map((label) => ({

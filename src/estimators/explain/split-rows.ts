@@ -9,10 +9,16 @@ import type { Setting, Suited } from './explainer.ts'
 import { integratedGradients } from './integrated-gradients.ts'
 import { linearShap } from './linear-shap.ts'
 import { sampledShapley } from './sampled-shapley.ts'
+import { throughTemperature } from './through-temperature.ts'
 import { treeShap } from './tree-shap.ts'
 
 /** The methods, from the most to the least preferred. */
-const methods = { treeshap: treeShap, linear: linearShap, ig: integratedGradients, shapley: sampledShapley } as const
+const methods = {
+  treeshap: (setting: Setting) => throughTemperature(treeShap, setting),
+  linear: (setting: Setting) => throughTemperature(linearShap, setting),
+  ig: integratedGradients,
+  shapley: sampledShapley,
+} as const
 
 /** Exact TreeSHAP, the exact values of a linear model, integrated gradients, or sampled Shapley values. */
 export type Method = keyof typeof methods
@@ -22,7 +28,8 @@ export const methodNames = Object.keys(methods) as Method[]
 /** @throws {ConfigError} if the requested method does not suit the model */
 export function chooseMethod(setting: Setting, requested: Method | 'auto'): Suited & { readonly method: Method } {
   for (const method of requested === 'auto' ? methodNames : [requested]) {
-    const suited = methods[method](setting)
+    // By default, a calibrated linear model is explained in probabilities, as released programs expect.
+    const suited = (requested === 'auto' && method === 'linear' ? linearShap : methods[method])(setting)
     if (suited) return { ...suited, method }
   }
   const expected = methodNames.filter((method) => methods[method](setting)).join(' or ')

@@ -6,7 +6,6 @@
  * Background rows with the same A and B go down a tree together, as a set of 128 bits.
  * @see Lundberg et al., From local explanations to global understanding with explainable AI for trees, Nature Machine Intelligence 2, 2020
  */
-import { widthOf } from '../../data/sparse.ts'
 import { isInSet, ofCategories, type Tree } from '../../systems/trees/parts/tree.ts'
 import { columnMeans, type Explainer, type Setting, type Suited } from './explainer.ts'
 import { inputsOf, type ModelInputs } from './model-inputs.ts'
@@ -28,7 +27,7 @@ export function treeShap(setting: Setting): Suited | undefined {
 }
 
 function explainerOf(sum: TreeSum, inputs: ModelInputs, { background, outputs }: Setting): Explainer {
-  const [width, columns, K] = [inputs.origins.length, widthOf(background), outputWidth(outputs)]
+  const [width, columns, K] = [inputs.origins.length, inputs.numOrigins, outputWidth(outputs)]
   const z = inputs.of(background)
   const bases = columnMeans(sum.outputsOf(z, width), K)
   const walks = Array.from(
@@ -52,7 +51,7 @@ function explainerOf(sum: TreeSum, inputs: ModelInputs, { background, outputs }:
       return Array.from(classes, (label, row) => ({
         prediction: predictions[row * K + label],
         base: bases[label],
-        contributions: all.subarray(row * columns, (row + 1) * columns),
+        contributions: inputs.byColumn(all.subarray(row * columns, (row + 1) * columns)),
       }))
     },
   }

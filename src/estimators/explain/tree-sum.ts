@@ -1,5 +1,4 @@
 /** Describes each kind of tree model as a constant plus a weighted sum of leaves, which is the form that TreeSHAP needs. */
-import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
 import { AdaBoostClassifier } from '../trees/ada-boost.ts'
 import { BoostedClassifier, BoostedRegressor } from '../trees/boosted.ts'
 import { ForestClassifier, ForestRegressor } from '../trees/forest.ts'
@@ -24,7 +23,6 @@ export interface TreeSum {
 
 /** @returns undefined for other models, and for those that take the median of their trees */
 export function treeSumOf(model: object): TreeSum | undefined {
-  if (model instanceof CalibratedClassifierCV) return temperedSumOf(model)
   if (model instanceof ForestClassifier || model instanceof ForestRegressor) {
     const forest = model['model']
     const { trees } = forest
@@ -50,21 +48,6 @@ export function treeSumOf(model: object): TreeSum | undefined {
     weightOf: (t) => committee.votes[t] / all,
     leavesOf: (t) => leafShares(trees[t]),
     outputsOf: (x, width) => committeeShares(committee, x, width),
-  }
-}
-
-/** A temperature only scales the scores of boosting, so they stay a sum of trees. A search calibrates its model in this way. */
-function temperedSumOf(model: CalibratedClassifierCV): TreeSum | undefined {
-  const { members, facts } = model['model']
-  const [[member], [temperature]] = [members, facts.calibrations]
-  if (members.length > 1 || typeof temperature !== 'number' || !(member instanceof BoostedClassifier)) return undefined
-  const sum = treeSumOf(member)!
-  // Two classes get the logits −s and s, whose difference is 2s.
-  const factor = (model.classes_.length === 2 ? 2 : 1) / temperature
-  return {
-    ...sum,
-    weightOf: (t, label) => factor * sum.weightOf(t, label),
-    outputsOf: (x, width) => sum.outputsOf(x, width).map((score) => factor * score),
   }
 }
 

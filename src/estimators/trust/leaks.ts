@@ -104,6 +104,11 @@ function judgeColumn({ values, words }: SampledColumn, errors: Errors): { error:
   return { error, areGroups: words !== undefined || total(fromNeighbours) > 0.25 * total((at) => errors.alone(groups[at][0])) }
 }
 
+/** A text that only some rows have, such as the reason for a cancellation, can give the target away although no value repeats. */
+function judgeGaps(column: SampledColumn, errors: Errors): ReturnType<typeof judgeColumn> {
+  return column.words && judgeColumn({ ...column, values: column.values.map((code) => Number(Number.isNaN(code))) }, errors)
+}
+
 /** Warns about the columns that give the target away. @param target - The targets of the sampled rows */
 export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], target: ArrayLike<number>): Warning[] {
   if (target.length < fewest.rows || columns.length < 2) return []
@@ -111,7 +116,7 @@ export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], t
   const errors = classes ? classErrors(target, classes.length) : valueErrors(target)
   const found = columns.flatMap((column) => {
     // A smooth series is predicted well by its time. The warning about the order of the rows covers that case.
-    const judged = timeDirection(column) === 0 ? judgeColumn(column, errors) : undefined
+    const judged = timeDirection(column) === 0 ? (judgeColumn(column, errors) ?? judgeGaps(column, errors)) : undefined
     return judged ? [{ ...column, ...judged }] : []
   })
   const worst = found.sort((a, b) => a.error - b.error).slice(0, mostWarnings)

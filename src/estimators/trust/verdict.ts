@@ -9,7 +9,7 @@ const headlines = {
   better: 'The model is clearly better than the baseline.',
   'slightly-better': 'The model is only slightly better than the baseline.',
   'ranks-better': 'The model ranks the rows better than chance, but it is not clearly right more often than the baseline.',
-  'no-better': 'The model is no better than the baseline, given the noise.',
+  'no-better': 'The model is no better than the baseline, as far as these rows can show.',
   worse: 'The model is worse than the baseline.',
   untested: 'It is not known how good the model is.',
 } as const
