@@ -2,7 +2,19 @@
 import { DecisionTreeClassifier, GaussianNB, LogisticRegression } from '../../dist/index.js'
 import type { OptionCase, Options } from './option-contract.ts'
 
-export type Input = 'classes' | 'values' | 'nothing' | 'fewLabels' | 'ratings' | 'baskets' | 'gaps' | 'words' | 'texts' | 'wide' | 'shops'
+export type Input =
+  | 'classes'
+  | 'values'
+  | 'nothing'
+  | 'fewLabels'
+  | 'ratings'
+  | 'baskets'
+  | 'gaps'
+  | 'words'
+  | 'texts'
+  | 'names'
+  | 'wide'
+  | 'shops'
 
 export interface Entry {
   readonly input: Input
@@ -117,7 +129,17 @@ const graph = { kernel: 'knn', gamma: 1, nNeighbors: given({ kernel: 'knn' }, 3)
 const means = { k: 2, nClusters: 2, init: centres(8), maxIter: 1, seed: 2 }
 const factors = { factors: 2, regularization: 1, maxIter: 1, seed: 2 }
 const randomised = { svdSolver: 'randomized', nComponents: 2 }
-const terms = { ngramRange: [1, 2], minDf: 2, maxDf: 0.5, maxFeatures: 2, stopWords: 'english', lowercase: false, binary: true }
+const crossFitted = { targetType: 'continuous', cv: 2, shuffle: false, seed: 2 }
+const terms = {
+  analyzer: 'charWb',
+  ngramRange: [1, 2],
+  minDf: 2,
+  maxDf: 0.5,
+  maxFeatures: 2,
+  stopWords: 'english',
+  lowercase: false,
+  binary: true,
+}
 
 export const entries: Readonly<Record<string, Entry>> = {
   ALS: entry('ratings', { ...factors, implicit: true, confidence: given({ implicit: true }, 9) }),
@@ -219,6 +241,9 @@ export const entries: Readonly<Record<string, Entry>> = {
     ],
     unknownValue: 9,
     encodedMissingValue: 8,
+    minFrequency: 3,
+    maxCategories: 2,
+    handleUnknown: given({ minFrequency: 2 }, 'infrequentIfExist'),
   }),
   PCA: entry(
     'wide',
@@ -254,6 +279,8 @@ export const entries: Readonly<Record<string, Entry>> = {
   ),
   SimpleImputer: entry('gaps', { strategy: 'mostFrequent', fillValue: given({ strategy: 'constant' }, 9) }),
   StandardScaler: entry('nothing', { withMean: false, withStd: false }),
+  StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1 }),
+  TargetEncoder: entry('names', { ...crossFitted, smooth: 9 }),
   TfidfVectorizer: entry('texts', { ...terms, sublinearTf: true, norm: 'l1', useIdf: false, smoothIdf: false }),
   TruncatedSVD: entry('wide', { nComponents: 1, algorithm: 'arpack', nIter: 1, nOversamples: 1, seed: 2 }),
 }

@@ -1,7 +1,7 @@
 /** Each option of each estimator and transformer changes the result, or is rejected. So do the options of `fit` and `score`. */
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { type Dataset, OneHotEncoder, TuttiError } from '../../dist/index.js'
+import { type Dataset, OneHotEncoder, TargetEncoder, TuttiError } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { type Model, modelNames, modelOf } from '../estimators/exported-models.ts'
 import { withWarnings } from '../estimators/with-warnings.ts'
@@ -34,6 +34,7 @@ const inputs: Record<Input, { x: unknown[]; y?: unknown[]; fresh?: unknown[] }> 
     x: ['a', 'a', 'a', 'b', 'b', 'c', null].map((job, row) => ({ job, floor: row % 2 })),
     fresh: ['a', 'b', 'c', 'new', null].map((job) => ({ job, floor: 1 })),
   },
+  names: { x: Array.from({ length: 40 }, (_, row) => `shop ${row % 7}`), y: Array.from({ length: 40 }, (_, row) => row % 3) },
   texts: { x: ['The cat saw the cat', 'the dog ran', 'a Dog saw the bird'] },
 }
 
@@ -59,6 +60,7 @@ async function answersOf(name: string, options: Options, how?: Options): Promise
     } catch (error) {
       if (!(error instanceof TuttiError)) throw error
     }
+  if (model instanceof TargetEncoder) answers.push(model.fitTransform(x as string[], inputs.names.y as number[]).features.values)
   return answers
 }
 

@@ -5,6 +5,7 @@
 import { DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { warn } from '../metrics/warn.ts'
 import { consecutiveFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
 import { drawnOrder } from '../rows/order.ts'
 import type { GivenTarget } from './fit-target.ts'
@@ -21,6 +22,8 @@ export interface CrossFitOptions {
   readonly shuffle?: boolean
   /** Seed of the random numbers (default: 1). */
   readonly seed?: number
+  /** The name of `seed` in scikit-learn. */
+  readonly randomState?: number
 }
 
 export const integerIn = (least: number, most: number): Kind => ({
@@ -34,6 +37,7 @@ export const crossFitOptions = {
   cv: integerIn(2, 100),
   shuffle: kinds.flag,
   seed: kinds.wholeNumber,
+  randomState: kinds.wholeNumber,
 } as const
 
 /** The learned state of one column. `training` has a function for each output column, which gives the value of a training row. */
@@ -63,10 +67,12 @@ export interface FoldedTarget {
 
 /** The stream of `KFold`, so that the same seed gives the same folds. */
 const foldStream = 13
+/** More distinct integers than this are probably counts or prices. */
+const manyClasses = 20
 
 /** @throws {DataError} if the target is missing, or does not suit `targetType` */
 export function foldedTarget(who: string, given: GivenTarget, options: CrossFitOptions): FoldedTarget {
-  const { targetType = 'auto', cv: numFolds = 5, shuffle = true, seed = 1 } = options
+  const { targetType = 'auto', cv: numFolds = 5, shuffle = true, seed = options.randomState ?? 1 } = options
   const refuse = (expected: string, got: string | number): DataError =>
     new DataError(faultText(`${who}: the target cannot be used`, expected, got, 'check the target and targetType'))
   const all = given.read(who)
@@ -79,6 +85,8 @@ export function foldedTarget(who: string, given: GivenTarget, options: CrossFitO
   const byClass = rowsBy(hasClasses ? labels : [])
   const classes = [...byClass.keys()].sort((a, b) => (a < b ? -1 : 1))
   if (targetType === 'binary' && classes.length > 2) throw refuse('2 classes', classes.length)
+  if (targetType === 'auto' && given.hasClasses === undefined && typeof classes[0] === 'number' && classes.length > manyClasses)
+    warn(`${who}: the integers of the target count as ${classes.length} classes (set targetType to 'continuous' or 'multiclass')`)
 
   const inOrder = (numbers: Int32Array, j: number): Int32Array => (shuffle ? drawnOrder(seed, foldStream, j, numbers) : numbers)
   const ofLabelled = hasClasses

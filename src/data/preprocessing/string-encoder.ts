@@ -68,7 +68,7 @@ function distinctTexts(column: Column): { readonly texts: readonly string[]; rea
 }
 
 function fitColumn(column: Column, target: FoldedTarget | undefined, options: StringEncoderOptions): CrossFitted<Projection> {
-  const { analyzer: chosen = 'auto', nComponents = target ? 8 : 30, maxScores = 16, seed = 1 } = options
+  const { analyzer: chosen = 'auto', nComponents = target ? 8 : 30, maxScores = 16, seed = options.randomState ?? 1 } = options
   const { texts, places } = distinctTexts(column)
   const areLong = texts.reduce((sum, { length }) => sum + length, 0) > longText * texts.length
   const analyzer = chosen === 'auto' ? (areLong ? 'word' : 'char') : chosen

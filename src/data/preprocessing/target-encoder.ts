@@ -2,6 +2,7 @@ import { DataError } from '../../base/errors.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { upTo } from '../../base/up-to.ts'
+import { warn } from '../metrics/warn.ts'
 import { type CrossFitOptions, crossFitOptions, endingsOf, type FoldedTarget, foldedTarget } from './cross-fitting.ts'
 import { type Moments, momentsOf, outputOf, type TargetRule } from './cross-fitting.ts'
 import { type Categories, type Category, encoding, lowerPlaces } from './one-hot-encoder.ts'
@@ -89,6 +90,8 @@ const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (valu
 export class TargetEncoder extends Transformer {
   constructor(options: TargetEncoderOptions = {}) {
     super([{ rule: targetEncoding, options }], { smooth, ...crossFitOptions })
+    if (options.shuffle === false && typeof (options.seed ?? options.randomState) === 'number')
+      warn('TargetEncoder: seed has no effect without shuffle (pass shuffle: true)')
   }
 
   /** The categories of each column. `null` is the category of missing values. */

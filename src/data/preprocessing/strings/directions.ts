@@ -4,9 +4,11 @@
  */
 import { permutation, rng } from '../../../base/rng.ts'
 import { type FoldedTarget, momentsOf } from '../cross-fitting.ts'
-import { type Grams, project, projectAll } from './grams.ts'
+import { type Grams, project } from './grams.ts'
 
-const [ridgePasses, powerIterations] = [4, 3]
+const [ridgePasses, powerIterations] = [3, 2]
+/** The singular vectors are learned from at most this many texts. */
+const mostSampled = 4096
 /** The penalty of the ridge model, for texts whose mean squared length is 1. */
 const penalty = 1
 
@@ -65,20 +67,23 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
 /** Approximates the first singular vectors by power iteration. Vectors beyond the rank of the texts are zero. */
 export function singularWeights(rows: Grams, rarity: Float64Array, count: number, seed: number): Float64Array[] {
   const random = rng(seed, 1)
+  const sample = permutation(seed, 3, rows.scales.length).slice(0, mostSampled).sort()
   const found: Float64Array[] = []
   return Array.from({ length: count }, () => {
     const weights = new Float64Array(rarity.length)
-    let vector: Float64Array = rows.scales.map(() => random.uniform() - 0.5)
+    const vector = new Float64Array(sample.length).map(() => random.uniform() - 0.5)
     for (let iteration = 0; ; iteration++) {
       orthonormalise(vector, found)
       weights.fill(0)
-      for (let text = 0; text < vector.length; text++) addText(rows, text, vector[text], rarity, weights)
+      for (let at = 0; at < sample.length; at++) addText(rows, sample[at], vector[at], rarity, weights)
       if (iteration === powerIterations) break
-      vector = projectAll(rows, weights)
+      for (let at = 0; at < sample.length; at++) vector[at] = project(rows, sample[at], weights)
     }
     found.push(vector)
-    const length = Math.sqrt(dot(vector, projectAll(rows, weights))) || 1
-    return weights.map((weight) => weight / length)
+    let squares = 0
+    for (let at = 1; at < weights.length; at++) squares += weights[at] ** 2 / rarity[at]
+    for (let at = 1, length = Math.sqrt(squares) || 1; at < weights.length; at++) weights[at] /= length
+    return weights
   })
 }
 

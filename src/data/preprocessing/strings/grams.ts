@@ -20,6 +20,7 @@ export type Analyzer = keyof typeof analyzers
 export const tokenIds = { padding: 0, start: 1, end: 2, unknown: 3, first: 4 } as const
 
 export const numHashes = 2 ** 19
+const mostKept = 2 ** 16 - 1
 export const hashFactor = 324_029
 
 /** Text `i` has the n-grams from `starts[i]` to `starts[i + 1]`. Its scale is 1 / √tokens, so that long texts do not dominate. */
@@ -67,7 +68,7 @@ export function commonHashes({ starts, grams }: Grams): { readonly hashes: numbe
       if (seenUntil[hash] < next && counts[hash]++ === 0) found.push(hash)
       seenUntil[hash] = next
     }
-  const kept = found.sort((a, b) => counts[b] - counts[a]).slice(0, 2 ** 16 - 1)
+  const kept = found.length > mostKept ? found.sort((a, b) => counts[b] - counts[a]).slice(0, mostKept) : found
   return { hashes: [-1, ...kept], counts: [0, ...kept.map((hash) => counts[hash])] }
 }
 

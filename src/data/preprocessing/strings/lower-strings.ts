@@ -38,7 +38,9 @@ export function lowerStrings(onnx: OnnxBuilder, x: string, column: ColumnInfo, f
   const places = emit('LabelEncoder', [emit('Concat', grams, { axis: 1 })], byPlace, 'ai.onnx.ml')
   const sums = emit('ReduceSum', [emit('Gather', [weights, places]), integers(1)], { keepdims: 0 })
 
-  const isEmpty = emit('Equal', [lookUp(x, new Map(emptyTexts(column).map((text) => [text, 1])), 0), integers(1)])
+  const isMissing = emit('Equal', [lookUp(x, new Map(emptyTexts(column).map((text) => [text, 1])), 0), integers(1)])
+  // If no text of a batch has a token, the Tokenizer also leaves out the start and the end.
+  const isEmpty = emit('Or', [isMissing, emit('Equal', [length, onnx.constant([0], [1], 'float32')])])
   const ofEmpty = encodeTexts([''], fact).map(([value]) => value)
   return emit('Where', [isEmpty, onnx.constant(ofEmpty, [1, outputs.length], 'float32'), emit('Div', [sums, emit('Sqrt', [length])])])
 }

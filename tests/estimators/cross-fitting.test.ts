@@ -1,0 +1,39 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { ColumnTransformer, crossValScore, data, Pipeline, Ridge, StandardScaler, StringEncoder, TargetEncoder } from '../../dist/index.js'
+import { u } from '../../src/base/rng.ts'
+import { slow } from '../slow.ts'
+
+/** The shop decides the sales. Each guest has one row, so an encoding that leaks would copy the target. */
+const rows = Array.from({ length: 3000 }, (_, row) => ({ shop: `shop ${row % 30}`, guest: `guest ${Math.floor(1e9 * u(1, 1, row, 0))}` }))
+const sales = rows.map((_, row) => (row % 30) + Math.floor(5 * u(1, 2, row, 0)))
+const columns = new ColumnTransformer([
+  ['means', [new TargetEncoder(), new StandardScaler()], 'words'],
+  ['parts', [new StringEncoder({ nComponents: 1 }), new StandardScaler()], ['guest']],
+])
+const pipeline = new Pipeline([columns, new Ridge()])
+
+it('a pipeline cross-fits, and its regressor makes integers continuous', async () => {
+  const model = await pipeline.clone().fit(rows.slice(0, 300), sales.slice(0, 300))
+  expect(model.transform(rows.slice(0, 1)).featureNames).toEqual(['shop', 'guest', 'guest_score', 'guest_svd0'])
+  expect(model.score(rows.slice(300, 400), sales.slice(300, 400))).toBeGreaterThan(0.95)
+})
+
+it('workers get cross-fitted rows from the disk, and cross-fit in their folds', slow, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    rmSync(folder, { recursive: true })
+  })
+  const path = join(folder, 'sales.csv')
+  writeFileSync(path, ['shop,guest,sales', ...rows.map(({ shop, guest }, row) => `${shop},${guest},${sales[row]}.5`)].join('\n'))
+  const read = () => data.readCsv(path, { target: 'sales', categorical: ['shop', 'guest'] })
+  const how = { workers: 2, fabric: 'threads' } as const
+  const expected = await pipeline.clone().fit(await read())
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  const model = await pipeline.clone().fit(await read(), how)
+  expect([...model.estimator_.coef_]).toEqual([...expected.estimator_.coef_].map((value) => expect.closeTo(value, 3)))
+  expect(Math.min(...(await crossValScore(pipeline, await read(), { cv: 2, ...how })))).toBeGreaterThan(0.95)
+})
