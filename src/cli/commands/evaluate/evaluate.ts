@@ -21,7 +21,7 @@ export const addEvaluate: AddCommand = (program, context) => {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  tutti evaluate runs/my-run march.csv\n  tutti evaluate model.onnx march.csv --target stays --out march.html',
+      '\nExamples:\n  tutti evaluate runs/my-run people.csv\n  tutti evaluate runs/my-run people.csv --target income --out scores.html',
     )
     // This module is imported late, so that `--help` is fast.
     .action(async (from: string, file: string, flags: EvaluateFlags) =>
