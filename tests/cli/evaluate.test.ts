@@ -21,7 +21,7 @@ async function json(...args: string[]): Promise<Record<string, unknown>> {
   return JSON.parse(stdout) as Record<string, unknown>
 }
 
-const fit = (out: string, estimator: string, ...args: string[]) => json('fit', ...args, '--estimator', estimator, '--out', at(out))
+const fitTo = (out: string, estimator: string, ...args: string[]) => json('fit', ...args, '--estimator', estimator, '--out', at(out))
 const evaluate = (...args: string[]) => json('evaluate', '--out', at('scores'), ...args)
 const rows = (line: (size: number, row: number) => string): string[] => Array.from({ length: 200 }, (_, row) => line((row * 7) % 20, row))
 const like = (pattern: RegExp) => expect.stringMatching(pattern) as string
@@ -31,7 +31,7 @@ describe('a classifier', () => {
   const table = file('sizes.csv', 'id,big,size,note', ...rows((size, row) => `r${row},${size > 11},${size},a`))
   let fitted: object
   beforeAll(async () => {
-    fitted = await fit('tree', 'decision-tree', table, '--target', 'big', '--ignore', 'note')
+    fitted = await fitTo('tree', 'decision-tree', table, '--target', 'big', '--ignore', 'note')
   })
 
   it('gets a verdict, drivers and a list of its columns', () => {
@@ -70,7 +70,7 @@ describe('a classifier', () => {
 })
 
 it('scores a regressor on files of several forms', slow, async () => {
-  await fit('line', 'linear-regression', file('line.csv', 'x,y', ...rows((x) => `${x},${x / 2}`)), '--save', at('line.onnx'))
+  await fitTo('line', 'linear-regression', file('line.csv', 'x,y', ...rows((x) => `${x},${x / 2}`)), '--save', at('line.onnx'))
   const files = [
     file('plain.csv', '2,1.5', '4,2', '5,', '6,2'),
     file('commas.csv', 'y;x', '1,5;2', '2;4', ';5', '2;6'),
@@ -83,7 +83,15 @@ it('scores a regressor on files of several forms', slow, async () => {
 it('weights the held-out scores of a fit', slow, async () => {
   // Of the last 40 rows, the 10 with the weight 7 have the wrong class.
   const lines = rows((size, row) => `${size},${row < 190 ? 1 : 7},${size > 11 === row < 190}`)
-  const found = await fit('weighted', 'decision-tree', file('weighted.csv', 'size,w,big', ...lines), '--weight', 'w', '--split', 'last:20%')
+  const found = await fitTo(
+    'weighted',
+    'decision-tree',
+    file('weighted.csv', 'size,w,big', ...lines),
+    '--weight',
+    'w',
+    '--split',
+    'last:20%',
+  )
   expect(found).toMatchObject({ accuracy: near(0.3), weight: 'w', importances: [{ column: 'size' }] })
 })
 
@@ -94,4 +102,10 @@ it.each(['searched', 'searched/model.onnx', 'stream', 'network'])('agrees with t
   const lines = (await tutti('predict', model, table, '--keep', 'stays')).stdout.trim().split('\n')
   const accuracy = near(lines.filter((line) => /^(\w+),\1\b/.test(line)).length / 200)
   expect(await evaluate(model, table)).toMatchObject({ target: 'stays', rows: 200, accuracy })
+})
+
+it('names the weekday on which a date raises the target', slow, async () => {
+  const lines = rows((_, row) => `${new Date(Date.UTC(2024, 0, 1 + row)).toISOString().slice(0, 10)},${row % 7 === 5 ? 9.5 : 1.5}`)
+  const { drivers } = await fitTo('days', 'decision-tree', file('days.csv', 'day,sold', ...lines))
+  expect(drivers).toEqual([{ column: 'day', effect: like(/to 9.50 for Saturdays/) }])
 })

@@ -26,6 +26,16 @@ describe('leaks', () => {
     ['a renamed class with 0.5 % errors', (row) => ({ x: flipped(row, 0.005) ? 'a' : 'b', y: classOf(row) }), 'leak'],
     ['a number whose threshold is the class', (row) => ({ x: noise(row), y: classOf(row) }), 'leak'],
     ['a value that is missing for one class', (row) => ({ x: classOf(row) === 'no' ? null : noise(row, 2), y: classOf(row) }), 'leak'],
+    [
+      'a text that only one class has',
+      (row) => ({ x: classOf(row) === 'no' ? null : `left us after call ${row}`, y: classOf(row) }),
+      'leak',
+    ],
+    [
+      'the time since another date',
+      (row) => ({ from: day((row * 37) % 500), x: day(((row * 37) % 500) + (row % 31)), y: row % 31 }),
+      'leak',
+    ],
     ['the logarithm of the value', (row) => ({ x: noise(row) + 0.02 * noise(row, 1), y: Math.exp(12 * noise(row)) }), 'leak'],
     ['the value in 12 categories', (row) => ({ x: `band ${Math.floor(12 * noise(row))}`, y: noise(row) }), 'leak'],
     ['names of groups with one class', (row) => ({ x: `c${row % 60}`, y: classOf(row % 60) }), 'groups'],
@@ -113,4 +123,10 @@ describe('new rows', () => {
     )
     expect(check.warnings()[0]?.message).toContain('in 25 % of the rows, with values such as 900')
   })
+})
+
+it('expects new rows to have new texts', () => {
+  const texts = (first: number) => table((row) => ({ x: `a new comment ${first + row}`, y: classOf(row) }), 25)
+  expect(profileOf(texts(0)).columns.map(({ name }) => name)).toEqual(['other'])
+  expect(driftWarnings(profileOf(texts(0)), texts(100))).toEqual([])
 })

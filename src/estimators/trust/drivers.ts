@@ -1,9 +1,11 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
+import { calendarCurve } from '../explain/calendar-curve.ts'
 import { quantityText, shapeText, strongestCurve } from '../explain/effect-text.ts'
 import type { Explainable } from '../explain/model-outputs.ts'
 import { partialDependence } from '../explain/partial-dependence.ts'
 import type { Importance } from '../explain/permutation-importance.ts'
+import { evenSample } from './sample.ts'
 import type { Verdict } from './verdict.ts'
 
 /** One of the columns on which the predictions depend most. */
@@ -26,14 +28,19 @@ export async function driversOf(
 ): Promise<Driver[]> {
   if (code === 'no-better' || code === 'worse') return []
   const top = ranked.slice(0, mostDrivers).filter(({ importance }) => importance > Math.max(1e-3, leastShare * ranked[0].importance))
+  const drivers: Driver[] = []
+  for (const { column } of top) drivers.push({ column: namesInFile(rows)(column), effect: model && (await effectOf(model, rows, column)) })
+  return drivers
+}
+
+async function effectOf(model: Explainable, rows: Dataset, column: string): Promise<string | undefined> {
+  const { columns } = tableOf(rows)
+  const at = columns.findIndex(({ name }) => name === column)
+  // A header may have a name twice.
+  if (at < 0 || (rows.featureNames?.lastIndexOf(column) ?? at) !== at) return undefined
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
-  const dates = tableOf(rows).columns.filter(({ date }) => date && date !== 'time')
-  const columns = top.map(({ column }) => column).filter((column) => !dates.some(({ name }) => name === column))
-  const curves = model && columns.length > 0 ? await partialDependence(model, rows, { columns, gridResolution: 8, maxSamples: 100 }) : []
-  return top.map(({ column }) => {
-    const curve = strongestCurve(curves, column)
-    const changes = curve && new Set(curve.average).size > 1
-    const effect = changes ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
-    return { column: namesInFile(rows)(column), effect }
-  })
+  const curve = columns[at].date
+    ? await calendarCurve(model, evenSample(rows, 1000), at)
+    : strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples: 100 }), column)
+  return curve && new Set(curve.average).size > 1 ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
 }

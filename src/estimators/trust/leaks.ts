@@ -3,6 +3,7 @@
  * the other rows with the same value, or else from its two neighbours. No row predicts itself, so a column of unique values gains nothing.
  */
 import type { Dataset } from '../../data/dataset.ts'
+import { datePairs } from '../../data/dates/date-parts.ts'
 import type { SampledColumn } from './sample.ts'
 import { timeDirection } from './time-order.ts'
 import { shellWord, type Warning } from './warning.ts'
@@ -109,18 +110,29 @@ function judgeGaps(column: SampledColumn, errors: Errors): ReturnType<typeof jud
   return column.words && judgeColumn({ ...column, values: column.values.map((code) => Number(Number.isNaN(code))) }, errors)
 }
 
+/** Automatic preprocessing adds these columns. Their `key` is that of the later date, which is more likely to be unknown. */
+function timesBetween(columns: readonly SampledColumn[]): SampledColumn[] {
+  return datePairs(columns).map((pair) => {
+    const [first, second] = pair.map((at) => columns[at])
+    const values = second.values.map((days, row) => days - first.values[row])
+    const { at, key } = values.reduce((sum, days) => sum + (days || 0), 0) < 0 ? first : second
+    return { name: '', at, key, values, label: `The time between ${first.label} and ${second.label}` }
+  })
+}
+
 /** Warns about the columns that give the target away. @param target - The targets of the sampled rows */
 export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], target: ArrayLike<number>): Warning[] {
   if (target.length < fewest.rows || columns.length < 2) return []
   const { classes, targetName = 'the target' } = data
   const errors = classes ? classErrors(target, classes.length) : valueErrors(target)
-  const found = columns.flatMap((column) => {
+  const found = [...columns, ...timesBetween(columns)].flatMap((column) => {
     // A smooth series is predicted well by its time. The warning about the order of the rows covers that case.
     const judged = timeDirection(column) === 0 ? (judgeColumn(column, errors) ?? judgeGaps(column, errors)) : undefined
     return judged ? [{ ...column, ...judged }] : []
   })
-  const worst = found.sort((a, b) => a.error - b.error).slice(0, mostWarnings)
-  return worst.map(({ label, key, words, error, areGroups }): Warning => {
+  const distinct = found.filter((column, i) => found.findIndex(({ at }) => at === column.at) === i)
+  const worst = distinct.sort((a, b) => a.error - b.error).slice(0, mostWarnings)
+  return worst.map(({ at, label, key, words, error, areGroups }): Warning => {
     const ignore = `leave it out with --ignore ${shellWord(key)}`
     // A column with one category per class is a copy of the target under other names.
     if (areGroups && (words?.length ?? Number.POSITIVE_INFINITY) > (classes?.length ?? 0)) {
@@ -131,6 +143,6 @@ export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], t
       ? `${formatShare(1 - error / target.length)} of the rows`
       : `R² of the ranks ${(1 - error / errors.baseline).toFixed(3)}`
     const message = `${label} alone predicts ${targetName} almost perfectly (${measure}), so it may contain the answer. If it is not known at the time of a prediction, ${ignore}.`
-    return { code: 'leak', column: label, message }
+    return { code: 'leak', column: columns.find((column) => column.at === at)!.label, message }
   })
 }

@@ -49,11 +49,13 @@ export function binOf({ words, edges = [] }: Pick<ColumnProfile, 'words' | 'edge
   return 1 + bin
 }
 
-/** Summarises the columns of a table. It leaves out ids and points in time, because new rows are expected to have new ones. */
+/** Summarises the columns of a table. It leaves out ids, unique texts and points in time, because new rows are expected to have new ones. */
 export function profileOf(data: Dataset): Profile {
   const { columns } = sampleColumns(data)
   const ranges = columns.length === 0 ? [] : rangesOf(data)
-  const compared = columns.filter((column) => (column.date ?? 'time') === 'time' && timeDirection(column) === 0)
+  const isUnique = ({ words, values }: SampledColumn): boolean =>
+    words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
+  const compared = columns.filter((column) => (column.date ?? 'time') === 'time' && timeDirection(column) === 0 && !isUnique(column))
   return {
     version: 1,
     rows: columns[0]?.values.length ?? 0,

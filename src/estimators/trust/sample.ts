@@ -2,7 +2,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
 import { takeOf } from '../../data/rows/take.ts'
-import { idColumns } from '../../data/preprocessing/automatic.ts'
+import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { type Column, tableOf } from '../../data/preprocessing/table.ts'
 import { word } from '../../base/rng.ts'
 
@@ -48,9 +48,9 @@ export function sampleColumns(data: Dataset): { readonly columns: readonly Sampl
   if (!isCheckable(data)) return { columns: [] }
   const some = evenSample(data, Math.max(fewestRows, Math.min(mostRows, Math.floor(mostValues / widthOf(data)))))
   const table = tableOf(some)
-  const ids = new Set(idColumns(tableOf(data)))
+  const kinds = columnKinds(tableOf(data))
   const columns = table.columns.flatMap((column, at) => {
-    if (ids.has(column.name)) return []
+    if (kinds[at].kind === 'id') return []
     const number = table.isNamed ? undefined : (data.columnNumbers?.[at] ?? at)
     const names = number === undefined ? { label: column.name, key: column.name } : { label: `column ${number}`, key: String(number) }
     return [{ ...column, ...names, at, values: table.read(at, 0, some.rows) }]
