@@ -9,7 +9,7 @@ const partNames = {
   year: String,
   month: (month: number) => new Date(2024, month - 1).toLocaleString('en', { month: 'long' }),
   weekday: (day: number) => `${new Date(2024, 0, 1 + day).toLocaleString('en', { weekday: 'long' })}s`,
-  hour: (hour: number) => `the hour from ${hour}:00`,
+  hour: (hour: number) => `${hour}:00–${hour}:59`,
 }
 /** A part of a date must explain this fraction of the variance of the predictions, in addition to chance. */
 const leastShare = 0.05

@@ -44,8 +44,10 @@ export function shapeText({ values, average, unit, isCategorical }: Dependence, 
   return `${change > 0 ? 'rises' : 'falls'} from ${point(0)} to ${point(last)}`
 }
 
+/** The difference between the highest and the lowest point. */
+export const rangeOf = ({ average }: Dependence): number => Math.max(...average) - Math.min(...average)
+
 /** The curve of a column for the class that it changes most. */
 export function strongestCurve(curves: readonly Dependence[], column: string): Dependence | undefined {
-  const rangeOf = ({ average }: Dependence): number => Math.max(...average) - Math.min(...average)
   return curves.filter((curve) => curve.column === column).sort((a, b) => rangeOf(b) - rangeOf(a))[0]
 }

@@ -1,9 +1,9 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { calendarCurve } from '../explain/calendar-curve.ts'
-import { quantityText, shapeText, strongestCurve } from '../explain/effect-text.ts'
+import { quantityText, rangeOf, shapeText, strongestCurve } from '../explain/effect-text.ts'
 import type { Explainable } from '../explain/model-outputs.ts'
-import { partialDependence } from '../explain/partial-dependence.ts'
+import { type Dependence, partialDependence } from '../explain/partial-dependence.ts'
 import type { Importance } from '../explain/permutation-importance.ts'
 import { evenSample } from './sample.ts'
 import type { Verdict } from './verdict.ts'
@@ -17,7 +17,7 @@ export interface Driver {
 
 const mostDrivers = 5
 /** A driver has at least this fraction of the largest importance. */
-const leastShare = 0.05
+const leastShare = 0.02
 
 /** Names the most important columns. A model that does not beat the baseline has none. @param model - Without it, there are no effects */
 export async function driversOf(
@@ -28,19 +28,22 @@ export async function driversOf(
 ): Promise<Driver[]> {
   if (code === 'no-better' || code === 'worse') return []
   const top = ranked.slice(0, mostDrivers).filter(({ importance }) => importance > Math.max(1e-3, leastShare * ranked[0].importance))
-  const drivers: Driver[] = []
-  for (const { column } of top) drivers.push({ column: namesInFile(rows)(column), effect: model && (await effectOf(model, rows, column)) })
-  return drivers
+  const curves: (Dependence | undefined)[] = []
+  if (model) for (const { column } of top) curves.push(await curveOf(model, rows, column))
+  // A column that matters only together with others has a nearly flat curve.
+  const flat = leastShare * Math.max(...curves.map((curve) => (curve ? rangeOf(curve) : 0)))
+  const effectOf = (curve?: Dependence) =>
+    curve && rangeOf(curve) > flat ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
+  return top.map(({ column }, at) => ({ column: namesInFile(rows)(column), effect: effectOf(curves[at]) }))
 }
 
-async function effectOf(model: Explainable, rows: Dataset, column: string): Promise<string | undefined> {
+async function curveOf(model: Explainable, rows: Dataset, column: string): Promise<Dependence | undefined> {
   const { columns } = tableOf(rows)
   const at = columns.findIndex(({ name }) => name === column)
   // A header may have a name twice.
   if (at < 0 || (rows.featureNames?.lastIndexOf(column) ?? at) !== at) return undefined
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
-  const curve = columns[at].date
+  return columns[at].date
     ? await calendarCurve(model, evenSample(rows, 1000), at)
     : strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples: 100 }), column)
-  return curve && new Set(curve.average).size > 1 ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
 }

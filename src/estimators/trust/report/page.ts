@@ -84,6 +84,8 @@ function columnSections(columns: readonly ColumnUse[]): Markup {
 function untriedSection({ search, columns, encoder }: FitReport): Markup | false {
   const lines = (search?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `${capital(reason)}.`])
   if (!search) lines.push(['Other models and options', 'To compare and tune several models, leave out --estimator.'])
+  else if (!search.leaderboard.some(({ kind }) => kind === 'tuned'))
+    lines.push(['Tuned options', 'No tuned model was scored on all folds. To search longer, raise --trials, or use more --minutes.'])
   if (!encoder && columns?.some(({ use }) => use === 'text'))
     lines.push(['A pretrained text model', 'To use the meaning of free text, add --embed hf:sentence-transformers/all-MiniLM-L6-v2.'])
   return lines.length > 0 && html`<h2>Not tried</h2>${facts(lines)}`

@@ -28,7 +28,7 @@ export function searchSection({ leaderboard: all, metric, history = [] }: Search
 <p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${metric.positive !== undefined && ` The ${metric.name} is that of the class '${metric.positive}'.`}${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
 ${figures([figure(leaderboard(all, metric), captions.scores), history.length > 1 && figure(historyChart(history, metric), captions.history)])}
 ${table(['Model', metric.name, ...others, 'Fit', 'Predict 1,000 rows'], rows, 'models')}
-${optionSection(shown)}`
+${optionSection(shown.map(({ name, score, options }) => ({ name: `${name} (${formatMetric(metric.name, score)})`, options })))}`
 }
 
 function noteOf({ name, kind, weight }: LeaderboardRow): string {

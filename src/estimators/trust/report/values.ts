@@ -5,7 +5,7 @@ import type { ValueScores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
 import { figure, figures, type Sections, tiles } from './parts.ts'
 
-const shownR2 = (r2: number): string => (Math.abs(r2) < 100 ? r2.toFixed(3) : formatNumber(r2))
+const shownR2 = (r2: number): string => (Math.abs(r2) < 100 ? r2.toFixed(3).replace('-0.000', '0.000') : formatNumber(r2))
 
 /** The scores and charts of a regressor. @param origin - The rows whose mean the baseline predicts */
 export function valueSections(scores: ValueScores, { truth: rows, values: predictions }: PredictedSample, origin: string): Sections {
