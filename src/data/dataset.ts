@@ -87,7 +87,7 @@ export interface Dataset {
   readonly amounts?: readonly boolean[]
   /** For each feature column: the type that the caller gave to it, or `null` if the type was detected. */
   readonly declared?: readonly (DeclaredType | null)[]
-  /** The texts that mark a missing value, if the caller gave them to the reader. */
+  /** The texts that mark a missing value, if the caller gave them to the reader, or if it found unusual ones among numbers. */
   readonly missingTexts?: readonly string[]
   /** The decimal separator of the file, if it is a comma. */
   readonly decimal?: ','

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import type { Dataset, DatasetId } from '../../data/index.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { AddCommand, CommandContext } from '../terminal/context.ts'
 import { showLoading, readUserFile } from '../files/load-data.ts'
@@ -34,7 +34,7 @@ export const addData: AddCommand = (program, context) => {
     .command('show')
     .description('describe a dataset: rows, shape, classes, checksum and files; for a table, also its columns and how they were read')
     .argument('<id|file>', "a dataset such as mnist, a file such as my.csv, a folder of parts, or a pattern such as 'sales/*.parquet'")
-    .option('--target <column>', 'target column of a file: name, number from 0, or none (default: the last column)')
+    .option('--target <column>', 'target column of a file: name, number from 0, or none (default: the last column, if it looks like one)')
     .option('--json', 'print one JSON document')
   addOptions(showing, readingOptions).action((id: string, flags: ShowFlags) => show(id, flags, context))
   data
@@ -77,10 +77,25 @@ async function show(text: string, flags: ShowFlags, context: CommandContext): Pr
   output.result(facts, () => factsText(facts))
 }
 
+/** Without `--target`, the last column is the target only if that hides no rows, dates or texts. */
+async function readAllRows(path: string, flags: ShowFlags, output: CommandContext['output']): Promise<Dataset> {
+  if (flags.target !== undefined) return readUserFile(path, flags, output)
+  const withoutTarget = (): Promise<Dataset> => readUserFile(path, { ...flags, target: 'none' }, output)
+  const dataset = await readUserFile(path, flags, output).catch((error: unknown) => {
+    const isAboutTarget = error instanceof TuttiError && /target|classes/.test(error.message)
+    return isAboutTarget ? withoutTarget().catch(() => Promise.reject(error)) : Promise.reject(error)
+  })
+  const { assumed = [], classes = [], rows, targetName = '' } = dataset
+  const guess = assumed.find(({ kind }) => kind === 'label')
+  const hidesSome = assumed.some(({ kind, column }) => column === guess?.column && (kind === 'unlabelled' || kind === 'dates'))
+  const isText = classes.length > Math.max(20, rows / 2) || flags.text?.flat().includes(targetName)
+  return guess && (hidesSome || isText) ? withoutTarget() : dataset
+}
+
 async function showFile(path: string, flags: ShowFlags, { output }: CommandContext): Promise<void> {
   const { widthOf } = await dataLayer()
   const { assumptions, columnFacts, formatColumns, leftOut } = await columnLayer()
-  const dataset = await readUserFile(path, flags, output)
+  const dataset = await readAllRows(path, flags, output)
   const { rows, features } = dataset
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && dataset.vocabulary === undefined
   // The text of a table does not show the hash, which is slow for sparse rows.

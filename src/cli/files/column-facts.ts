@@ -1,7 +1,9 @@
 import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { isSparse, sparseOf } from '../../data/sparse.ts'
-import { idColumns, isFreeText } from '../../data/preprocessing/automatic.ts'
+import { textOfDays } from '../../data/dates/day-count.ts'
+import { type ColumnKind, columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { alikeClasses } from '../../data/readers/alike-classes.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -12,6 +14,10 @@ export interface ColumnFacts {
   readonly name: string
   /** `words` are categories. An `id` column only identifies rows, so it is not a feature. */
   readonly kind: 'numbers' | 'words' | 'id' | 'target'
+  /** The finer kind of a feature, by which the automatic preprocessing treats it. */
+  readonly holds?: ColumnKind
+  /** The earliest and the latest date or time. */
+  readonly period?: readonly string[]
   readonly missing: number
   /** Smallest, mean and largest number. */
   readonly range?: readonly [least: number, mean: number, most: number]
@@ -28,11 +34,13 @@ const shownColumns = 60
 /** Columns of a table, the target last. */
 export function columnFacts(dataset: Dataset): readonly ColumnFacts[] {
   const table = tableOf(dataset)
-  const ids = new Set(isSparse(dataset.features) ? [] : idColumns(table))
+  const kinds = isSparse(dataset.features) ? [] : columnKinds(table)
   const facts = factsOf(dataset.features, table.columns, dataset.normalize)
-  const columns = table.columns.map(
-    ({ name, words }, at): ColumnFacts => ({ name, kind: ids.has(name) ? 'id' : words ? 'words' : 'numbers', ...facts[at]! }),
-  )
+  const columns = table.columns.map(({ name, words, date }, at): ColumnFacts => {
+    const [holds, { range }] = [kinds[at]?.kind ?? 'number', facts[at]!]
+    const period = date && range && [range[0], range[2]].map((days) => textOfDays(Math.round(days * 86_400) / 86_400, date === 'time'))
+    return { name, kind: holds === 'id' ? 'id' : words ? 'words' : 'numbers', holds, ...facts[at]!, ...(period && { period }) }
+  })
   const { target, targetName: name = 'target', classes } = dataset
   if (target === undefined || target.shape.length > 1) return columns
   return [...columns, { name, kind: 'target', ...factsOf(target, [{ name, ...(classes && { words: classes }) }])[0]! }]
@@ -91,34 +99,19 @@ export function assumptions({ assumed = [] }: Dataset): string[] {
 
 const manyRows = 100_000
 
-/** The notes about the columns that are not used as features, because all their values differ: IDs and free texts. */
+/** The note about the ID columns, which are not used as features. It names the flags that keep them. */
 export function leftOut(names: readonly string[], dataset: Dataset): string[] {
   if (names.length === 0) return []
-  const [table, unused] = [tableOf(dataset), new Set(names)]
-  const isText = table.columns.map(({ name }, at) => unused.has(name) && isFreeText(table, at))
-  const ids = table.columns.flatMap(({ name }, at) => (unused.has(name) && !isText[at] ? name : []))
-  const free = table.columns.flatMap(({ name }, at) => (isText[at] ? name : []))
-  const note = (columns: readonly string[], one: string, several: string, advice: string): string[] => {
-    const reason = columns.length === 1 ? `a feature, because it ${one}` : `features, because they ${several}`
-    return columns.length === 0 ? [] : [`not used as ${reason}: ${columns.map(namesInFile(dataset)).join(', ')}${advice}`]
-  }
-  const ignore = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
-  return [
-    ...note(ids, 'only identifies the rows', 'only identify the rows', ignore),
-    ...note(free, 'is free text', 'are free text', ' (tutti fit --embed hf:NAME and tutti run --model hf:NAME learn from texts)'),
-  ]
+  const ids = tableOf(dataset).columns.filter(({ name }) => names.includes(name))
+  const flags = [...new Set(ids.map(({ words }) => (words ? '--categorical or --text' : '--numeric')))].join(' or ')
+  const reason = names.length === 1 ? 'a feature, because it only identifies' : 'features, because they only identify'
+  const ignore = dataset.rows > manyRows ? '; --ignore saves the time and memory of reading it' : ''
+  return [`not used as ${reason} the rows: ${names.map(namesInFile(dataset)).join(', ')} (${flags} keeps such a column${ignore})`]
 }
 
-/** The note about two classes that differ only in capital letters, such as `pos` and `Pos`. Single letters may be meant that way. */
-export function classesAlike({ classes = [] }: Dataset): string[] {
-  const seen = new Map<string, string>()
-  for (const name of classes.filter(({ length }) => length > 1)) {
-    const other = seen.get(name.toLowerCase())
-    if (other !== undefined)
-      return [`'${cut(other)}' and '${cut(name)}' are learned as two classes (if they mean the same, write them alike)`]
-    seen.set(name.toLowerCase(), name)
-  }
-  return []
+/** The note about classes that seem to mean the same, unless the reader has already made it. */
+export function classesAlike({ classes, assumed = [] }: Dataset): string[] {
+  return alikeClasses(classes).filter((note) => !assumed.some(({ text }) => text === note))
 }
 
 /** Formats the columns of a dataset as a table. */
@@ -128,15 +121,22 @@ export function formatColumns(columns: readonly ColumnFacts[], dataset: Dataset)
   const nameOf = namesInFile(dataset)
   const table = formatTable(shown, [
     { title: 'column', value: ({ name }) => cut(nameOf(name)) },
-    { title: 'holds', value: ({ kind, words }) => (kind === 'target' ? `target: ${words === undefined ? 'numbers' : 'classes'}` : kind) },
+    { title: 'holds', value: kindText },
     { title: 'missing', value: ({ missing }) => (missing === 0 ? undefined : formatCount(missing)), align: 'right' },
     { title: 'values', value: (column) => valuesText(column, dataset.rows) },
   ])
   return `${table}${more}`
 }
 
-function valuesText({ range, words, frequent = [] }: ColumnFacts, rows: number): string | undefined {
+const finerKinds: Partial<Record<ColumnKind, string>> = { date: 'dates', text: 'text', code: 'codes' }
+
+function kindText({ kind, holds, words }: ColumnFacts): string {
+  return holds ? (finerKinds[holds] ?? kind) : `target: ${words === undefined ? 'numbers' : 'classes'}`
+}
+
+function valuesText({ period, range, words, frequent = [] }: ColumnFacts, rows: number): string | undefined {
   const plain = (value: number): string => String(Number(value.toPrecision(6)))
+  if (period) return period.join(' … ')
   if (range) return `${plain(range[0])} … ${plain(range[2])}, mean ${plain(range[1])}`
   if (words === undefined) return undefined
   const some = frequent.map(([word, count]) => `${cut(word)} ${((100 * count) / rows).toFixed(count * 100 < rows ? 1 : 0)} %`)

@@ -62,6 +62,8 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly task?: 'classes' | 'values' | undefined
   /** Whether rows without a target are kept. {@link noteAssumptions} reports the number of dropped rows (default: `drop`). */
   readonly unlabelled?: 'drop' | 'keep'
+  /** Whether tutti 0.3.0 or older started this run. Its checkpoint needs the same numbers, so `detect` stays `basic`. */
+  readonly isLegacy?: boolean
   /** For a pretrained model: how its images are resized. */
   readonly image?: ImageResize | undefined
 }
@@ -70,14 +72,15 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
 export async function readUserFile(path: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const { findReader, readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates, unlabelled = 'drop' } = settings
-  const { image } = settings
-  const known = (await findReader(path)).options
+  const { id, options: known } = await findReader(path)
+  const { image, sheet, headerRow, encoding, isLegacy } = settings
+  const { detect = 'detect' in known && id !== 'numpy' && !isLegacy ? 'full' : undefined } = settings
   const options = {
     ...present({ target, rows }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
     ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: settings.text?.flat() }),
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
-    ...present({ decimal, dtype, dates }),
+    ...present({ decimal, dtype, dates, sheet, headerRow, encoding, detect }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }

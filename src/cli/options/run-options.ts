@@ -110,6 +110,14 @@ const rows = {
 
 /** Flags for reading tables. */
 const reading = {
+  sheet: { value: 'name', doc: 'sheet of an Excel workbook: name, or number from 1 (default: the first with a table)', parse: String },
+  headerRow: { value: 'n', doc: 'line or Excel row with the column names, from 1 (default: detected)', parse: parseCount },
+  encoding: { value: 'name', doc: 'encoding of a text file, such as windows-1250 (default: detected)', parse: String },
+  detect: {
+    value: 'basic|full',
+    doc: 'basic reads 02134 as a number and 1/13/99 as text, and rejects a stray word among numbers (default: full)',
+    parse: parseOneOf(['basic', 'full']),
+  },
   ignore: { value: 'a,b', doc: 'columns to leave out: names, or numbers from 0', parse: parseCells, repeatable: true },
   numeric: {
     value: 'a,b',
@@ -142,7 +150,7 @@ const reading = {
   },
   dtype: {
     value: 'float32|float64',
-    doc: 'type of the numbers; float64 keeps all digits of timestamps (default: float32)',
+    doc: 'type of the numbers; float64 keeps all digits of timestamps (default: float32, unless dates have times)',
     parse: parseOneOf(['float32', 'float64']),
   },
   dates: { value: 'day|month', doc: 'which part comes first in dates such as 03/04/2024', parse: parseOneOf(['day', 'month']) },

@@ -13,6 +13,8 @@ export function withTableFlags(text: string): string {
     })
     .replaceAll(/\bdecimal: '([.,])'/g, (_, point: string) => `${flagOf('decimal')} ${point}`)
     .replaceAll("task: 'classification'", '--task classes')
+    .replaceAll(/\bthe option (sheet|encoding)\b/g, '--$1')
+    .replaceAll(/\bheaderRow(?= sets| cannot)/g, flagOf)
     .replaceAll("target: 'none'", '--target none')
     .replaceAll(/\btarget(?= names another)|(?<=\(leave out )target(?=\))/g, flagOf)
     .replaceAll("dtype: 'float64'", '--dtype float64')

@@ -96,6 +96,24 @@ export function readDates(
   return isSure ? fitting[0] : fitting.find(({ order }) => order === told)
 }
 
+/** Guesses the order of dates that {@link readDates} finds ambiguous: those with two-digit years, and the first days of months. */
+export function likelyOrder(texts: readonly string[]): 'day' | 'month' | undefined {
+  const matches = texts.map((text) => yearLast.exec(text)).filter((match) => match !== null)
+  const [first, middle, last] = [1, 3, 4].map((part) => [...new Set(matches.map((match) => Number(match[part])))])
+  if (middle.some((part) => part > 12)) return 'month'
+  // In 24/03/15, the year could come first. But a table has more different days than years, and a year has two digits.
+  const isYearLast = first.length > last.length || matches.some((match) => match[1].length === 1 || Number(match[4]) > 31)
+  if (first.some((part) => part > 12)) return isYearLast ? 'day' : undefined
+  if (last.length < 2 || matches.length <= 12) return undefined
+  return middle.join() === '1' ? 'month' : first.join() === '1' ? 'day' : undefined
+}
+
+/** The order that a column of new rows proves or suggests. Undefined if it is ambiguous, or if a text is not a date. */
+export function orderIn(texts: readonly string[]): DateOrder | undefined {
+  const order = readDates(texts, likelyOrder(texts))?.order
+  return order === 'time' ? undefined : order
+}
+
 const number = /^[+-]?\d*\.?\d*$/
 
 /** Whether a text is a date in any order, or a time. */

@@ -14,6 +14,8 @@ export interface FileFault {
   readonly line?: number | undefined
   /** 0-based byte of the (uncompressed) content of a binary file. */
   readonly byte?: number
+  /** The column of a field that does not fit its type, from 0. */
+  readonly column?: number
   readonly what: string
   readonly expected: string
   readonly got: string

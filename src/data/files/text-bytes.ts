@@ -103,7 +103,7 @@ export class Letters {
   /** @throws {DataError} if the bytes are in neither encoding, or in a different one than the earlier texts */
   decode(bytes: Uint8Array): string {
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8')
-    const isUtf8 = !text.includes('\uFFFD')
+    const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
     if (this.#isKnown || (isUtf8 && text.length === bytes.length)) return text
     const found = isUtf8 ? 'utf-8' : 'windows-1252'
     const letters = isUtf8 ? text : windows1252.decode(bytes)

@@ -2,6 +2,7 @@ import type { Dataset } from '../dataset.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { DataError } from '../../base/errors.ts'
+import { columnPlaces } from './column-places.ts'
 import { matchedTable } from './matched-table.ts'
 import { type ColumnInfo, isOtherMoment, type Table, type TableRows, tableOf } from './table.ts'
 
@@ -15,8 +16,8 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
   const isSame = columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]))
   if (!table.isNamed || isSame) return rows
   const { scaled } = rows
-  const places = new Map(table.columns.map(({ name }, at) => [name, at]))
-  const inOrder = (values: readonly number[]): number[] => columns.map(({ name }) => values[places.get(name)!])
+  const places = columnPlaces(table.columns, columns)
+  const inOrder = (values: readonly number[]): number[] => places.map((at) => values[at])
   return changeDataset(rows, {
     features: { dtype: table.dtype, shape: [rows.rows, columns.length], values: alignedValues(table, columns) } as Dataset['features'],
     featureNames: columns.map(({ name }) => name),

@@ -1,7 +1,8 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
+import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
-import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../dates/date-text.ts'
+import { dateExamples, type DateOrder, daysInColumn, daysOfDate, orderIn } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
@@ -212,10 +213,7 @@ export const uniqueNames = remembered((names: readonly string[]): readonly strin
  */
 export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isNamed'>, needed?: ReadonlySet<number>): Table {
   if (arePlainAndSame(table.columns, like.columns)) return { ...table, isNamed: like.isNamed }
-  const named = table.columns.map(({ name }, at) => [name, at] as const)
-  // A name may have two Unicode forms. An exact match takes precedence.
-  const placesByName = new Map([...named.map(([name, at]) => [name.normalize(), at] as const), ...named])
-  const byNames = like.columns.map(({ name }) => placesByName.get(name) ?? placesByName.get(name.normalize()) ?? -1)
+  const byNames = columnPlaces(table.columns, like.columns)
   const byName = table.isNamed && (like.isNamed || !byNames.includes(-1))
   const places = byName ? byNames : like.columns.map((_, at) => at)
   const absent = like.columns.filter((_, at) => places[at] === -1 && needed?.has(at) !== false)
@@ -223,7 +221,10 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     const asked = like.columns.filter((_, at) => needed?.has(at) !== false)
     const [expected, got] = [asked, table.columns].map((columns) => listed(columns.map(({ name }) => name)))
     const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent.map(({ name }) => name))}`
-    const nearest = nearestName(absent[0].name, placesByName.keys())
+    const nearest = nearestName(
+      absent[0].name,
+      table.columns.map(({ name }) => name),
+    )
     const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
     throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, fix))
   }
@@ -335,7 +336,11 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
   const isMissing = (word: string): boolean => missing.includes(word) || missing.includes(word.trim())
-  const numbers = words.map((word) => (isMissing(word) ? Number.NaN : meaningOf(word.trim(), column)))
+  const parse = (format: ColumnInfo): number[] => words.map((word) => (isMissing(word) ? Number.NaN : meaningOf(word.trim(), format)))
+  const usual = parse(column)
+  // Training dates such as 2024-12-31 do not tell the order of 05/03/2024, but the other new rows may.
+  const date = column.date === 'year' && usual.includes(Number.NaN) && orderIn(words.filter((word) => !isMissing(word)))
+  const numbers = date ? parse({ name, date }) : usual
   return (code, row) => {
     const value = numbers[code]
     if (!Number.isNaN(value) || isMissing(words[code])) return value

@@ -1,30 +1,25 @@
-import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { csvRecords } from './csv-records.ts'
 import type { CsvOptions } from './csv-options.ts'
-import { copyNote } from './repeated-header.ts'
 import { Table } from './table.ts'
 
 /**
  * Yields the features of a CSV file as datasets of consecutive rows, so memory use stays bounded. Each dataset has its own category codes.
- * The first one carries the reader's assumptions.
+ * Each assumption of the reader is in one of them.
  */
 export async function* csvBlocks(path: string, options: CsvOptions, context: ReadContext = {}): AsyncGenerator<Dataset> {
-  let assumed: readonly Assumption[] | undefined
-  let notedLine: number | undefined
-  for await (const { path: file, layout, columns, parser, texts, first, end, at, copyLine } of csvRecords(path, options, context, {
+  const noted = new Set<string>()
+  for await (const { path: file, layout, columns, parser, texts, first, end, at, assumed } of csvRecords(path, options, context, {
     keepsEmpty: true,
   })) {
-    assumed ??= layout.assumed
-    if (copyLine !== notedLine) assumed = [...assumed, copyNote(copyLine!)]
-    notedLine = copyLine
     const roles = columns.roles.map((role) => (role === 'label' ? 'ignored' : role))
     const table = new Table({ ...columns, roles, path: file }, options, (number) => texts.at(number))
     table.add(parser.block, at, layout.width, end - first, (r) => parser.records[2 * (first + r) + 1])
     if (table.rows === 0) continue
-    yield table.finish(assumed)
-    assumed = []
+    const notes = [...layout.assumed, ...assumed].filter(({ text }) => !noted.has(text))
+    for (const { text } of notes) noted.add(text)
+    yield table.finish(notes)
   }
 }
 

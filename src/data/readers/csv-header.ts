@@ -21,7 +21,8 @@ export function findHeader(records: readonly TextRecord[], width: number, point:
   const { target } = options
   const isCounted = names.length > 3 && names.every((name, i) => name === String(i))
   const isNamed = typeof target === 'string' && !/^(first|last|none)$/.test(target) && (isCounted || !/^-?\d+$/.test(target))
-  if (options.header === true || (isNamed && !options.columns && isNameIn(target, names, rest))) return { isThere: true, names }
+  if (options.header === true || options.headerRow !== undefined || (isNamed && !options.columns && isNameIn(target, names, rest)))
+    return { isThere: true, names }
   if (options.columns) return none
   const evidence = evidenceOf(first, rest, point, new Set(options.missingValues ?? missingWords))
   if (evidence === 'none') return none
@@ -82,11 +83,48 @@ function evidenceOf(
     const hasFractions = rest.some((row) => row.some((field) => /^-?\d*[.,]\d+/.test(field)))
     if (isIndexed ? new Set(columns[0].below).size === rest.length : counted.length > 3 && hasFractions) return 'guess'
   }
+  if (words.length > 0 && isSeries(first) && !rest.some(isSeries)) return 'guess'
   if (recurs()) return 'none'
   const years = numbers.every(({ field, below }) => isYear(field) && !below.some(isYear))
   if (years && words.length > 0 && (numbers.length > 1 || rest.length > 1)) return 'guess'
   const overNumbers = words.filter(isOverNumbers)
   return overNumbers.length > 0 && overNumbers.every(({ below }) => below.length > 1 && below.every(isNumber)) ? 'guess' : 'none'
+}
+
+/** Whether the integers of a record rise in equal steps, as the years or hours in the header of a wide table do. */
+function isSeries(fields: readonly string[]): boolean {
+  const integers = fields.filter((field) => /^\d+$/.test(field))
+  const step = Number(integers[1]) - Number(integers[0])
+  const isLong = integers.length >= (integers.every(isYear) ? 4 : 12)
+  return isLong && step > 0 && integers.every((field, i) => Number(field) === Number(integers[0]) + i * step)
+}
+
+/** A header is looked for in this many records. */
+const mostNotes = 30
+
+/** Counts the records of notes above the header. The header has more names than each of them, and no row of numbers is above it. */
+export function countNotes(records: readonly TextRecord[], width: number, options: CsvOptions): number {
+  if (options.header === false || options.columns) return 0
+  let [notes, most] = [0, 0]
+  for (const [at, { fields }] of records.slice(0, Math.min(mostNotes, records.length - 1)).entries()) {
+    const names = new Set(fields.filter((field) => field !== ''))
+    const isFilled = 2 * names.size > width
+    if (at > 0 && isFilled && names.size > most) {
+      const point = options.decimal ?? '.'
+      const evidence = evidenceOf(
+        fields,
+        records.slice(at + 1, at + 100).map((row) => row.fields),
+        point,
+        new Set(missingWords),
+      )
+      const isComplete = width > 2 && 2 * most <= width && names.size >= 0.9 * width
+      if (evidence === 'sure' || (evidence === 'guess' && isComplete)) notes = at
+    }
+    const isRow = isFilled && fields.length >= width && fields.some((field) => !Number.isNaN(numberOf(field)))
+    if (isRow || names.size >= width || names.has(String(options.target))) break
+    most = Math.max(most, names.size)
+  }
+  return notes
 }
 
 function isYear(text: string): boolean {

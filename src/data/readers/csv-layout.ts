@@ -1,8 +1,10 @@
+import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import type { Assumption } from '../assumption.ts'
 import { isDate } from '../dates/date-text.ts'
 import type { CsvOptions } from './csv-options.ts'
 import type { TextHead } from './csv-cells.ts'
-import { findHeader } from './csv-header.ts'
+import { countNotes, findHeader } from './csv-header.ts'
 import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, numberOf } from './number-text.ts'
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
@@ -20,22 +22,33 @@ const sampledFields = 200_000
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | undefined {
   const { bytes } = head
-  const newline = bytes.includes(10) || !bytes.includes(13) ? '\n' : '\r'
+  const { headerRow = 0 } = options
+  // An editor may have added one LF to the end of a file whose lines end with CR.
+  const hasLineFeeds = bytes.subarray(0, bytes.at(-2) === 13 ? undefined : -1).includes(10)
+  const newline = hasLineFeeds || !bytes.includes(13) ? '\n' : '\r'
   const assumed: Assumption[] = []
   const declared = /^"?sep=(.)"?[\r\n]/.exec(Buffer.from(bytes.subarray(0, 16)).toString('latin1'))?.[1]
   const given = options.delimiter === 'auto' ? undefined : options.delimiter
   const quote = areSingleQuoted(head) ? "'" : '"'
-  const delimiter = given ?? declared ?? findDelimiter(head, newline, quote)
+  const delimiter = given ?? declared ?? findDelimiter(head, newline, quote, headerRow)
   const syntax = { newline, delimiter, quote, point: '.' }
-  const first = head.records(syntax, comparedRecords)
+  const first = head.records(syntax, comparedRecords + headerRow).filter(({ line }) => line >= headerRow)
+  if (headerRow > 0 && (first.length > 0 || head.isWhole) && (first[0]?.line !== headerRow || options.header === false)) {
+    const got = options.header === false ? 'a table without a header' : first.length > 0 ? 'an empty line' : 'the end of the table'
+    throw new ConfigError(faultText(`csv: headerRow cannot be ${headerRow}`, 'the line with the column names', got, 'count from 1'))
+  }
   if (first.length === 0) return undefined
   const width = usualWidth(first.map(({ fields }) => fields))
-  const records = head.records(syntax, sampledRows({ width, skip: 0 }))
-  const titles = countTitles(records, width, declared !== undefined)
-  if (titles > (declared === undefined ? 0 : 1))
+  const records = head.records(syntax, sampledRows({ width, skip: 0 }) + headerRow)
+  const plainTitles = countTitles(records, width, declared !== undefined)
+  const titles =
+    headerRow > 0
+      ? records.findIndex(({ line }) => line === headerRow)
+      : plainTitles + countNotes(records.slice(plainTitles), width, options)
+  if (headerRow === 0 && titles > (declared === undefined ? 0 : 1))
     assumed.push({
       kind: 'rows',
-      text: `the table begins after line ${records[titles].line - 1}; the lines before it were skipped as a title`,
+      text: `the table begins after line ${records[titles].line - 1}; the lines before it were skipped as a title (headerRow sets the line of the header)`,
     })
   const body = records.slice(titles)
   const { point, notes } = settlePoint(body, delimiter, options)
@@ -96,11 +109,14 @@ function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean): ReturnType
  * Finds the delimiter that splits the first records into a constant number of fields, at least two. If several do, it prefers the one that
  * gives the most numbers, then the most fields. Returns a comma for a single column.
  */
-function findDelimiter(head: TextHead, newline: string, quote: string): string {
+function findDelimiter(head: TextHead, newline: string, quote: string, headerRow: number): string {
   const commas = (): string[] => Buffer.from(head.bytes.subarray(0, comparedBytes)).toString('latin1').match(/.?,.?/g) ?? []
   let best = { delimiter: ',', numbers: -1, fields: 0, isSteady: false }
   for (const delimiter of delimiters) {
-    const records = head.records({ newline, delimiter, quote, point: '.' }, comparedRecords, comparedBytes).map(({ fields }) => fields)
+    const records = head
+      .records({ newline, delimiter, quote, point: '.' }, comparedRecords + headerRow, comparedBytes)
+      .filter(({ line }) => line >= headerRow)
+      .map(({ fields }) => fields)
     const fields = usualWidth(records)
     if (fields < 2 || (delimiter === ',' && best.isSteady && best.fields > 1 && areDecimal(commas()))) continue
     const rows = records.slice(records.findIndex((record) => record.length === fields))

@@ -5,6 +5,8 @@ import { type TableOptions, tableOptions } from './table-options.ts'
 export interface CsvOptions extends TableOptions {
   /** Whether the first line contains the column names (default: `auto`, which compares it with the lines below). */
   readonly header?: boolean | 'auto'
+  /** The line or Excel row with the column names, from 1. Everything above it is skipped (default: detected). */
+  readonly headerRow?: number
   /** One character; `' '` means any run of spaces and tabs (default: `auto`, which detects comma, tab, semicolon, bar or spaces). */
   readonly delimiter?: string
   /** The names of all columns, for a file without a header. */
@@ -24,6 +26,10 @@ export interface CsvOptions extends TableOptions {
 export const csvOptions: KnownOptions = {
   ...tableOptions,
   header: { expected: "true, false or 'auto'", fits: (value) => typeof value === 'boolean' || value === 'auto' },
+  headerRow: {
+    expected: 'a line number from 1 to 1000',
+    fits: (value) => Number.isInteger(value) && Number(value) >= 1 && Number(value) <= 1000,
+  },
   delimiter: {
     expected: "one character, or 'auto'",
     fits: (value) => value === 'auto' || (typeof value === 'string' && /^[\t -~]$/.test(value)),

@@ -11,6 +11,8 @@ import { countTitles, findLayout, sampledRows, withSample } from './csv-layout.t
 import type { CsvLayout, TextRecord } from './detected.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { withoutEmptyEnd } from './empty-end.ts'
+import { withoutNotes } from './table-end.ts'
+import type { Assumption } from '../assumption.ts'
 import { columnOrder, partFault } from './parts.ts'
 
 /** The layout is detected from this many lines or bytes, whichever limit is reached first. */
@@ -27,9 +29,11 @@ export class TextFile implements AsyncDisposable {
   head: Uint8Array = new Uint8Array(0)
   /** Whether `head` is the whole text. */
   isWhole = false
+  /** Notes about the end of the table. They are complete when all pieces have been read. */
+  readonly assumed: Assumption[] = []
 
-  constructor(stream: ByteStream, { encoding }: CsvOptions, dropsEmptyEnd: boolean) {
-    const text = textBytes(stream, stream.path, 'csv', encoding)
+  constructor(stream: ByteStream, { encoding }: CsvOptions, dropsEmptyEnd: boolean, isSheet = false) {
+    const text = withoutNotes(textBytes(stream, stream.path, 'csv', encoding), isSheet, (note) => this.assumed.push(note))
     this.stream = stream
     this.pieces = dropsEmptyEnd ? withoutEmptyEnd(text) : text
   }
@@ -98,14 +102,16 @@ export class CsvHeads {
     this.#parser ??= new CellParser(headBytes, layout, new Uint8Array(0))
     const records = new TextHead(head, isWhole, this.#letters, this.#parser).records(layout, skip + Math.max(rows, leastRows), headBytes)
     const isDeclared = records[0]?.fields[0]?.startsWith('sep=') === true
-    const titles = Math.min(countTitles(records, width, isDeclared), skip - (header ? 1 : 0))
+    const copy = records.slice(0, skip).findIndex(({ fields }) => header?.every((name) => fields.includes(name)))
+    const titles = copy >= 0 ? copy : Math.min(countTitles(records, width, isDeclared), skip - (header ? 1 : 0))
     const from = (first: number): PartStart => ({ skipLines: records[first - 1]?.line ?? 0, sample: records.slice(first, first + rows) })
     const own = records[titles]?.fields
     if (!header || !own) return from(titles)
     if (own.length === header.length && own.every((name, at) => name === header[at])) return from(titles + 1)
     const names = new Set(header)
     const hasNames = own.filter((name) => name !== '' && names.has(name)).length * 2 > own.length
-    if (!hasNames && !findHeader(records.slice(titles), width, point, { ...this.#options, header: 'auto' }).isThere) return from(titles)
+    const { headerRow: _, ...options } = this.#options
+    if (!hasNames && !findHeader(records.slice(titles), width, point, { ...options, header: 'auto' }).isThere) return from(titles)
     const order = columnOrder('csv', path, header, own)
     if (order.length !== width) throw partFault('csv', path, `the columns ${listed(header)}`, 'a different order')
     const { skipLines, sample } = from(titles + 1)

@@ -9,7 +9,9 @@ import type { CsvLayout } from './detected.ts'
 import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts, withProgress } from './parts.ts'
-import { HeaderCopies } from './repeated-header.ts'
+import { copyNote, HeaderCopies } from './repeated-header.ts'
+import { strayQuoteNote } from './stray-quote.ts'
+import type { Assumption } from '../assumption.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
@@ -26,8 +28,8 @@ export interface RecordBlock {
   readonly end: number
   /** Index of the first cell of record `first`. */
   readonly at: number
-  /** The first line so far that repeats the header. Such lines are not among the records. */
-  readonly copyLine: number | undefined
+  /** The notes so far about lines that are not rows of their own, such as copies of the header. */
+  readonly assumed: readonly Assumption[]
   /** The fraction of all files that has been read so far, 0 to 1. */
   readonly share: number
   /** Makes the parser read a column as numbers in the rest of this file. */
@@ -71,7 +73,12 @@ export async function* csvRecords(
   const heads = new CsvHeads(options, letters)
   const { onProgress: _, ...silent } = context
   const open = async (file: string, how: ReadContext = silent): Promise<TextFile> =>
-    new TextFile(content ? memoryStream(file, content) : await openByteStream(file, how), options, keepsEmpty).takeHead()
+    new TextFile(
+      content ? memoryStream(file, content) : await openByteStream(file, how),
+      options,
+      keepsEmpty,
+      content !== undefined,
+    ).takeHead()
   const layout = settled?.layout ?? (await heads.layoutOf(path, files, open))
   const { width, names, point, sample } = layout
   const rows = sample.map(({ fields }) => fields)
@@ -86,6 +93,8 @@ export async function* csvRecords(
   const copies = new HeaderCopies(layout, kinds)
   const isAlone = files.length === 1 && !settled
   let parser: CellParser | undefined
+  let quoteNote: Assumption | undefined
+  let endNotes: readonly Assumption[] = []
   try {
     for (const { file: name, before, context: own } of withProgress(files, context)) {
       await using file = await open(name, own)
@@ -102,8 +111,11 @@ export async function* csvRecords(
       const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
       const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
       for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start)) {
+        quoteNote ??= strayQuoteNote({ ...same, ...block }, layout, columns)
+        if (endNotes.length === 0) endNotes = file.assumed
         const end = copies.remove({ ...same, ...block })
-        yield { ...same, ...block, end, copyLine: copies.line, share: Math.min(1, (before + doneBytes) / allBytes) }
+        const assumed = [copies.line === undefined ? [] : copyNote(copies.line), quoteNote ?? [], endNotes].flat()
+        yield { ...same, ...block, end, assumed, share: Math.min(1, (before + doneBytes) / allBytes) }
         if (!forgetsTexts) continue
         parser.forgetTexts()
         same.texts = new Texts(parser, letters)

@@ -14,7 +14,6 @@ import { csvRecords } from './csv-records.ts'
 import { extrapolate } from './estimate-lines.ts'
 import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
-import { copyNote } from './repeated-header.ts'
 import { Table } from './table.ts'
 import { refusesNumbers } from './table-columns.ts'
 
@@ -58,12 +57,12 @@ export async function readTable(
   let assumed: readonly Assumption[] = []
   let texts: Texts | undefined
   let settled: CsvLayout | undefined
-  let copyLine: number | undefined
+  let lineNotes: readonly Assumption[] = []
   let checkedRows = 2 ** 16
   for await (const block of csvRecords(path, options, context, { content, parts })) {
     const { layout, columns, parser, first, end, at, share } = block
     texts = block.texts
-    copyLine = block.copyLine
+    lineNotes = block.assumed
     if (!table) {
       const rows = await expectedRows(parts.files, layout, options)
       table = new Table(columns, options, (number) => texts!.at(number), rows)
@@ -97,8 +96,7 @@ export async function readTable(
       ...assumed,
       { kind: 'encoding', text: 'the file is not UTF-8, so it is read as Windows-1252; the option encoding selects another encoding' },
     ]
-  if (copyLine !== undefined) assumed = [...assumed, copyNote(copyLine)]
-  const dataset = table.finish(assumed)
+  const dataset = table.finish([...assumed, ...lineNotes])
   parts.settled = { columns: table.settle(dataset), layout: settled! }
   return dataset
 }

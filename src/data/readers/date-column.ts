@@ -1,4 +1,5 @@
-import { type DateOrder, daysOf, isDate, readDates } from '../dates/date-text.ts'
+import { type DateOrder, daysOf, isDate, likelyOrder, readDates } from '../dates/date-text.ts'
+import { textOfDays } from '../dates/day-count.ts'
 import { excerpt } from '../files/file-fault.ts'
 import type { TableOptions } from './table-options.ts'
 
@@ -16,10 +17,13 @@ export function areMostlyDates(texts: readonly string[]): boolean {
   return texts.length > 0 && texts.every((text) => isDate(text) || 2 * ++others < texts.length)
 }
 
+/** Whether a text is a date with a time other than midnight. */
+export const hasTime = (text: string): boolean => text.includes(':') && Math.abs((daysOf(text, 'day') || daysOf(text, 'month')) % 1) > 0
+
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */
 export function dateColumn(texts: readonly string[], options: TableOptions): DateColumn {
-  const { dates } = options
-  const found = readDates(texts, typeof dates === 'string' ? dates : undefined)
+  const { dates, detect } = options
+  const found = readDates(texts, typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined)
   if (found?.order === 'time') {
     const [example, days] = [excerpt(texts[0]), Number(found.days[0].toPrecision(4))]
     return { ...found, note: `has times: they are read as days, so ${example} is ${days}` }
@@ -27,7 +31,9 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
   if (found) {
     const isOther = typeof dates === 'string' && found.order !== 'year' && found.order !== dates
     const order = isOther ? ` with the ${found.order} first, because the ${dates} cannot come first` : ''
-    return { ...found, note: `has dates${order}: they are read as days since 1970-01-01` }
+    const isGuess = detect === 'full' && dates === undefined && found.order !== 'year' && !readDates(texts)
+    const guess = isGuess ? `, and ${texts[0]} is ${textOfDays(found.days[0], false)}; dates: 'day' or 'month' sets the order` : ''
+    return { ...found, note: `has dates${order}: they are read as days since 1970-01-01${guess}` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
   const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))

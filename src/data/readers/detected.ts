@@ -35,6 +35,9 @@ export interface CsvLayout extends CellSyntax {
 /** How a column is read. */
 export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
 
+/** The meaning of a text in a column of numbers: a `missing` value, or a sign that the whole column is `text`. */
+export type StrayRule = 'missing' | 'text'
+
 /** The final names and types of the columns of a table, after all rows have been read. */
 export interface PlainColumns {
   readonly names: readonly string[] | undefined
@@ -43,6 +46,8 @@ export interface PlainColumns {
   readonly amounts: readonly number[]
   readonly percents: readonly number[]
   readonly dates: readonly (readonly [column: number, order: DateOrder])[]
+  readonly strays?: readonly (readonly [column: number, rule: StrayRule])[]
+  readonly dtype?: 'float64'
 }
 
 /** The rows that one part has contributed to a dataset. */

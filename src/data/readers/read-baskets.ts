@@ -31,6 +31,10 @@ export interface BasketFileOptions {
   readonly delimiter?: string
   /** The text encoding, such as `windows-1250` (default: detects UTF-8, UTF-16 or Windows-1252). */
   readonly encoding?: string
+  /** For a table: the line with the column names, from 1 (default: detected). */
+  readonly headerRow?: number
+  /** For a workbook: the name of a sheet, or its number from 1 (default: the first with a table). */
+  readonly sheet?: string | number
 }
 
 const delimiter = { expected: 'one character', fits: (value: unknown) => typeof value === 'string' && value.length === 1 }
@@ -43,9 +47,16 @@ const delimiter = { expected: 'one character', fits: (value: unknown) => typeof 
  */
 export async function readBaskets(path: string, given: BasketFileOptions & ReadContext = {}, outer: ReadContext = {}): Promise<Dataset> {
   const [options, context] = splitContext<BasketFileOptions>('readBaskets', given, outer)
-  requireOptions('readBaskets', options, { basket: column, item: column, delimiter, encoding: kinds.text })
+  requireOptions('readBaskets', options, {
+    basket: column,
+    item: column,
+    delimiter,
+    encoding: kinds.text,
+    headerRow: column,
+    sheet: column,
+  })
   const { basket, item, ...syntax } = options
-  if (basket === undefined && item === undefined)
+  if ((basket ?? item ?? syntax.headerRow ?? syntax.sheet) === undefined)
     return datasetOf(basketsOfText(path, await readText(path, options.encoding, context), options.delimiter), basename(path))
   if (basket === undefined || item === undefined) throw notTwoColumns(`no ${basket === undefined ? 'basket' : 'item'}`)
   return datasetOf(await readLongTable(path, [basket, item], syntax, context), basename(path))

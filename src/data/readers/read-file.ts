@@ -1,5 +1,5 @@
 import { basename, dirname, resolve } from 'node:path'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { requireOptions } from '../../base/option-checks.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
@@ -75,8 +75,18 @@ async function readWith<O extends ReadOptions>(
   requireOptions(reader.id, options, reader.options)
   checkOptions(reader.id, options)
   const files = reader.id === 'images' ? undefined : await currentParts(path)
-  const parts = files && new Parts(files)
-  const dataset = await readParts(reader, path, files ? { name: sourceName(path), ...options } : options, context, parts)
+  const read = async (more?: object) => {
+    const parts = files && new Parts(files)
+    return {
+      parts,
+      dataset: await readParts(reader, path, { ...(files && { name: sourceName(path) }), ...options, ...more }, context, parts),
+    }
+  }
+  const { parts, dataset } = await read().catch((error: unknown) => {
+    // Some columns turned out to be text after their first rows had been stored as numbers.
+    if (error instanceof DataError && 'mixed' in error.details) return read({ mixed: error.details['mixed'] })
+    throw error
+  })
   checkUnusedOptions(reader.id, options, dataset)
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}

@@ -39,7 +39,7 @@ export function copyNote(line: number): Assumption {
 }
 
 /** The parser's records `[first, end)`, which begin at cell `at`. */
-interface Rows {
+export interface Rows {
   readonly path: string
   readonly parser: CellParser
   readonly texts: Texts

@@ -7,11 +7,12 @@ import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { warn } from '../metrics/warn.ts'
 import { truthOf } from '../spellings.ts'
-import { areMostlyDates, dateColumn } from './date-column.ts'
+import { areMostlyDates, dateColumn, hasTime } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
-import type { ColumnRole, PlainColumns } from './detected.ts'
+import type { ColumnRole, PlainColumns, StrayRule } from './detected.ts'
+import { areCodes, areLevels, currencyOf, manyStrays, strayRule } from './mixed-column.ts'
 
 /** The texts that mark a missing value, unless `missingValues` is set. */
 export const missingWords: readonly string[] = [
@@ -50,6 +51,12 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   readonly dates: ReadonlyMap<number, DateOrder>
   /** Text columns whose sampled values are mostly dates. The decision is made after all rows have been read. */
   readonly perhapsDates: ReadonlySet<number>
+  /** The columns of numbers or dates in which a text is not an error. */
+  readonly strays: ReadonlyMap<number, StrayRule>
+  /** The sign of each column that was detected as amounts of one currency. */
+  readonly currencies?: ReadonlyMap<number, string>
+  /** Replaces the default dtype, because float32 would round times to three minutes. */
+  readonly dtype?: 'float64'
   readonly assumed: readonly Assumption[]
 }
 
@@ -58,14 +65,15 @@ export function settledColumns(area: string, path: string, plain: PlainColumns):
   const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
   // The first reading has already rejected booleans in other columns.
   const flags = new Set(plain.roles.flatMap((role, column) => (role === 'numeric' ? [column] : [])))
-  return { ...plain, ...sets, area, path, flags, perhapsDates: new Set(), assumed: [] }
+  return { ...plain, ...sets, strays: new Map(plain.strays), area, path, flags, perhapsDates: new Set(), assumed: [] }
 }
 
 /** Parses a text according to the type of its column. Returns NaN if it is not a valid value. */
-export function valueIn({ amounts, percents, flags, dates, point }: TableColumns, column: number, text: string): number {
+export function valueIn({ amounts, percents, flags, dates, point, currencies }: TableColumns, column: number, text: string): number {
   const order = dates.get(column)
   if (order) return daysInColumn(text, order)
   if (percents.has(column)) return isPercent(text) ? numberOf(text.replace(percent, ''), point) : Number.NaN
+  if (currencies?.has(column) && !currencyOf([text, currencies.get(column)!])) return Number.NaN
   if (amounts.has(column) && text.endsWith('-') && isBookedNegative(text)) return -numberOf(text.slice(0, -1), point)
   const value = (amounts.has(column) ? amountOf : numberOf)(text, point)
   return Number.isNaN(value) && flags?.has(column) ? (truthOf(text) ?? value) : value
@@ -110,10 +118,9 @@ const milliseconds = /^1\d{12}$/
 /** A number that needs no note: it has no leading zeros, and is too small for `milliseconds`. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
-const isFlag = (text: string): boolean => text === '0' || text === '1' || text === '0.0' || text === '1.0' || truthOf(text) !== undefined
+const isWord = (text: string): boolean => !/\d/.test(text)
 
-/** A mostly numeric column with this many distinct texts is read as categories. */
-const mostWords = 10
+const isFlag = (text: string): boolean => text === '0' || text === '1' || text === '0.0' || text === '1.0' || truthOf(text) !== undefined
 
 /**
  * Decides the role of each column from the first rows and the options.
@@ -145,9 +152,11 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const namedLabel = typeof options.target === 'number' ? columnOf(options.target) : undefined
   const { categorical = 'auto' } = options
   const words = new Set([...listed(categorical === 'auto' ? [] : categorical), ...listed(options.text)])
+  const numeric = listed(options.numeric)
+  // A caller that lists the categories and the dates knows all types.
   const isClosed = categorical !== 'auto' && (categorical.length === 0 || typeof options.dates === 'object')
   const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
-  if (isIndex && namedLabel !== 0 && !words?.has(0)) {
+  if (isIndex && namedLabel !== 0 && !words.has(0) && !numeric.has(0)) {
     dropped.add(0)
     assumed.push({ kind: 'index', column: 0, text: 'the first column has no name and unique values: it was left out as an index' })
   }
@@ -163,14 +172,35 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const text = `${nameOf(label)} is the target, because it is the last (target names another, or none)`
     assumed.push({ kind: 'label', column: label, text })
   }
-  const numeric = listed(options.numeric)
   const percents = new Set<number>()
   const arePercents = (column: number, present: readonly string[]): boolean => {
-    if (present.length === 0 || !present.every(isPercent) || numeric.has(column) || words?.has(column)) return false
+    if (present.length === 0 || !present.every(isPercent) || numeric.has(column) || words.has(column)) return false
     percents.add(column)
     const text = `${nameOf(column)} has percentages: ${present[0]} is read as ${amountOf(present[0], point)}`
     assumed.push({ kind: 'numbers', column, text })
     return true
+  }
+  const currencies = new Map<number, string>()
+  const arePrices = (column: number, present: readonly string[]): boolean => {
+    const prices = present.filter(isAmount)
+    const sign = prices.length * 2 > present.length && !numeric.has(column) ? currencyOf(prices) : undefined
+    if (sign === undefined || prices.some((text) => Number.isNaN(amountOf(text, point)))) return false
+    currencies.set(column, sign)
+    assumed.push({ kind: 'numbers', column, text: `${nameOf(column)} has amounts: ${prices[0]} is read as ${amountOf(prices[0], point)}` })
+    return true
+  }
+  const strays = new Map<number, StrayRule>()
+  /** Sets the rule for the texts in a column, from its sampled values and other texts. */
+  const asNumbers = (column: number, present: readonly string[], others: readonly string[] = []): ColumnRole => {
+    const mayBeText = !numeric.has(column) && (present.length === 0 || areCodes(present, names?.[column]))
+    const rule = mayBeText ? 'text' : strayRule(present.length - others.length, others, options)
+    if (rule && !isClosed) strays.set(column, rule)
+    return 'numeric'
+  }
+  const asCodes = (column: number, what: string): ColumnRole => {
+    const text = `${nameOf(column)} has ${what}: it is read as categories; numeric: [${named(names, column)}] reads numbers`
+    assumed.push({ kind: 'numbers', column, text })
+    return 'categorical'
   }
   /** Throws for the first field that is not a percentage, if most fields are. */
   const requirePercents = (column: number, present: readonly string[], otherwise: string): void => {
@@ -196,12 +226,13 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const dates = new Map<number, DateOrder>()
   const perhapsDates = new Set<number>()
   const flags = new Set<number>()
+  const isFull = options.detect === 'full'
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
   const categories = [...(options.categories ?? [])]
   const roles = columns.map((texts, column): ColumnRole => {
     const present = texts.filter((text) => !missing.has(text))
     if (column === label) {
-      const isClass = options.classes !== undefined || options.task === 'classification' || words?.has(column) === true
+      const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
       if (!isClass && areMostlyDates(present)) {
         const { order, note } = dateColumn(present, options)
         if (order) dates.set(column, order)
@@ -210,7 +241,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
         return 'label'
       }
       if (!isClass && arePercents(column, present)) return 'label'
-      const isSettled = options.classes !== undefined || (options.task ?? 'auto') !== 'auto' || numeric.has(column) || words?.has(column)
+      if (!isClass && present.every((text) => !Number.isNaN(amountOf(text, point))) && arePrices(column, present)) return 'label'
+      const isSettled = options.classes !== undefined || (options.task ?? 'auto') !== 'auto' || numeric.has(column) || words.has(column)
       const otherwise = "task: 'classification' reads them as classes"
       if (!isSettled) requirePercents(column, present, otherwise)
       const fault = isSettled ? undefined : doubt(texts, point, named(names, column), otherwise)
@@ -219,11 +251,14 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       return 'label'
     }
     if (ignored.has(column) || dropped.has(column)) return 'ignored'
-    const typed = words?.has(column) ? undefined : days?.get(column)
+    const typed = words.has(column) ? undefined : days?.get(column)
     const order = told?.shift() ?? typed
     // The given categories also apply if this file has only those that look like numbers.
     if (categories.shift()) return 'categorical'
+    const isMixed = options.mixed?.includes(column)
+    if (isMixed && !areMostlyDates(present)) return present.length > 0 ? asCodes(column, 'texts in later rows') : 'categorical'
     if (order) {
+      if (isFull) asNumbers(column, present, present.filter(isWord))
       dates.set(column, order)
       if (!told && present.length > 0)
         assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${dateColumn(present, options).note}` })
@@ -231,29 +266,43 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     }
     if (present.every(isFlag)) flags.add(column)
     // Most columns are like this, and one test is cheaper than all that follow.
-    if (!words?.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return 'numeric'
-    if (!told && !words?.has(column) && areMostlyDates(present)) {
+    if (!words.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return asNumbers(column, present)
+    if (!told && !words.has(column) && areMostlyDates(present)) {
       perhapsDates.add(column)
+      if (isFull && !isMixed) asNumbers(column, present, present.filter(isWord))
       return 'categorical'
     }
-    if (numeric.has(column) || arePercents(column, present)) return 'numeric'
+    if (numeric.has(column))
+      return asNumbers(
+        column,
+        present,
+        present.filter((text) => Number.isNaN(amountOf(text, point))),
+      )
+    const [values, markers] = [present.filter((text) => !isWord(text)), present.filter(isWord)]
+    const hasMarkers = values.length > markers.length && !isClosed && strayRule(values.length, markers, options)
+    if (arePercents(column, hasMarkers ? values : present)) return asNumbers(column, present, markers)
     if (words.has(column)) return 'categorical'
     if (isClosed) return 'numeric'
+    if (arePrices(column, present)) return asNumbers(column, present, markers)
     const others = present.filter((text) => Number.isNaN(numberOf(text, point)))
     if (others.length * 2 <= present.length) {
       if (present.length > 0 && present.every((text) => milliseconds.test(text))) {
         const text = `${nameOf(column)} has numbers such as ${present[0]}, which may be milliseconds since 1970: they stay numbers. To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))`
         assumed.push({ kind: 'dates', column, text })
       }
+      const numbers = present.filter((text) => !Number.isNaN(numberOf(text, point)))
+      const hasCodes = areCodes(numbers, names?.[column])
+      // A stream skips bad rows, and cannot tell them from levels.
+      const hasLevels = area !== 'stream' && !flags.has(column) && areLevels(numbers, others)
+      if (new Set(others).size >= manyStrays || hasLevels || (hasCodes && others.length > 0 && !flags.has(column)))
+        return asCodes(column, `numbers and codes such as ${excerpt(others[0])}`)
       const padded = present.find((text) => /^0\d+$/.test(text))
       if (padded !== undefined) {
-        const text = `${nameOf(column)} has numbers with leading zeros, such as ${padded}: the zeros are dropped`
+        if (hasCodes && isFull) return asCodes(column, `codes with leading zeros, such as ${padded}`)
+        const text = `${nameOf(column)} has numbers with leading zeros, such as ${padded}: the zeros are dropped; categorical: [${named(names, column)}] keeps them`
         assumed.push({ kind: 'numbers', column, text })
       }
-      if (new Set(others).size < mostWords) return 'numeric'
-      const text = `${nameOf(column)} has numbers and codes such as ${excerpt(others[0])}: it is read as categories`
-      assumed.push({ kind: 'numbers', column, text })
-      return 'categorical'
+      return asNumbers(column, present, others)
     }
     const otherwise = 'categorical lists the text columns'
     requirePercents(column, present, otherwise)
@@ -262,7 +311,10 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     noteUnits(column, present)
     return 'categorical'
   })
-  return { area, path, names, point, roles, amounts: new Set([...numeric, ...percents]), percents, flags, dates, perhapsDates, assumed }
+  const hasTimes = isFull && [...dates.keys(), ...perhapsDates].some((column) => roles[column] !== 'label' && columns[column].some(hasTime))
+  const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
+  const types = { roles, amounts, percents, currencies, flags, dates, perhapsDates, strays }
+  return { area, path, names, point, ...types, ...(hasTimes && { dtype: 'float64' }), assumed }
 }
 
 /** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */

@@ -46,12 +46,21 @@ export interface TableOptions extends ReadOptions {
   readonly stripLabel?: string
   /** The dtype of features and regression targets (default: float32). */
   readonly dtype?: 'float32' | 'float64'
+  /**
+   * How much the reader guesses (default: `basic`; the commands use `full`). With `full`, codes such as `02134` are categories, `1/13/99`
+   * is a date, a few texts among numbers are missing values, and a table that has dates with times is float64.
+   */
+  readonly detect?: 'basic' | 'full'
 }
 
-/** The options of a caller inside the package that needs only a few columns. */
+/** The options of callers inside the package. */
 export interface SelectingOptions extends TableOptions {
   /** Chooses the columns to read as categories. All others are left out, whatever they contain. */
   readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
+  /** Columns in which an earlier reading found text after the first rows. */
+  readonly mixed?: readonly number[]
+  /** Texts that mark a missing value only in columns of numbers and dates. */
+  readonly markers?: readonly string[]
 }
 
 /** The numbers among the texts of `missingValues`, such as −999. */
@@ -86,6 +95,7 @@ export const tableOptions: KnownOptions = {
   missing: oneOf('nan', 'mean', 'drop', 'error'),
   unlabelled: oneOf('error', 'drop', 'keep'),
   stripLabel: kinds.text,
+  detect: oneOf('basic', 'full'),
   dtype: oneOf('float32', 'float64'),
 }
 

@@ -11,6 +11,8 @@ import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
+import { alikeClasses } from './alike-classes.ts'
+import { Strays } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
 import {
@@ -25,7 +27,7 @@ import {
 } from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
-import { numbersAmong, type TableOptions } from './table-options.ts'
+import { numbersAmong, type SelectingOptions } from './table-options.ts'
 import { unreadableField } from './unreadable-field.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
@@ -47,7 +49,8 @@ export class Table {
   readonly #targets: KnownTargets
   /** The number of rows at which the text columns are next checked for timestamps and ids. */
   #judgedRows = manyTexts
-  readonly #options: TableOptions
+  readonly #options: SelectingOptions
+  readonly #strays = new Strays()
   readonly #textAt: (number: number) => string
   readonly #features: readonly Feature[]
   readonly #values: RowWriter<'float32' | 'float64'>
@@ -59,12 +62,13 @@ export class Table {
   #unlabelledCount = 0
 
   /** @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive */
-  constructor(columns: TableColumns, options: TableOptions, textAt: (number: number) => string, expectedRows = 1024) {
+  constructor(columns: TableColumns, options: SelectingOptions, textAt: (number: number) => string, expectedRows = 1024) {
     const { roles } = columns
     this.#columns = columns
     this.#path = columns.path
     this.expectedRows = expectedRows
-    this.#options = options
+    const { dtype = columns.dtype ?? 'float32' } = options
+    this.#options = { ...options, dtype }
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
     this.label = new LabelColumn(options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
@@ -95,7 +99,6 @@ export class Table {
       })
     }
     this.#limit = new CategoryLimit(this.#features, columns, options)
-    const { dtype = 'float32' } = options
     this.#values = new RowWriter(dtype, expectedRows * this.width)
     this.#plan = { dtype, places: Int32Array.from(this.#features, ({ column }) => column), gaps: [...this.#missingNumbers] }
   }
@@ -172,12 +175,15 @@ export class Table {
     const ids = this.#features.filter(
       ({ column }, i) => !declared[i] && isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
     )
+    const textColumns = this.#features.flatMap(({ column }, i) => (facts[i].words ? column : []))
+    const markers = this.#strays.texts
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
     const labelled = this.label.rows > 0 ? this.label.finish(dtype, areGrades) : undefined
     const notes = [
       ...assumed,
       ...this.#unlabelled(labelled?.classes),
-      ...this.#mixedClasses(labelled?.classes),
+      ...alikeClasses(labelled?.classes).map((text): Assumption => ({ kind: 'numbers', column: this.labelColumn, text })),
+      ...this.#strays.notes(this.#columns, textColumns),
       ...facts.flatMap((each) => each.notes),
       ...this.#unusedOrder([...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
       ...ids.map(({ column }) => idNote(names, column)),
@@ -197,7 +203,7 @@ export class Table {
         ? this.#features.map(({ column }) => amounts.has(column))
         : undefined,
       declared: declared.some(Boolean) ? declared : undefined,
-      missingTexts: options.missingValues,
+      missingTexts: markers.length > 0 ? [...new Set([...this.#missing, ...markers])] : options.missingValues,
       decimal: point === ',' ? point : undefined,
       missingValues: this.#missingCount > 0 ? this.#missingCount : undefined,
       normalize: options.normalize ?? { scale: 1, shift: 0 },
@@ -210,11 +216,12 @@ export class Table {
 
   /** The final column types, as plain data. @param dataset - The result of `finish` */
   settle(dataset: Dataset): PlainColumns {
-    const { names, point, amounts, percents } = this.#columns
+    const { names, point, amounts, percents, strays, dtype } = this.#columns
     const dates = new Map(this.#columns.dates)
     for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i].column, order)
     const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
-    return { names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
+    const lenient = this.#strays.texts.length > 0 && { strays: [...strays] }
+    return { ...lenient, ...(dtype && { dtype }), names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
   }
 
   get #area(): { area: string; path: string } {
@@ -280,6 +287,8 @@ export class Table {
     const { codes, values, column } = feature
     const known = (codes ?? values).get(text)
     if (known !== undefined) return known
+    const { strays, perhapsDates } = this.#columns
+    if (strays.has(column) && perhapsDates.has(column) && !/\d/.test(text)) return this.#stray(column, text, line)
     if (codes) {
       if (!feature.isClosed) {
         this.#limit.add(text, codes.size)
@@ -298,9 +307,14 @@ export class Table {
       )
     }
     const value = valueIn(this.#columns, column, text)
-    if (Number.isNaN(value)) throw unreadableField(this.#columns, column, text, { path: this.#path, line })
+    if (Number.isNaN(value)) return this.#stray(column, text, line)
     if (values.size < manyTexts) values.set(text, value)
     return value
+  }
+
+  #stray(column: number, text: string, line: number): number {
+    if (!this.#options.markers?.includes(text)) this.#strays.add(this.#columns, column, text, { path: this.#path, line })
+    return Number.NaN
   }
 
   #addLabel(value: number, number: number, record: number, lineOf: (record: number) => number): boolean {
@@ -349,13 +363,6 @@ export class Table {
     const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
     const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
     return [{ kind: 'unlabelled', column: this.labelColumn, text }]
-  }
-
-  /** A note if the target seems to have two spellings of yes and no. */
-  #mixedClasses(classes: readonly string[] = []): Assumption[] {
-    if (classes.length <= 2 || !classes.every((name) => /^([01]|true|false|yes|no)$/i.test(name))) return []
-    const text = `${this.#nameOf(this.labelColumn)} has ${listed(classes)}: each is a separate class (write yes and no in one way)`
-    return [{ kind: 'numbers', column: this.labelColumn, text }]
   }
 
   /** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */

@@ -1,4 +1,4 @@
-import { TuttiError } from '../../base/errors.ts'
+import { errorFromJSON, TuttiError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { readAll } from '../files/byte-stream.ts'
@@ -11,18 +11,22 @@ import type { ReadContext } from '../read-context.ts'
 import { readTable } from './csv.ts'
 import { type CsvOptions, csvOptions } from './csv-options.ts'
 import type { Reader } from './reader.ts'
+import { column } from './table-options.ts'
 
 /** Options for reading an Excel workbook. */
-export type XlsxOptions = Omit<CsvOptions, 'delimiter' | 'decimal' | 'encoding'>
+export type XlsxOptions = Omit<CsvOptions, 'delimiter' | 'decimal' | 'encoding'> & {
+  /** The name of a sheet, or its number from 1 (default: the first visible sheet with a table). */
+  readonly sheet?: string | number
+}
 
 const { delimiter: _, decimal: __, encoding: ___, ...xlsxOptions } = csvOptions
 
-/** Reads the first sheet of an Excel workbook as if it had been saved as CSV, but with all digits of its numbers. */
+/** Reads one sheet of an Excel workbook as if it had been saved as CSV, but with all digits of its numbers. */
 export const xlsx: Reader<XlsxOptions> = {
   id: 'xlsx',
-  title: 'Excel workbooks (.xlsx), the first sheet',
+  title: 'Excel workbooks (.xlsx), one sheet',
   extensions: ['.xlsx', '.xlsm'],
-  options: xlsxOptions,
+  options: { ...xlsxOptions, sheet: { ...column, expected: 'the name or the number of a sheet' } },
   detect(head) {
     const start = Buffer.from(head.subarray(0, 64)).toString('latin1')
     return start.startsWith('PK') && /^(\[Content_Types\]\.xml|_rels\/|docProps\/|xl\/)/.test(start.slice(30))
@@ -48,21 +52,25 @@ async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadCo
     sheet = sheetText((name) => {
       const content = files.get(usualName(name))
       return content && new TextDecoder().decode(content)
-    })
+    }, options.sheet)
   } catch (error) {
     if (error instanceof TuttiError) throw error
     const got = error instanceof Error ? error.message : String(error)
     throw fileFault({ area: 'xlsx', path, what: 'the workbook cannot be read', expected, got, mend }, error)
   }
   const { name, text, others } = sheet
+  const note = shownText(`only the sheet ${name} is read: the option sheet selects ${listed(others)}`)
   const dataset = await readTable(
     path,
     { ...options, delimiter: ',', decimal: '.', encoding: 'utf-8' },
     context,
     undefined,
     Buffer.from(text),
-  )
+  ).catch((error: unknown) => {
+    if (!(error instanceof TuttiError && error.message.startsWith('csv: '))) throw error
+    const message = error.message.replace('csv', 'Excel').replace(/ line (?=\d+:)/, ' row ') + (others.length > 0 ? `; ${note}` : '')
+    throw errorFromJSON({ code: error.code, message, details: { ...error.details, area: 'Excel' } })
+  })
   if (others.length === 0) return dataset
-  const note = shownText(`only the sheet ${name} is read: save ${listed(others)} as CSV to read it`)
   return changeDataset(dataset, { assumed: [{ kind: 'rows', text: note }, ...(dataset.assumed ?? [])] })
 }

@@ -32,7 +32,13 @@ export async function loadForFit(
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
-    listed ?? (await readUserFile(from, { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled }, output, check))
+    listed ??
+    (await readUserFile(
+      from,
+      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, isLegacy: isLegacyFit(resume) },
+      output,
+      check,
+    ))
   const embedded = embeddedOf(data, options.embed, options.embedColumns, '--embed-columns')
   if (!listed) {
     await noteAssumptions(data, settings.task, output, isTable(data) ? data : undefined, id === undefined, embedded?.columns)

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import type { ModelTable } from '../../../nn/inference/model-rows.ts'
 import { blocks } from '../../../data/rows/blocks.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { dateExamples } from '../../../data/dates/date-text.ts'
+import { dateExamples, type DateOrder, daysOf, orderIn } from '../../../data/dates/date-text.ts'
 import { cutRange } from '../../../data/disk/lazy-tensor.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
@@ -14,6 +14,8 @@ import { findReader, readFile } from '../../../data/readers/read-file.ts'
 import { widthOf } from '../../../data/sparse.ts'
 import { DataError, ShapeError } from '../../../base/errors.ts'
 import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf, uniqueNames } from '../../../data/preprocessing/table.ts'
+import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
+import type { SelectingOptions } from '../../../data/readers/table-options.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { type InputWidth, isSeparatedText, type RowOptions } from './row-blocks.ts'
@@ -81,7 +83,12 @@ async function readWhole(
     const unused = like?.isNamed && sourceBytes(path) > 2 ** 20 ? await unusedTexts(path, like, used, options) : []
     return await readFile(path, unused.length > 0 ? { ...options, ignore: [...(options.ignore ?? []), ...unused] } : options, context)
   }
+  const asText = (columns: readonly (string | number)[]): Promise<Dataset> =>
+    readWhole(path, like, used, { ...options, text: [...(options.text ?? []), ...columns] }, context)
   const dataset = await read().catch((error: unknown) => {
+    // A column that is read as text is converted later, as in training, or not used.
+    const column = like && error instanceof DataError ? (error.details as Partial<FileFault>).column : undefined
+    if (typeof column === 'number' && !options.text?.includes(column)) return asText([column])
     // Tries again without the columns of lists and objects, unless the model uses them.
     const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable : undefined
     const isAsked = like?.columns.some(({ name }, at) => used?.has(at) !== false && unreadable?.includes(name)) !== false
@@ -89,9 +96,14 @@ async function readWhole(
     return readWhole(path, like, used, { ...options, ignore: [...(options.ignore ?? []), ...unreadable] }, context)
   })
   const table = tableOf(dataset)
-  for (const { name, date } of like?.columns ?? []) {
-    const at = date === undefined ? -1 : table.columns.findIndex((column) => column.name === name && !column.date && !column.words)
-    if (at < 0) continue
+  const places = columnPlaces(table.columns, like?.columns ?? [])
+  for (const [i, { name, date, words }] of like?.columns.entries() ?? []) {
+    const at = places[i]!
+    const own = table.columns[at]
+    if (!own || own.date || own.words) continue
+    const hasLostZeros = dataset.assumed?.some(({ text }) => text.includes(`(${own.name}) has numbers with leading zeros`))
+    if (words && hasLostZeros && !own.declared) return asText([own.name])
+    if (!date) continue
     const ranges = [...cutRange({ start: 0, end: table.rows }, blockRows)]
     if (ranges.every(({ start, end }) => table.read(at, start, end).every(Number.isNaN))) continue
     const what = `predict: column ${name} of ${basename(path)} does not fit`
@@ -114,6 +126,30 @@ async function unusedTexts(
   return names.filter((name, at) => categories[at] && !asked.has(name))
 }
 
+const isDated = (column: ColumnInfo | undefined): boolean => column?.date !== undefined && column.date !== 'time'
+
+/** The order of day and month in some columns: that of `--dates`, or else that of the first rows that decide it. */
+async function dateOrders(
+  path: string,
+  options: CsvOptions,
+  columns: readonly number[],
+  trained: readonly (ColumnInfo | undefined)[],
+): Promise<(DateOrder | undefined)[]> {
+  const orders = columns.map((): DateOrder | undefined => (typeof options.dates === 'string' ? options.dates : undefined))
+  if (!orders.includes(undefined)) return orders
+  const selecting: SelectingOptions = { ...options, missing: 'nan', select: () => columns }
+  for await (const { categories = [] } of csvBlocks(path, selecting)) {
+    for (const [at, words] of categories.entries()) {
+      const texts = words!.filter((word) => /\d/.test(word))
+      const [order, usual] = [orders[at] ?? orderIn(texts), trained[at]!.date!]
+      // The order of training stays, unless it is impossible.
+      if (order) orders[at] ??= texts.some((text) => Number.isNaN(daysOf(text, usual))) ? order : usual
+    }
+    if (!orders.includes(undefined)) break
+  }
+  return orders
+}
+
 /** The reader options that select the model's columns, and parse each as in training. */
 async function columnOptions(
   path: string,
@@ -121,7 +157,7 @@ async function columnOptions(
   options: CsvOptions,
   used: ReadonlySet<number> | undefined,
   kept: NonNullable<RowOptions['ignore']>,
-): Promise<CsvOptions> {
+): Promise<CsvOptions & SelectingOptions> {
   if (!like) return { categorical: [] }
   const found = await csvColumns(path, options)
   const names = uniqueNames(found.map(({ name = '' }) => name))
@@ -144,17 +180,21 @@ async function columnOptions(
   const table = { name: basename(path), rows: 0, isNamed, dtype: 'float32', columns: there } as const
   matchColumns({ ...table, read: () => new Float64Array(0) }, like, used)
   const asked = like.columns.map((column, at) => (used?.has(at) === false ? undefined : column))
-  const known = there.map(({ name }, at) => (isNamed ? asked.find((column) => column?.name === name) : asked[at]))
+  const places = columnPlaces(there, like.columns)
+  const known = there.map((_, at) => asked[isNamed ? places.indexOf(at) : at])
   const columnsOf = (fits: (column: ColumnInfo | undefined) => boolean): number[] =>
     there.flatMap(({ column }, at) => (fits(known[at]) ? [column] : []))
   const features = isNamed ? known.filter((column) => column !== undefined) : known
   const words = features.map((column) => column?.words ?? null)
+  const dated = features.filter(isDated)
+  const orders = await dateOrders(path, options, columnsOf(isDated), dated)
   return {
+    markers: [...new Set(like.columns.flatMap(({ missing = [] }) => missing))],
     categorical: columnsOf((column) => column?.words !== undefined),
     // Without names, columns are matched by position, so none may be ignored.
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
     numeric: columnsOf((column) => column?.isAmount === true),
-    dates: features.map((column) => column?.date ?? null),
+    dates: features.map((column) => orders[dated.indexOf(column)] ?? column?.date ?? null),
     // Without preprocessing, the model sees only the code of a category, so the codes must be those of training.
     ...(used || words.every((each) => each === null) ? {} : { categories: words }),
   }

@@ -287,6 +287,7 @@ const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split
 function rememberSettings(dir: string, settings: RunSettings): void {
   const { system, data, model, environment } = settings
   const absolute = {
+    ...(data !== undefined && { isLegacy: false }),
     ...settings,
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
     ...(data === undefined ? {} : { data: resolve(data) }),
@@ -296,6 +297,9 @@ function rememberSettings(dir: string, settings: RunSettings): void {
   const text = JSON.stringify(absolute, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)
   replaceFile(join(dir, settingsFile), new TextEncoder().encode(`${text}\n`))
 }
+
+/** The settings that the folders of older versions lack. */
+const olderDefaults = { model: plainModel, isLegacy: true }
 
 function recallSettings(dir: string): RunSettings {
   const path = join(dir, settingsFile)
@@ -309,7 +313,7 @@ function recallSettings(dir: string): RunSettings {
   }
   // An injected fault has already happened, so it is not repeated.
   const { fault: _, ...settings } = remembered as RunSettings
-  return settings.data === undefined ? settings : { model: plainModel, ...settings }
+  return settings.data === undefined ? settings : { ...olderDefaults, ...settings }
 }
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */

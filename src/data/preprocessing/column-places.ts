@@ -1,0 +1,19 @@
+type Named = readonly { readonly name: string }[]
+
+const loosely = (name: string): string => name.normalize().trim().toLowerCase()
+
+/** The position of each wanted column among the given ones, or −1. A name may have another letter case, if only one column then fits. */
+export function columnPlaces(given: Named, wanted: Named): number[] {
+  const named = given.map(({ name }, at) => [name, at] as const)
+  // A name may have two Unicode forms. An exact match takes precedence.
+  const byName = new Map([...named.map(([name, at]) => [name.normalize(), at] as const), ...named])
+  const places = wanted.map(({ name }) => byName.get(name) ?? byName.get(name.normalize()) ?? -1)
+  if (!places.includes(-1)) return places
+  const [ofGiven, ofWanted] = [given, wanted].map((columns) => {
+    const found = new Map<string, number>()
+    for (const [at, { name }] of columns.entries()) found.set(loosely(name), found.has(loosely(name)) ? -1 : at)
+    return found
+  })
+  for (const [name, at] of ofWanted) if (places[at] === -1) places[at] = ofGiven.get(name) ?? -1
+  return places
+}
