@@ -34,16 +34,18 @@ const reviews = (labels: readonly string[]) =>
     { label: 'label' },
   )
 
-test('leftOut tells free text from IDs, and says how to use it', () => {
-  expect(leftOut(['id', 'text'], reviews(['pos', 'neg']))).toEqual([
-    'not used as a feature, because it only identifies the rows: id',
-    expect.stringMatching(/because it is free text: text .*--embed/),
-  ])
+test('IDs differ from free text, and their note names the flags that keep them', () => {
+  const rows = reviews(['pos', 'neg'])
+  expect(columnFacts(rows).map(({ holds }) => holds)).toEqual(['id', 'text', undefined])
+  expect(leftOut(['id'], rows)).toEqual([expect.stringContaining('identifies the rows: id (--categorical or --text keeps')])
 })
 
-test('classesAlike warns of classes that differ only in capitals, except single letters', () => {
-  expect(classesAlike(reviews(['pos', 'neg', 'Pos']))).toEqual([expect.stringContaining("'Pos' and 'pos' are learned as two classes")])
-  expect(classesAlike(reviews(['a', 'A', 'neg']))).toEqual([])
+test('classesAlike warns of classes that differ only in case or spaces, except single letters', () => {
+  const rows = reviews(['so so', 'neg', 'SoSo'])
+  const note = expect.stringContaining("'SoSo' and 'so so' are learned as separate classes")
+  expect([...assumptions(rows), ...classesAlike(rows)]).toEqual([note])
+  expect(classesAlike({ ...rows, assumed: [] })).toEqual([note])
+  expect(assumptions(reviews(['a', 'A', 'neg']))).toEqual([])
 })
 
 test('the note about a header names no option that the commands lack', () => {

@@ -98,7 +98,6 @@ export async function readUserFile(path: string, settings: FileSettings, output:
 /**
  * Prints what the reader assumed about the file.
  * @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns
- * @param usesText - Whether columns of free text become features, although all their values differ
  * @param embedded - The positions of the columns that become embeddings
  */
 export async function noteAssumptions(
@@ -106,15 +105,14 @@ export async function noteAssumptions(
   task: RunSettings['task'],
   output: Output,
   preprocessed?: Dataset,
-  usesText = false,
   embedded: readonly number[] = [],
 ): Promise<void> {
   const { assumptions, classesAlike, leftOut, numbersAsClasses } = await import('./column-facts.ts')
-  const { idColumns, isFreeText } = await import('../../data/preprocessing/automatic.ts')
+  const { idColumns } = await import('../../data/preprocessing/automatic.ts')
   const { tableOf } = await import('../../data/preprocessing/table.ts')
   for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read)]) output.note(text)
   const table = preprocessed && tableOf(preprocessed)
-  const texts = table?.columns.filter((_, at) => embedded.includes(at) || (usesText && isFreeText(table, at))).map(({ name }) => name) ?? []
+  const texts = table?.columns.filter((_, at) => embedded.includes(at)).map(({ name }) => name) ?? []
   const ids = table ? idColumns(table).filter((name) => !texts.includes(name)) : []
   for (const text of leftOut(ids, read)) output.note(text)
 }

@@ -87,6 +87,7 @@ const foreign = /[\u0080-\u009F]|[À-ÿ]{3}|[^\0-\x7F]{4}/
 export class Letters {
   readonly path: string
   readonly #isKnown: boolean
+  #isNearlyAscii: boolean | undefined
   #found: 'utf-8' | 'windows-1252' | undefined
 
   /** @param isKnown - Whether the caller named the encoding. If so, invalid UTF-8 is treated as a damaged character. */
@@ -100,6 +101,14 @@ export class Letters {
     return this.#found
   }
 
+  /** Sets the beginning of the file. If it is long and nearly all ASCII, a few damaged characters are no reason to refuse the file. */
+  sample(head: Uint8Array): void {
+    const some = head.subarray(0, 2 ** 15)
+    let others = 0
+    for (let at = 0; at < some.length; at++) others += some[at] >> 7
+    this.#isNearlyAscii ??= some.length >= 4096 && others < some.length / 50
+  }
+
   /** @throws {DataError} if the bytes are in neither encoding, or in a different one than the earlier texts */
   decode(bytes: Uint8Array): string {
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8')
@@ -109,6 +118,10 @@ export class Letters {
     const letters = isUtf8 ? text : windows1252.decode(bytes)
     if (found === (this.#found ?? found) && (isUtf8 || !foreign.test(letters))) {
       this.#found = found
+      return letters
+    }
+    if (this.#isNearlyAscii) {
+      this.#found = 'windows-1252'
       return letters
     }
     throw fileFault({

@@ -313,7 +313,10 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
 }
 
 const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
-  amounts: ['price,y\n$1200,x\n$2300,z\n', /column 0 \(price\) can be read as numbers or as text .* got '\$1200' \(numeric: \['price'\]/],
+  'two currencies': [
+    'price,y\n$1200,x\n€2300,z\n',
+    /column 0 \(price\) can be read as numbers or as text .* got '\$1200' \(numeric: \['price'\]/,
+  ],
   'a percentage without its sign': [
     'rate,y\n2.4%,x\n,z\n2.5,x\n2.6%,z\n',
     /line 4: column 0 \(rate\) has percentages, but not in this line — expected a field such as 2\.4%, got '2\.5' \(add the percent sign, or numeric: \['rate'\] reads the field as 2\.5\)$/,
@@ -334,10 +337,10 @@ const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
     'x,rate\n1,2.4%\n2,high\n3,2.6%\n',
     /line 3: column 1 \(rate\) has percentages, .* got 'high' \(correct the field/,
   ],
-  'a price as target': ['x,price\n1,$1200\n2,$2300\n', /column 1 \(price\) can be read as values or as classes/],
+  'two currencies in the target': ['x,price\n1,$1200\n2,€2300\n', /column 1 \(price\) can be read as values or as classes/],
   'codes among numbers': [
     'name,ticket,y\nAnn,A/5 21,x\nBo,113803,z\nCy,373450,x\n',
-    /column 1 \(ticket\) is not a number .* categorical: \['name', 'ticket'\]/,
+    /column 1 \(ticket\) is not a number .* categorical: \['ticket'\]/,
   ],
   'empty lines': ['\n\n\n', /there are no rows — expected at least one, got empty lines/],
   'a header only': ['a,b,y\n', /there are no rows/],

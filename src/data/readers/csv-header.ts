@@ -109,7 +109,9 @@ export function countNotes(records: readonly TextRecord[], width: number, option
   for (const [at, { fields }] of records.slice(0, Math.min(mostNotes, records.length - 1)).entries()) {
     const names = new Set(fields.filter((field) => field !== ''))
     const isFilled = 2 * names.size > width
-    if (at > 0 && isFilled && names.size > most) {
+    // Surveys have a line of answer options below their questions.
+    const isSubheader = fields[0] === '' && most > 2 && records[at - 1].fields[0] !== ''
+    if (at > 0 && !isSubheader && isFilled && names.size > most) {
       const point = options.decimal ?? '.'
       const evidence = evidenceOf(
         fields,

@@ -119,6 +119,7 @@ export class CsvHeads {
   }
 
   async #ownLayout(file: TextFile): Promise<CsvLayout | undefined> {
+    this.#letters.sample(file.head)
     for (;;) {
       const layout = findLayout(new TextHead(file.head, file.isWhole, this.#letters), this.#options)
       if (file.isWhole || file.head.length > mostRowBytes || (layout?.sample.length ?? 0) >= leastRows) return layout

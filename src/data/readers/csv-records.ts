@@ -99,6 +99,7 @@ export async function* csvRecords(
     for (const { file: name, before, context: own } of withProgress(files, context)) {
       await using file = await open(name, own)
       const { stream } = file
+      letters.sample(file.head)
       const start: PartStart = isAlone ? layout : heads.startOf(file, layout)
       if (!parser) {
         // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.

@@ -15,7 +15,10 @@ export const isMarker = (text: string): boolean =>
 
 /** Whether a text is a value in another notation, such as `1,5` or `12kg`. It would be lost if it counted as missing. */
 export const isOtherNotation = (text: string): boolean =>
-  /^[-+(]?(\d[\d.,]*(e[-+]?\d+)?|inf|infinity)[-)]?$/i.test(text) || isAmount(text) || (unitOf(text) ?? truthOf(text)) !== undefined
+  /^[-+(]?(\d[\d.,]*(e[-+]?\d+)?|inf|infinity)[-)]?$/i.test(text) ||
+  isAmount(text) ||
+  truthOf(text) !== undefined ||
+  /^.{1,4}$/.test(unitOf(text) ?? '')
 
 /** Whether numbers are postcodes or similar codes. Shorter numbers with leading zeros are often months or times of day. */
 export function areCodes(numbers: readonly string[], name = ''): boolean {

@@ -97,9 +97,12 @@ const ofTables: Cases = {
     { value: 'e', with: { target: 'none' }, rejected: unused },
   ],
   dtype: { value: 'float64' },
+  text: [{ value: ['x'] }, { value: ['town'], rejected: 'unknown column' }],
+  detect: { value: 'full', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
 }
 const ofSheets: Cases = {
   ...ofTables,
+  headerRow: [{ value: 2 }, { value: 9, rejected: 'the end of the table' }],
   header: { value: false, with: { categorical: [0, 1, 2] } },
   columns: [
     { value: ['a', 'b', 'c', 'd'], with: { header: true } },
@@ -127,7 +130,7 @@ it.each([
 it('xlsx', () =>
   expectOptionsMatter({
     result: fileResult('table.xlsx', workbook),
-    cases: { ...ofSheets, usualDecimal: { value: ',', rejected: unused } },
+    cases: { ...ofSheets, sheet: { value: 2, rejected: 'unknown sheet' }, usualDecimal: { value: ',', rejected: unused } },
   }))
 
 it.each([

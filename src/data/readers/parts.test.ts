@@ -172,7 +172,7 @@ describe('untidy parts', () => {
 
   it('get a note if the target has yes and no beside 0 and 1', async () => {
     const { assumed } = await readFile(folderOf({ '0.csv': 'x,y\n1,yes\n2,no\n', '1.csv': 'x,y\n1,1\n2,0\n' }))
-    expect(assumed!.at(-1)!.text).toContain('0, 1, no, yes: each is a separate class')
+    expect(assumed!.at(-1)!.text).toContain("'0' and 'no', '1' and 'yes' are learned as separate classes")
   })
 
   it('may have more columns than names', async () => {

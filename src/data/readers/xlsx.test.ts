@@ -41,7 +41,7 @@ it('reads the first sheet with a table, wherever it begins', async () => {
     dates: [null, 'year', 'time'],
     classes: ['false', 'true'],
   })
-  expect(dataset.assumed?.[0]?.text).toBe('only the sheet Data is read: save Cover, More as CSV to read it')
+  expect(dataset.assumed?.[0]?.text).toBe('only the sheet Data is read: the option sheet selects Cover, More')
 })
 
 it('reads dates that count from 1904, and XML names with a prefix', async () => {
