@@ -51,7 +51,7 @@ describe('tutti fit without one estimator', () => {
     const rows = Array.from({ length: 200 }, (_, at) => `c${at},visit ${at} was really ${at % 2 ? 'great,yes' : 'cold,no'}`)
     writeFileSync(`${out}.csv`, ['id,review,liked', ...rows].join('\n'))
     const { stderr } = await tutti('fit', '--data', `${out}.csv`, '--estimator', 'logistic-regression', '--trials', '1', '--out', out)
-    expect(stderr).toMatch(/only identifies the rows: id$/m)
+    expect(stderr).toMatch(/only identifies the rows: id \(--/)
   })
 
   it('shows the best score so far, and resumes after Ctrl-C', long, async () => {

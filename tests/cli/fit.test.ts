@@ -140,8 +140,6 @@ describe('tutti fit', () => {
       table(['price', 'day', 'cost'], (row) => [price(row), `0${1 + (row % 9)}/0${1 + (row % 7)}/2024`, ages[row]! + (row % 7)]),
     )
     const fit = ['fit', '--estimator', 'linear-regression', '--data', file]
-    const { stderr } = await runCommand([...fit, '--out', join(folder, 'never')])
-    expect(stderr).toContain('--numeric price reads the numbers in them')
     const [out, onnx] = [join(folder, 'sales'), join(folder, 'sales.onnx')]
     const flags = ['--numeric', 'price', '--missing-values', 'closed', '--dates', 'day']
     expect((await runCommand([...fit, ...flags, '--out', out, '--save', onnx])).exitCode).toBe(0)

@@ -170,6 +170,8 @@ it('numpy', async () => {
       missingValues: onlyAlone(['', '9']),
       missing: [...onlyAlone('drop'), ...onlyAlone('mean'), { value: 'error', rejected: 'has missing values' }],
       numeric: { value: [0], rejected: unused },
+      text: { value: [0], rejected: unused },
+      detect: { value: 'full', rejected: unused },
       categories: { value: [['1', '9']], rejected: unused },
       dates: { value: 'day', rejected: unused },
       unlabelled: { value: 'keep', with: { target: 0, unlabelled: 'drop' }, result: alone },
@@ -232,6 +234,8 @@ it('readBaskets', () => {
   return expectOptionsMatter({
     result: baskets('sales.csv', 'order,item,shop\n1,Käse,a\n1,tea,b\n'),
     cases: {
+      headerRow: { value: 2, with: named, rejected: 'unknown column' },
+      sheet: { value: 2, with: named, rejected: 'sheet' },
       basket: [
         { value: 'shop', with: named },
         { value: 'shop', rejected: 'no item' },
