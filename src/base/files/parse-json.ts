@@ -42,6 +42,9 @@ const string = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"?`
 const longIntegers = new RegExp(String.raw`${string}|(?<![\w.+-])(-?[1-9]\d{15,299})(?![\w.])`, 'g')
 const pythonWords = new RegExp(String.raw`${string}|\b(NaN|Infinity)\b`, 'g')
 const mayHaveLongInteger = /[:,[\s-]\d{16}/
+/** An object without nested values and without escapes. */
+const flatObject = /^\{[^{[\\]*$/
+const keyWithLongInteger = /"([^"]*)"\s*:\s*(-?[1-9]\d{15,299})(?![\w.])/g
 /** Starts a string that stands for an integer. Unicode reserves these characters for internal use. */
 const integerMark = '\uFDD0\uFDEF'
 
@@ -51,10 +54,24 @@ const integerMark = '\uFDD0\uFDEF'
  */
 export function parseRows(text: string, exact: (digits: string) => unknown = BigInt): unknown {
   if (!mayHaveLongInteger.test(text)) return parsePython(text)
+  if (flatObject.test(text)) return parseFlat(text, exact)
   const marked = text.replace(longIntegers, (all, digits?: string) =>
     digits === undefined || Number.isSafeInteger(Number(digits)) ? all : `"${integerMark}${digits}"`,
   )
   return withIntegers(parsePython(marked), exact)
+}
+
+/** The fast path for a usual row, which leaves the text as it is, and corrects the rounded values afterwards. */
+function parseFlat(text: string, exact: (digits: string) => unknown): unknown {
+  const row = parsePython(text) as Record<string, unknown>
+  keyWithLongInteger.lastIndex = 0
+  for (let match = keyWithLongInteger.exec(text); match; match = keyWithLongInteger.exec(text)) {
+    const key = match[1]!
+    const digits = match[2]!
+    const rounded = row[key]
+    if (!Number.isSafeInteger(rounded) && rounded === Number(digits)) row[key] = exact(digits)
+  }
+  return row
 }
 
 function parsePython(text: string): unknown {

@@ -73,6 +73,12 @@ describe('long integers', () => {
     expect([...features.values.slice(0, 2)]).toEqual(Array.from(ids, Number))
   })
 
+  it.each(['', ', "list": []', ', "escape": "\\""'])('are exact in an object of JSON that ends with "%s"', (end) => {
+    const [id, safe] = [ids[1], Number.MAX_SAFE_INTEGER]
+    const text = `{"a": ": ${id}", "id" : ${id}, "b": ${id}.5, "c": ${safe}, "d": ${id}, "d": 1e30, "minus":-${id}${end}}`
+    expect(parseRows(text)).toEqual({ ...JSON.parse(text), id, minus: -id })
+  })
+
   it('are not found in the strings and fractions of JSON', () => {
     const text = `["a\\", ${ids[1]}", 0.${ids[1]}, ${ids[1]}.5, ${ids[1]}e-3, 9007199254740991]`
     expect(parseRows(text)).toEqual(JSON.parse(text))
