@@ -2,7 +2,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { deltaFiles } from './delta-log.ts'
 import { fileFault } from './file-fault.ts'
 
 interface LakeFormat {
@@ -18,7 +17,8 @@ const formats: readonly LakeFormat[] = [
   {
     name: 'Delta',
     isRoot: (folder) => existsSync(join(folder, '_delta_log')),
-    currentFiles: deltaFiles,
+    // The command line loads this module at its start, and the log needs the file readers.
+    currentFiles: async (root) => (await import('./delta-log.ts')).deltaFiles(root),
     exportCode: "spark.read.format('delta').load(path).write.parquet('rows')",
   },
   {

@@ -190,7 +190,7 @@ function cellText(attributes: string, content: string, texts: readonly string[],
   if (type !== 'n') return quoted(type === 's' ? texts[Number(value)] : type === 'inlineStr' ? textIn(content) : plain(value))
   const shown = formats[Number(attribute(attributes, 's') ?? 0)]
   if (!shown) return value
-  if (shown === 'percent') return percents.format(Number(value))
+  if (shown === 'percent') return percentText(Number(value))
   // Excel wrongly treats 1900 as a leap year.
   const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) < 60 ? 25_568 : 25_569]
   const isTime = shown === 'time'
@@ -198,6 +198,12 @@ function cellText(attributes: string, content: string, texts: readonly string[],
 }
 
 /** Writes 0.28 as `28%`, with all digits of the number. */
-const percents = new Intl.NumberFormat('en', { style: 'percent', useGrouping: false, maximumSignificantDigits: 17 })
+let percents: Intl.NumberFormat | undefined
+
+/** The format is created on first use, because loading the locale would slow the import of the package. */
+function percentText(value: number): string {
+  percents ??= new Intl.NumberFormat('en', { style: 'percent', useGrouping: false, maximumSignificantDigits: 17 })
+  return percents.format(value)
+}
 
 const quoted = (text: string): string => (text === '' ? '' : `"${text.replaceAll('"', '""')}"`)
