@@ -46,6 +46,8 @@ const lines: readonly Line[] = [
   { title: 'Time, train clock', dimension: 'cost', quantity: 'train', text: (cell) => formatSeconds(cell.trainSeconds?.median) },
   {
     title: 'Time to the target',
+    dimension: 'cost',
+    quantity: 'train',
     needsTarget: true,
     text: (cell) => `${formatSeconds(cell.secondsToTarget?.median)} (${cell.reached} of ${cell.runs.length} reached)`,
   },
@@ -97,8 +99,10 @@ const lines: readonly Line[] = [
 /** A table with one column per contender, in which the winner of each row is highlighted. */
 export function sideBySide(of: Case, { chosen, verdicts, nameOf, among }: JudgedContest): Markup {
   const columns = Object.entries(chosen)
-  const marked = ({ dimension, quantity, among: only = among }: Line, name: string) => {
+  const marked = ({ dimension, quantity, needsTarget, among: only = among }: Line, name: string) => {
     if (only !== among) return false
+    // The first to reach a target may have the longest whole run.
+    if (quantity === 'train' && of.target !== undefined && !needsTarget) return false
     const verdict = verdicts.find((candidate) => candidate.dimension === dimension)
     if (verdict?.ahead && quantity !== undefined) return verdict.ahead[quantity] === name
     return verdict?.outcome === 'wins' && verdict.leaders.includes(name)

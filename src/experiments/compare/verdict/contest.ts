@@ -53,7 +53,7 @@ export function amongWays(of: Case): Contest {
   const chosen = comparedParadigms.flatMap((paradigm) => {
     const pool = poolOf(of, (cell) => cell.paradigm === paradigm)
     const same = paradigm === 'solo' ? pool : pool.filter((candidate) => candidate.system === system)
-    const cell = fastest(same) ?? fastest(pool)
+    const cell = bestOf(same) ?? bestOf(pool)
     return cell ? [[paradigm, cell] as const] : []
   })
   return {
@@ -73,28 +73,34 @@ function amongSystems(of: Case, on: Cell['paradigm']): Contest {
   }
   const names = inOrder([...new Set(of.cells.flatMap((cell) => nameOf(cell) ?? []))])
   const chosen = names.flatMap((name) => {
-    const cell = fastest(poolOf(of, (candidate) => nameOf(candidate) === name))
+    const cell = bestOf(poolOf(of, (candidate) => nameOf(candidate) === name))
     return cell ? [[name, cell] as const] : []
   })
   return { among: 'systems', on, chosen: Object.fromEntries(chosen), nameOf }
 }
 
-/** The finished configurations. Those with a core for every worker are preferred, and then those that reach the target most often. */
+/** The finished configurations. Those with a core for every worker are preferred. */
 function poolOf(of: Case, belongs: (cell: Cell) => boolean): readonly Cell[] {
   const cells = of.cells.filter((cell) => belongs(cell) && cell.done.length > 0)
   const fitting = cells.filter((cell) => !cell.oversubscribed)
-  const pool = fitting.length > 0 ? fitting : cells
-  const successOf = ({ reached = 0, runs }: Cell): number => reached / runs.length
-  return pool.filter((cell) => successOf(cell) === Math.max(...pool.map(successOf)))
+  return fitting.length > 0 ? fitting : cells
 }
 
-/** The system with finished multi-worker runs in the most modes. In a tie, the one with the fastest run. */
+/** Chooses by the rules of the verdict on cost: the most successful runs, and then the shortest time, up to the target if there is one. */
+function bestOf(cells: readonly Cell[]): Cell | undefined {
+  const successOf = ({ reached, done, runs }: Cell): number => (reached ?? done.length) / runs.length
+  const reliable = cells.filter((cell) => successOf(cell) === Math.max(...cells.map(successOf)))
+  const shortest = Math.min(...reliable.flatMap((cell) => cell.secondsToTarget?.median ?? []))
+  return reliable.find((cell) => cell.secondsToTarget?.median === shortest) ?? fastest(reliable)
+}
+
+/** The system with finished multi-worker runs in the most modes. In a tie, the one with the best configuration. */
 function commonSystem(of: Case): string | undefined {
   const spread = of.cells.filter((cell) => cell.done.length > 0 && cell.paradigm !== 'solo' && cell.paradigm !== 'virtual')
   const systems = [...new Set(spread.map((cell) => cell.system))].map((system) => {
     const cells = spread.filter((cell) => cell.system === system)
-    return { system, reach: new Set(cells.map((cell) => cell.paradigm)).size, best: fastest(cells) as Cell }
+    return { system, reach: new Set(cells.map((cell) => cell.paradigm)).size, best: bestOf(cells) as Cell }
   })
   const reach = Math.max(...systems.map((entry) => entry.reach))
-  return fastest(systems.filter((entry) => entry.reach === reach).map((entry) => entry.best))?.system
+  return bestOf(systems.filter((entry) => entry.reach === reach).map((entry) => entry.best))?.system
 }

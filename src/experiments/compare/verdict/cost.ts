@@ -53,7 +53,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
     isSimulated ? 'The times are simulated.' : '',
     ...misses(of, fitting, basis),
     ...present.flatMap(({ name, cell }) => (cell.slowed ? [`${capital(name)} ran with ${cell.slowed}.`] : [])),
-    ...(contested && hasTotals ? [totalClock(fitting, contenders, ranking)] : []),
+    ...(contested && hasTotals ? [totalClock(reliable, ranking)] : []),
     isSimulated ? '' : outweighed(fitting),
     ...(contested ? [cpuCost(fitting)] : []),
     ...present.filter(({ cell }) => cell.oversubscribed).map(({ name, cell }) => oversubscribed(name, cell)),
@@ -172,8 +172,8 @@ function targetBasis(of: Case, target: number, why: string): Basis {
 
 type Present = readonly { readonly name: string; readonly cell: Cell }[]
 
-function totalClock(fitting: Present, contenders: readonly Contender[], ranking: Ranking): string {
-  const known = fitting.flatMap(({ name, cell }) => (cell.totalSeconds ? [{ name, seconds: cell.totalSeconds.median }] : []))
+function totalClock(contenders: readonly Contender[], ranking: Ranking): string {
+  const known = contenders.flatMap(({ name, cell }) => (cell.totalSeconds ? [{ name, seconds: cell.totalSeconds.median }] : []))
   if (known.length < contenders.length) return ''
   const order = [...known].sort((a, b) => a.seconds - b.seconds)
   const list = joinWords(order.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`))

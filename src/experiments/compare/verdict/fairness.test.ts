@@ -66,6 +66,29 @@ describe('seeds', () => {
     expect(warnings).toContain('the score of its model is NaN')
   })
 
+  it('represents a system by the configuration that reaches the target first, and highlights that time', () => {
+    const toTarget = (system: string, firstMetric: number, finalMetric: number, stepSeconds: number) =>
+      run(system, { firstMetric, finalMetric, stepSeconds, systemOptions: { firstMetric }, options: { reach: 0.9 } })
+    const { cost, html } = report(toTarget('a', 0.5, 0.901, 0.1), toTarget('a', 0.95, 0.99, 0.11), toTarget('b', 0.5, 0.901, 0.07))
+    expect(cost).toMatchObject({ outcome: 'wins', leaders: ['a'] })
+    expect(html).toMatch(/Time to the target<\/th>\s*<td class="best">/)
+    expect(html).not.toMatch(/Time, train clock<\/th>\s*<td class="best">/)
+  })
+
+  it('lets no configuration that often fails represent its system, or be fastest in total', () => {
+    const ending = (system: string, stepSeconds: number, second: RunSummary['status'] = 'done') =>
+      (['done', second] as const).map((status, seed) => run(system, { seed, stepSeconds, systemOptions: { stepSeconds } }, { status }))
+    const { cost } = report(...ending('a', 0.01, 'failed'), ...ending('a', 0.1), ...ending('b', 0.3), ...ending('c', 0.01, 'failed'))
+    expect(cost).toMatchObject({ outcome: 'wins', leaders: ['a'] })
+    expect(cost.sentences.join()).not.toContain('c is fastest')
+  })
+
+  it('compares the modes with one system, even if it misses the target in one of them', () => {
+    const missed = run('steady', { paradigm: 'distributed', finalMetric: 0.6, firstMetric: 0.5 })
+    const { cost } = report(...steady, missed, run('other', { paradigm: 'distributed', finalMetric: 0.99, stepSeconds: 0.001 }))
+    expect(cost.leaders).toEqual(['parallel'])
+  })
+
   it('warns of single runs, short runs and a busy machine', () => {
     expect(report(...lucky, ...steady).warnings).toBe('')
     const { warnings, html } = report(run('a', {}, { idleCores: 1 }), run('b', {}, { idleCores: 1.9, trainSeconds: 0 }))
