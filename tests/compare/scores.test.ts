@@ -70,6 +70,13 @@ it('scores the test rows, and stores the score and the whole time', async () => 
   expect(readRun(out).summary).toEqual(summary)
 })
 
+it('keeps the record if a resumed run has nothing left to do', slow, async () => {
+  const options = { ...virtual, rows: 600, until: { steps: 4 }, out: folder() }
+  const { summary } = await runWorkload('mlp/waveform', options)
+  expect((await runWorkload('mlp/waveform', { ...options, resume: options.out })).summary).toEqual(summary)
+  expect(readRun(options.out).summary).toEqual(summary)
+})
+
 it("scores the caller's dataset only on its own test rows", async () => {
   const summaryWith = async (testRows: number) =>
     (await runWorkload('ols/linear-small', virtual, {}, await data.load('linear', { rows: 50, dims: 3, testRows }))).summary

@@ -8,7 +8,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Model } from '../../nn/model.ts'
 import type { RunConfig, RunRecord, RunSummary } from '../../engine/records/record.ts'
-import { readSummary, RunFolder } from '../../engine/records/run-folder.ts'
+import { readConfig, readSummary, RunFolder } from '../../engine/records/run-folder.ts'
 import { installedVersions } from '../../base/files/versions.ts'
 import { type AnySystem, resolveOptions } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
@@ -67,11 +67,11 @@ export async function runWorkload(
 ): Promise<RunRecord & Pick<WholeRun, 'best'>> {
   const workload = typeof id === 'string' ? findWorkload(id) : id
   const dataset = data ?? (await loadFor(workload, options, run))
-  const earlier = typeof options.resume === 'string' ? readSummary(options.resume) : undefined
+  const earlier = typeof options.resume === 'string' ? { ...readConfig(options.resume), ...readSummary(options.resume) } : undefined
   const { learned: state, ofRows: _, ...record } = await runWhole(workload, options, run, dataset)
   const { config, summary } = record
-  // A finished run with nothing left to do keeps its record.
-  if (summary.totalSeconds === earlier?.totalSeconds) return record
+  // A finished run with nothing left to do keeps its record. Any other run has a new id.
+  if (config.id === earlier?.id) return record
   let scored: Partial<RunSummary> = {}
   if (workload.kind === 'statistic' && summary.status === 'done') {
     const { scoreRun } = await import('./score-run.ts')

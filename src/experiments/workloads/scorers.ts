@@ -11,14 +11,21 @@ import { workbench } from '../../data/metrics/workbench.ts'
 import { widthOf } from '../../data/sparse.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { fit } from '../../run/fit.ts'
-import { blockRows, factorMixture, isDiagonal, layOutMixture, mixtureFrom } from '../../systems/clustering/parts/mixture.ts'
+import { blockRows, factorMixture, isDiagonal, layOutMixture } from '../../systems/clustering/parts/mixture.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import { searchHistory } from '../../systems/search/parts/define-search.ts'
-import { mapBlocks, predictLearned, rowsPerBlock } from '../../systems/shared/predict-learned.ts'
+import { trialOfBest } from '../../systems/search/cv.ts'
+import { isSearchSystem } from '../../systems/search/parts/define-search.ts'
+import {
+  isolationScores,
+  learnedCentres,
+  learnedMixture,
+  mapBlocks,
+  predictLearned,
+  rowsPerBlock,
+} from '../../systems/shared/predict-learned.ts'
 import type { StreamTask } from '../../systems/streams/parts/block.ts'
 import { isStreamSystem } from '../../systems/streams/parts/define-stream.ts'
 import { PreparedBlock } from '../../systems/streams/parts/prepared-block.ts'
-import { forestFrom, forestMeans } from '../../systems/trees/parts/forest.ts'
 import type { ScoreName } from './workload.ts'
 
 /** The result of a run, and the rows that it learned from. */
@@ -47,7 +54,7 @@ export const scorers: Readonly<Record<ScoreName, Scorer>> = {
 const sum = (values: Float64Array): number => values.reduce((a, b) => a + b, 0)
 
 async function accuracy(learned: Learned, test: Dataset): Promise<number | undefined> {
-  if ('strategy' in learned.system) return await accuracyOfBest(learned, test)
+  if (isSearchSystem(learned.system)) return await accuracyOfBest(learned, test)
   const predictions = predict(learned, test, 'classification')
   return predictions && accuracyScore(test.target!.values, predictions)
 }
@@ -79,27 +86,18 @@ function predict({ system, options, state }: Learned, test: Dataset, task: Strea
   })
 }
 
-/** The negative path lengths in an isolation forest, which are highest for anomalies. */
-function isolationScores(state: State, test: Dataset): Float64Array | undefined {
-  if (!('trees' in state && 'samples' in state)) return undefined
-  const forest = forestFrom(state)
-  return mapBlocks(test, (x, d) => forestMeans(forest, x, d)).map((length) => -length)
-}
-
 /** A search returns options and no model. So its best candidate is fitted again, in one fold that holds out the test rows. */
 async function accuracyOfBest({ state, data }: Learned, test: Dataset): Promise<number | undefined> {
-  const best = searchHistory(state)[state['best']!.values[0]!]
-  if (best === undefined) return undefined
   const numbers = Int32Array.from({ length: data.rows + test.rows }, (_, row) => row)
+  const trial = trialOfBest(state, numbers.slice(0, data.rows), numbers.slice(data.rows))
+  if (trial === undefined) return undefined
   const both = fromArrays({
     features: concatenate(Float64Array, [mapBlocks(data, (x) => x), mapBlocks(test, (x) => x)]),
     shape: [numbers.length, widthOf(data)],
     target: Int32Array.from([...data.target!.values, ...test.target!.values]),
     classes: data.classes!,
   })
-  const space = Object.fromEntries(Object.entries(best.options).map(([name, value]) => [name, [value]]))
-  const folds = [[numbers.slice(0, data.rows), numbers.slice(data.rows)]]
-  return (await fit({ system: 'automl-cv', data: both, input: { space, folds } })).summary.finalMetric
+  return (await fit({ ...trial, data: both })).summary.finalMetric
 }
 
 /** The mean squared distance of the rows from the nearest of the points `[k, d]`. */
@@ -119,13 +117,13 @@ function meanNearestSquare(points: ArrayLike<number>, test: Dataset): number {
 function inertiaPerRow({ system, options, state }: Learned, test: Dataset): number | undefined {
   // The centres of a stream have the units of its preprocessing.
   if (isStreamSystem(system) && options['prepare'] !== false) return undefined
-  const centres = 'covariances' in state ? state['means'] : (state['exactCenters'] ?? state['centers'])
-  return centres && meanNearestSquare(centres.values, test)
+  const centres = learnedCentres(state)
+  return centres && meanNearestSquare(centres, test)
 }
 
 function logLikelihood({ state }: Learned, test: Dataset): number | undefined {
-  if (!('covarianceType' in state)) return undefined
-  const mixture = mixtureFrom(state)
+  const mixture = learnedMixture(state)
+  if (mixture === undefined) return undefined
   const memory = workbench((allocate) => layOutMixture(mixture.type, mixture.weights.length, widthOf(test), allocate))
   memory.means.set(mixture.means)
   factorMixture(mixture, memory)

@@ -1,7 +1,8 @@
 import { ConfigError } from '../../base/errors.ts'
+import type { State } from '../../engine/roles/role.ts'
 import { gridOf } from './parts/grid.ts'
 import { option } from '../define.ts'
-import { defineSearch, maxCandidates } from './parts/define-search.ts'
+import { defineSearch, maxCandidates, searchHistory, type SearchSetup } from './parts/define-search.ts'
 
 /**
  * Use this system to score every combination of a few options by cross-validation.
@@ -37,3 +38,11 @@ export const automlCv = defineSearch({
     return ({ length }) => (length < grid.size ? { options: grid.at(length) } : undefined)
   },
 })
+
+/** A run that fits the best candidate of any search on the rows `train`, and scores it on `test`. Undefined if no candidate has a score. */
+export function trialOfBest(state: State, train: Int32Array, test: Int32Array): { system: string; input: SearchSetup } | undefined {
+  const best = searchHistory(state)[state['best'].values[0]]
+  if (best === undefined) return undefined
+  const space = Object.fromEntries(Object.entries(best.options).map(([name, value]) => [name, [value]]))
+  return { system: automlCv.id, input: { space, folds: [[train, test]] } }
+}

@@ -9,6 +9,7 @@ import { multiplyRows } from '../../data/metrics/multiply-rows.ts'
 import { widthOf } from '../../data/sparse.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { classScoresFrom, curvedScores } from '../bayes/parts/class-scores.ts'
+import { type Mixture, mixtureFrom } from '../clustering/parts/mixture.ts'
 import { clusterVotes, treeClustersFrom } from '../clustering/parts/tree-clusters.ts'
 import { outputsOf } from '../networks/parts/fitted-perceptron.ts'
 import { factorsFrom, ratingsOf } from '../recommendation/parts/factors.ts'
@@ -41,6 +42,25 @@ export function predictLearned(state: State, data: Dataset): ArrayLike<number> |
   return classes === 0 ? outputs : highestClass(outputs, classes)
 }
 
+const isIsolationForest = (state: State): boolean => 'trees' in state && 'samples' in state
+
+/** The negative path lengths in an isolation forest, which are highest for anomalies. Undefined for other models. */
+export function isolationScores(state: State, data: Dataset): Float64Array | undefined {
+  if (!isIsolationForest(state)) return undefined
+  const forest = forestFrom(state)
+  return mapBlocks(data, (x, d) => forestMeans(forest, x, d)).map((length) => -length)
+}
+
+/** The Gaussian mixture in the arrays. Undefined for other models. */
+export function learnedMixture(state: State): Mixture | undefined {
+  return 'covarianceType' in state ? mixtureFrom(state) : undefined
+}
+
+/** The centres `[k, d]` of a clustering or a mixture. Undefined for other models. */
+export function learnedCentres(state: State): ArrayLike<number> | undefined {
+  return ('covariances' in state ? state['means'] : (state['exactCenters'] ?? state['centers']))?.values
+}
+
 function rawOutputs(state: State, data: Dataset, classes: number): Float64Array | undefined {
   const has = (...names: string[]): boolean => names.every((name) => name in state)
   const using = <Model>(model: Model, apply: (model: Model, x: Float64Array, d: number) => Float64Array): Float64Array =>
@@ -62,8 +82,7 @@ function rawOutputs(state: State, data: Dataset, classes: number): Float64Array 
     return model.isLog ? scores.map(Math.exp) : scores
   }
   if (has('trees', 'databases')) return using(treeClustersFrom(state), clusterVotes)
-  // An isolation forest also has `samples`, and predicts no target.
-  if (has('trees', 'importances') && !has('samples')) return using(forestFrom(state), forestMeans)
+  if (has('trees', 'importances') && !isIsolationForest(state)) return using(forestFrom(state), forestMeans)
   if (has('slope', 'curve')) {
     const model = classScoresFrom(state)
     return model.slope.length > 0 ? multiplyRows(data, model.slope, model.offset) : using(model, curvedScores)

@@ -23,6 +23,9 @@ export interface SearchSystem<O extends OptionSpecs = OptionSpecs> extends RoleS
   strategy(problem: Problem, options: OptionValues<O>): Strategy
 }
 
+/** Whether {@link defineSearch} has made a system. */
+export const isSearchSystem = (system: object): system is SearchSystem => 'strategy' in system
+
 type SearchSite = Site<unknown, { readonly folds: number }, SearchSetup>
 
 type Description<O extends OptionSpecs> = Pick<SearchSystem<O>, 'module' | 'options' | 'strategy'> &
