@@ -1,3 +1,4 @@
+import { MemberColumns } from './automl/member-columns.ts'
 import { withGroups } from '../run/prepare/group-partition.ts'
 import { throwIfAborted } from '../base/abort.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
@@ -250,7 +251,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 }
 
-registerModels(Pipeline, LegacyEmbedder, ...knownModels)
+registerModels(Pipeline, LegacyEmbedder, MemberColumns, ...knownModels)
 
 const listOfSteps: Kind = {
   expected: "a list such as ['auto', new LinearRegression()], the last one an estimator",

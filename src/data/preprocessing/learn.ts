@@ -16,11 +16,19 @@ import { type Column, type ColumnInfo, type Table, tableOf } from './table.ts'
 
 const mostUnusedWords = 10_000
 
+/** The results of cross-fitted first steps on one table, which several transformers may share. */
+export type CrossFits = Map<string, { readonly facts: unknown[]; readonly readers: Readers }>
+
 /** Fits the steps of every part. @throws {DataError} if a step cannot be fitted to a column */
-export function learn(table: Table, parts: readonly Part[], target: GivenTarget): { readonly fitted: Fitted; readonly training: Training } {
+export function learn(
+  table: Table,
+  parts: readonly Part[],
+  target: GivenTarget,
+  known?: CrossFits,
+): { readonly fitted: Fitted; readonly training: Training } {
   const { isNamed, dtype } = table
   const training: Training = new Map()
-  const learned = parts.map((part) => learnPart(table, part, target, training))
+  const learned = parts.map((part) => learnPart(table, part, target, training, known))
   return { fitted: { columns: storedColumns(table, parts), isNamed, dtype, parts: learned }, training }
 }
 
@@ -38,12 +46,14 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
  * Fits the steps up to the first one that combines columns or is cross-fitted. If more steps follow, they are fitted to its output, which
  * is computed once. A part with a cross-fitted step is added to `training`.
  */
-function learnPart(table: Table, part: Part, target: GivenTarget, training: Training): Part {
+function learnPart(table: Table, part: Part, target: GivenTarget, training: Training, known?: CrossFits): Part {
   const cut = part.steps.findIndex(({ rule }) => isRowRule(rule) || isTargetRule(rule))
   if (cut < 0) return learnColumns(table, part)
   const [step, ...rest] = part.steps.slice(cut)
   const before = cut === 0 ? { ...part, steps: [] } : learnColumns(table, { ...part, steps: part.steps.slice(0, cut) })
-  const crossed = isTargetRule(step.rule) ? crossFit(table, before, step, target) : undefined
+  const key = known ? JSON.stringify([part.columns, cut, step.rule.kind, step.options]) : ''
+  const crossed = isTargetRule(step.rule) ? (known?.get(key) ?? crossFit(table, before, step, target)) : undefined
+  if (crossed && cut === 0) known?.set(key, crossed)
   const rule = step.rule as RowRule
   const facts = crossed?.facts ?? [rule.learn({ ...rowsFor(rule, table, before, part), target: target.read }, step.options)]
   const done = { ...part, steps: [...before.steps, { ...step, facts }] }

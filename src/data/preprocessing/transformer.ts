@@ -8,7 +8,7 @@ import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
 import { declaredCodes } from './declared-codes.ts'
 import { costlyColumns, type Fitted, outputNames, type Training, Transformation } from './fitted.ts'
 import { invert, type TransformedRows } from './invert.ts'
-import { learn } from './learn.ts'
+import { type CrossFits, learn } from './learn.ts'
 import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
@@ -89,9 +89,9 @@ export abstract class Transformer {
     return this
   }
 
-  #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse): Training {
+  #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse, known?: CrossFits): Training {
     const table = tableOf(rows)
-    const { fitted, training } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use))
+    const { fitted, training } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use), known)
     this.#fitted = fitted
     return training
   }
@@ -154,6 +154,11 @@ export abstract class Transformer {
   /** {@link fitTransform} for a caller that knows the model after it. @internal */
   crossFit(rows: TableRows, y: FitTarget | undefined, use?: TargetUse): Dataset {
     return this.#transform(rows, this.#learn(rows, y, use))
+  }
+
+  /** {@link fitTransform} that reuses the cross-fits of other transformers on the same rows, and adds its own. @internal */
+  fitSharing(rows: Dataset, known: CrossFits): Dataset {
+    return this.#transform(rows, this.#learn(rows, undefined, undefined, known))
   }
 
   /** Whether a step is cross-fitted, so that `fitTransform` may differ from `fit` and `transform`. @internal */

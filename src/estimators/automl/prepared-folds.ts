@@ -1,4 +1,6 @@
 /** Fits the automatic preprocessing inside each fold of a search, so that the test rows of a fold are as new as rows to predict. */
+import { serialize } from 'node:v8'
+import type { CrossFits } from '../../data/preprocessing/learn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { emptyArray } from '../../data/disk/lazy-tensor.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -16,10 +18,13 @@ export interface FoldRows {
   readonly seconds?: number
 }
 
+/** `known` has the costly encodings, which all inputs of a fold share. */
+type Cached = FoldRows & Readonly<{ name: string; known: CrossFits; bytes: number }>
+
 /** The prepared folds of one worker. Above `cacheBytes`, it forgets those that were used least recently. */
 export class PreparedFolds {
   readonly #settings: FoldPreparation
-  readonly #cache = new Map<string, FoldRows>()
+  readonly #cache = new Map<string, Cached>()
 
   constructor(settings: FoldPreparation) {
     this.#settings = settings
@@ -28,25 +33,29 @@ export class PreparedFolds {
   /** @param name - Identifies the rows that `raw` returns */
   get(name: string, input: ModelInput, raw: () => FoldRows): FoldRows {
     const key = `${name} ${input}`
-    const fold = this.#cache.get(key) ?? this.#prepare(raw(), input)
+    const fold = this.#cache.get(key) ?? this.#prepare(name, raw(), input)
     this.#cache.delete(key)
     this.#cache.set(key, fold)
     let bytes = 0
-    for (const [other, { train, test }] of [...this.#cache].reverse()) {
-      bytes += bytesOf(train) + bytesOf(test)
+    for (const [other, cached] of [...this.#cache].reverse()) {
+      bytes += cached.bytes
       if (bytes > this.#settings.cacheBytes) this.#cache.delete(other)
     }
     return fold
   }
 
-  #prepare({ train, test }: FoldRows, input: ModelInput): FoldRows {
+  #prepare(name: string, raw: FoldRows, input: ModelInput): Cached {
     const started = performance.now()
     const { embedded, embeddings = [] } = this.#settings
-    const automatic = automaticPreparation(train, input, embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] })
+    const automatic = automaticPreparation(raw.train, input, embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] })
     const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
     const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
     const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic
-    return { train: preparation.fitTransform(train), test: preparation.transform(test), seconds: (performance.now() - started) / 1000 }
+    const known: CrossFits = [...this.#cache.values()].find((other) => other.name === name)?.known ?? new Map()
+    const [train, test] = [preparation.fitSharing(raw.train, known), preparation.transform(raw.test)]
+    let bytes = bytesOf(train) + bytesOf(test)
+    for (const { facts, readers } of known.values()) bytes += serialize(facts).length + 8 * train.rows * readers.length
+    return { name, train, test, known, bytes, seconds: (performance.now() - started) / 1000 }
   }
 }
 

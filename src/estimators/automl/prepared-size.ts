@@ -22,9 +22,10 @@ export function preparedSize(data: Dataset, embedded: Embedded | undefined): Pre
     throw new DataError(`autofit: ${data.name} has no column to learn from — expected at least one that is not an id`)
   if (!data.categories && !data.dates && !data.declared) return {}
   const sample = evenSample(data, sampledRows)
-  const prepared = (input: ModelInput): Dataset => automaticPreparation(data, input, embedded).fitTransform(sample)
+  const known = new Map()
+  const prepared = (input: ModelInput): Dataset => automaticPreparation(data, input, embedded).fitSharing(sample, known)
   try {
-    const all = [forTrees.fitTransform(sample), prepared('scaled'), prepared('sparse')]
+    const all = [forTrees.fitSharing(sample, known), prepared('scaled'), prepared('sparse')]
     const texts = forTrees.fitted.parts.flatMap(({ steps, columns }) => (steps[0]?.rule.kind === 'StringEncoder' ? columns : []))
     const characters = texts.reduce((sum, at) => sum + meanLength(sample, at), 0)
     const [codes, scaled, sparse] = all.map((rows) => ({ ...rowSize(rows), characters }))

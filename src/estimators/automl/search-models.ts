@@ -123,10 +123,11 @@ export function planSearch(
   note: (text: string) => void,
   embedded?: Embedded,
 ): SearchPlan {
+  const { estimators, fixed } = requestOf(parts, options)
   const request = {
     train: parts.train,
     refitRows: refitRowsOf(parts),
-    estimators: requestOf(parts, options).estimators,
+    estimators,
     areNamed: options.estimators !== undefined,
     workers: Math.min(searchWorkers(options), availableCores()),
     seconds: 60 * (limitsOf(options).minutes ?? Number.POSITIVE_INFINITY),
@@ -135,7 +136,11 @@ export function planSearch(
   }
   const positive = positiveClass(parts.all, options.positive)
   const cacheBytes = Math.min(cache.bytes, (cache.share * (request.memoryBytes ?? machineMemory().freeBytes)) / searchWorkers(options))
-  const table = isTable(parts.train) && { ...preparedSize(parts.train, embedded), cacheBytes }
+  // Such options refer to the positions of the columns, so all folds need the same ones.
+  const fixesColumns = Object.values(fixed).some((own) =>
+    [own['categoricalFeatures'] ?? [], own['monotonicCst'] ?? []].some((list) => Array.isArray(list) && list.length > 0),
+  )
+  const table = isTable(parts.train) && !fixesColumns && { ...preparedSize(parts.train, embedded), cacheBytes }
   return { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
 }
 

@@ -7,6 +7,7 @@ import { type Found, relativeWeights, type SearchPlan, searchWorkers } from '../
 import type { Chosen } from '../automl/search-outcome.ts'
 import { type SharedPreparation, sharedPreparation } from '../automl/shared-preparation.ts'
 import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
+import { fittedSteps } from '../ensemble/members.ts'
 import { VotingClassifier, VotingRegressor } from '../ensemble/voting.ts'
 import type { Member } from '../meta-estimator.ts'
 import { inLanes } from '../model-selection/in-lanes.ts'
@@ -35,7 +36,7 @@ export async function fitChosen(
   let done = 0
   await inLanes(members, { lanes, signal: how.signal }, async ({ rows, selector }, signal, at) => {
     const model = await modelFrom<AnyEstimator>(chosen.members[at].model).fit(rows, { ...each, signal })
-    if (plan.isPositive) model.keepAbove(0)
+    if (plan.isPositive) (fittedSteps(model).at(-1) as AnyEstimator).keepAbove(0)
     fitted[at] = selector ? Pipeline.ofFitted([selector, model]) : model
     listener?.onWork?.({ done: ++done, total: members.length })
   })
