@@ -29,8 +29,16 @@ export type Training = Map<Part, { readonly table: Table; readonly part: Part }>
 /** Like `flat`, which is slow for long lists. */
 const joined = <T>(lists: readonly (readonly T[])[]): T[] => ([] as T[]).concat(...lists)
 
+/** The number of names that each part has added to a result of {@link outputNames}. */
+export const widthsBehind = new WeakMap<readonly string[], readonly number[]>()
+
 /** The names of the output columns. */
-export const outputNames = remembered((fitted: Fitted): readonly string[] => joined(fitted.parts.map((part) => namesOfPart(fitted, part))))
+export const outputNames = remembered((fitted: Fitted): readonly string[] => {
+  const ofParts = fitted.parts.map((part) => namesOfPart(fitted, part))
+  const [names, widths] = [joined(ofParts), ofParts.map(({ length }) => length)]
+  widthsBehind.set(names, widths)
+  return names
+})
 
 /** The number of output columns of each part. */
 export function partWidths(fitted: Fitted): Record<string, number> {
