@@ -286,6 +286,7 @@ it('autofit', long, async () => {
     estimator: { value: 'svm', rejected: 'needs a search' },
     embed: { value: './encoder', rejected: /text/ },
     embedColumns: { value: ['x0'], rejected: 'no encoder' },
+    weight: { value: 'trust', rejected: 'weight: unknown column' },
     system: { value: 'bsp', rejected: 'no effect' },
   }
   // The options that every run has are tested with the runs.
