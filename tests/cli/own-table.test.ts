@@ -118,7 +118,7 @@ describe('a user’s table', () => {
     const file = join(home, 'open.csv')
     await writeFile(file, [head, ...rows.map((row, i) => (i % 50 === 0 ? row.replace(/[^,]*$/, '') : row))].join('\n'))
     const note = '4 rows were left out: the target, column 3 (income), has no value there'
-    expect((await runCommand(['data', 'show', file])).stdout).toContain(note)
+    expect((await runCommand(['data', 'show', file, '--target', 'income'])).stdout).toContain(note)
     const run = await runCommand(['run', '--data', file, '--steps', '2', '--out', join(home, 'open')])
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) })
   })

@@ -153,8 +153,10 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const { categorical = 'auto' } = options
   const words = new Set([...listed(categorical === 'auto' ? [] : categorical), ...listed(options.text)])
   const numeric = listed(options.numeric)
-  // A caller that lists the categories and the dates knows all types.
-  const isClosed = categorical !== 'auto' && (categorical.length === 0 || typeof options.dates === 'object')
+  const twice = options.text?.find((name) => numeric.has(columnOf(name)))
+  if (twice !== undefined)
+    throw new ConfigError(faultText(`${area}: column ${twice} has two types`, 'numeric or text', 'both', 'choose one'))
+  const isClosed = categorical !== 'auto' && (categorical.length === 0 || options.markers !== undefined)
   const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
   if (isIndex && namedLabel !== 0 && !words.has(0) && !numeric.has(0)) {
     dropped.add(0)
@@ -311,7 +313,9 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     noteUnits(column, present)
     return 'categorical'
   })
-  const hasTimes = isFull && [...dates.keys(), ...perhapsDates].some((column) => roles[column] !== 'label' && columns[column].some(hasTime))
+  // This does not depend on `dates` and `categories`, so that a worker that gets them chooses the same dtype.
+  const isFeature = (column: number): boolean => column !== label && roles[column] !== 'ignored' && !words.has(column)
+  const hasTimes = isFull && columns.some((texts, column) => isFeature(column) && texts.some(hasTime))
   const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
   const types = { roles, amounts, percents, currencies, flags, dates, perhapsDates, strays }
   return { area, path, names, point, ...types, ...(hasTimes && { dtype: 'float64' }), assumed }

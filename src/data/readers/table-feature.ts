@@ -4,9 +4,9 @@ import type { Assumption } from '../assumption.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { withOneSpelling } from '../spellings.ts'
-import { dateColumn } from './date-column.ts'
+import { areMostlyDates, dateColumn } from './date-column.ts'
 import { declaredTypes, named, nameOfColumn, type TableColumns } from './table-columns.ts'
-import type { TableOptions } from './table-options.ts'
+import type { SelectingOptions, TableOptions } from './table-options.ts'
 
 /** A column that becomes a feature. */
 export interface Feature {
@@ -90,12 +90,13 @@ export class CategoryLimit {
 export function factsOf(
   { column, codes, isClosed, settled }: Feature,
   { dates, perhapsDates, names }: TableColumns,
-  options: TableOptions,
+  options: SelectingOptions,
 ): FeatureFacts {
   if (settled) return settled
   const texts = codes && [...codes.keys()]
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
-  const found = perhapsDates.has(column) ? dateColumn(texts, options) : undefined
+  const areDates = perhapsDates.has(column) || (options.mixed?.includes(column) && areMostlyDates(texts))
+  const found = areDates ? dateColumn(texts, options) : undefined
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}` }] : []
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
     const text = `${nameOfColumn(names, column)} has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds`

@@ -59,7 +59,7 @@ export interface SelectingOptions extends TableOptions {
   readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
   /** Columns in which an earlier reading found text after the first rows. */
   readonly mixed?: readonly number[]
-  /** Texts that mark a missing value only in columns of numbers and dates. */
+  /** For a model's rows, whose types are all given: the texts that mark a missing value only in columns of numbers and dates. */
   readonly markers?: readonly string[]
 }
 

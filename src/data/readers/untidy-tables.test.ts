@@ -41,6 +41,7 @@ describe('columns', () => {
 
   it('a column may begin after the sampled rows', async () => {
     expect((await column([...times(1100, () => ''), '7', 'late'])).categories).toEqual([['7', 'late']])
+    expect((await column([...times(1100, () => ''), '2024-01-31'])).values.at(-1)).toBe(days('2024-01-31'))
   })
 
   it('postcodes keep their zeros, unless they are declared numeric', async () => {
@@ -65,6 +66,14 @@ describe('columns', () => {
     [['2021/01/01 00:47'], '2021-01-01T00:47Z'],
   ])('dates %# begin at the right moment', async (fields, first) => {
     expect((await column(fields, full)).values[0]).toBeCloseTo(days(first), 8)
+  })
+
+  it('a worker reads the same values from its range of rows', async () => {
+    const text = 'shop,price,day,vague,y\n1,$5,2024-01-31,1/2/2024 8:01,0\n2,$6,2024-02-01,3/4/2024 8:02,1\n'
+    const options = { ...full, categorical: ['shop'] }
+    const { values, categories = [], dates = [], features } = await read(text, options)
+    const range = await read(text, { ...options, categories, dates, skipRows: 1 })
+    expect(range).toMatchObject({ values: values.slice(4), features: { dtype: features.dtype } })
   })
 
   it('new rows may have another order of dates and another case of names', () => {
