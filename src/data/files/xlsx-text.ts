@@ -2,6 +2,8 @@
  * Converts a sheet of an Excel workbook to CSV text, which the CSV reader then parses.
  * @see ECMA-376, Office Open XML File Formats, part 1, chapter 18
  */
+import { ConfigError } from '../../base/errors.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { mostTextBytes } from './whole-limit.ts'
 
@@ -100,11 +102,11 @@ function formatsIn(styles = ''): readonly Shown[] {
 }
 
 /**
- * Returns the first visible sheet that has at least two columns and two rows.
+ * Returns the wanted sheet, or else the first visible one that has at least two columns and two rows.
  * @param read - Returns a file of the archive by its name
  * @throws {Error} if there is no such sheet, or if its formulas have no stored results
  */
-export function sheetText(read: Find): SheetText {
+export function sheetText(read: Find, wanted?: string | number): SheetText {
   const find: Find = (name) => read(name)?.replaceAll(/<!\[CDATA\[([\s\S]*?)(?:\]\]>|$)/g, (_, text: string) => escaped(text))
   const workbook = find('xl/workbook.xml') ?? ''
   const targets = new Map(
@@ -113,12 +115,20 @@ export function sheetText(read: Find): SheetText {
       `xl/${attribute(attributes, 'Target') ?? ''}`.replace(/^xl\/(\/|\.\/)/, (_, start: string) => (start === '/' ? '' : 'xl/')),
     ]),
   )
-  const sheets = elements(workbook, 'sheet')
-    .filter(([, attributes = '']) => !/hidden/i.test(attribute(attributes, 'state') ?? ''))
-    .map(([, attributes = '']) => ({
-      name: attribute(attributes, 'name') ?? '',
-      xml: find(targets.get(attribute(attributes, '\\w+:id')) ?? '') ?? '',
-    }))
+  const all = elements(workbook, 'sheet').map(([, attributes = '']) => ({
+    name: attribute(attributes, 'name') ?? '',
+    isHidden: /hidden/i.test(attribute(attributes, 'state') ?? ''),
+    file: targets.get(attribute(attributes, '\\w+:id')) ?? '',
+  }))
+  const visible = all.filter(({ isHidden }) => !isHidden)
+  const chosen =
+    all.find(({ name }) => typeof wanted === 'string' && name.toLowerCase() === wanted.toLowerCase()) ?? visible[Number(wanted) - 1]
+  if (wanted !== undefined && !chosen)
+    throw new ConfigError(
+      faultText('Excel: unknown sheet', listed(visible.map(({ name }) => name)), wanted, 'give its name, or its number from 1'),
+    )
+  const sheets = (chosen ? [chosen] : visible)
+    .map(({ name, file }) => ({ name, xml: find(file) ?? '' }))
     .filter(({ xml }) => /<(\w+:)?c\b/.test(xml))
   const is1904 = /^(1|true)$/.test(attribute(elements(workbook, 'workbookPr')[0]?.[1] ?? '', 'date1904') ?? '')
   const texts = elements(find('xl/sharedStrings.xml') ?? '', 'si').map(([, , text = '']) => textIn(text))
@@ -127,7 +137,7 @@ export function sheetText(read: Find): SheetText {
     const text = tableIn(xml, texts, formats, is1904)
     if (text !== undefined) return { name, text, others: sheets.map((sheet) => sheet.name).filter((other) => other !== name) }
   }
-  throw new Error('a workbook without a table')
+  throw new Error(`${chosen ? `the sheet ${chosen.name}` : 'a workbook'} without a table`)
 }
 
 /** Converts a sheet to CSV text. Returns undefined if it has fewer than two rows or two columns. */

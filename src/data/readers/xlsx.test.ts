@@ -86,3 +86,10 @@ it('distinguishes a damaged file from a workbook without a table', async () => {
     )
   }
 })
+
+it('selects a sheet by name or number, and names the sheets in errors', async () => {
+  const path = workbook({ About: table, Data: table.replace('<v>y</v>', '<v>sold</v>') })
+  for (const sheet of ['data', 2]) expect((await readFile(path, { sheet })).targetName).toBe('sold')
+  await expect(readFile(path, { sheet: 'Sales' })).rejects.toThrow('unknown sheet — expected About, Data')
+  await expect(readFile(path, { target: 'sold' })).rejects.toThrow(/^Excel: .* selects Data$/)
+})

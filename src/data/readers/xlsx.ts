@@ -11,6 +11,7 @@ import type { ReadContext } from '../read-context.ts'
 import { readTable } from './csv.ts'
 import { type CsvOptions, csvOptions } from './csv-options.ts'
 import type { Reader } from './reader.ts'
+import { column } from './table-options.ts'
 
 /** Options for reading an Excel workbook. */
 export type XlsxOptions = Omit<CsvOptions, 'delimiter' | 'decimal' | 'encoding'> & {
@@ -25,7 +26,7 @@ export const xlsx: Reader<XlsxOptions> = {
   id: 'xlsx',
   title: 'Excel workbooks (.xlsx), one sheet',
   extensions: ['.xlsx', '.xlsm'],
-  options: xlsxOptions,
+  options: { ...xlsxOptions, sheet: { ...column, expected: 'the name or the number of a sheet' } },
   detect(head) {
     const start = Buffer.from(head.subarray(0, 64)).toString('latin1')
     return start.startsWith('PK') && /^(\[Content_Types\]\.xml|_rels\/|docProps\/|xl\/)/.test(start.slice(30))
@@ -51,7 +52,7 @@ async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadCo
     sheet = sheetText((name) => {
       const content = files.get(usualName(name))
       return content && new TextDecoder().decode(content)
-    })
+    }, options.sheet)
   } catch (error) {
     if (error instanceof TuttiError) throw error
     const got = error instanceof Error ? error.message : String(error)
