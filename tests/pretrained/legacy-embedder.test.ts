@@ -1,5 +1,5 @@
 /** A saved `TextEmbedder` keeps its embeddings. The files of tutti 0.3.0 have no version, and that release ignored many settings. */
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { autofit, data, loadEstimator, TextEmbedder } from '../../dist/index.js'
@@ -36,7 +36,14 @@ it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () =
   const [file, out] = [join(folder, 'reviews.csv'), join(folder, 'search')]
   writeFileSync(file, reviewsCsv(60))
   const rows = await data.readCsv(file)
-  const options = { embedColumns: ['text'], estimators: ['logistic-regression'], trials: 3, workers: 1 }
+  // With a list of constraints, the search encodes its table once, as that release did.
+  const options = {
+    embedColumns: ['text'],
+    estimators: ['hist-gradient-boosting'],
+    set: { monotonicCst: [0], maxIter: 5 },
+    trials: 3,
+    workers: 1,
+  }
   const interrupt = async (more: object): Promise<void> => {
     const stop = new AbortController()
     const run = autofit(rows, {
@@ -48,8 +55,9 @@ it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () =
     await expect(run).rejects.toThrow(/abort|interrupt/i)
   }
   await interrupt({ embed: tinyEncoder(), out })
-  // In that release, `autofit` did not write this file.
-  rmSync(join(out, 'fit.json'))
+  // The files of that release lack this field.
+  const state = join(out, 'fit.json')
+  writeFileSync(state, JSON.stringify({ ...JSON.parse(readFileSync(state, 'utf8')), isLegacy: undefined }))
   const embed = changedFiles(folder, 'bert', { 'tokenizer_config.json': { model_max_length: 4 } })
   await interrupt({ embed, resume: out })
   await autofit(rows, { ...options, embed, resume: out })
