@@ -73,7 +73,7 @@ it('scores a regressor on files of several forms', slow, async () => {
   await fitTo('line', 'linear-regression', file('line.csv', 'x,y', ...rows((x) => `${x},${x / 2}`)), '--save', at('line.onnx'))
   const files = [
     file('plain.csv', '2,1.5', '4,2', '5,', '6,2'),
-    file('commas.csv', 'y;x', '1,5;2', '2;4', ';5', '2;6'),
+    file('commas.csv', 'Y;X', '1,5;2', '2;4', ';5', '2;6'),
     file('lines.jsonl', '{"x":2,"y":1.5}', '{"x":4,"y":2}', '{"x":5}', '{"x":6,"y":2}'),
   ]
   for (const model of ['line', 'line.onnx'])

@@ -28,7 +28,7 @@ const explained = async (...args: string[]): Promise<Explained> =>
 it('names the columns that raised and lowered each prediction', async () => {
   const { stdout, stderr } = await tutti('explain', run, fresh, '--keep', 'id')
   expect(stderr).toBe('')
-  expect(stdout).toContain('Row 0 (id A): predicted yes, with a probability of 100.0 %')
+  expect(stdout).toContain('Row 1 (id A): predicted yes, with a probability of 100.0 %')
   expect(stdout).toMatch(/\nage +68 +\+[\d.]+ points +█{14}\n/)
   expect(stdout).toMatch(/\nage +21 +-[\d.]+ points +█{14}\n/)
   const many = await tutti('explain', run, people)

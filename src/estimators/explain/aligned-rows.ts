@@ -7,6 +7,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
 import { countRows, pickRows } from '../model-selection/rows.ts'
+import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import { rng } from '../../base/rng.ts'
 
@@ -84,10 +85,10 @@ export function rowRange(rows: Dataset, start: number, end: number): Dataset {
 export function alignRows(who: string, sets: readonly TableRows[], known?: readonly ColumnInfo[]): Dataset[] {
   const tables = sets.map((rows) => tableOf(rows))
   const named = tables.filter(({ isNamed }) => isNamed)
-  const names = named.map(({ columns }) => new Set(columns.map(({ name }) => name.normalize())))
   const isNamed = known !== undefined || named.length > 0
   const all = known ?? (named.at(-1) ?? tables[0]).columns
-  let columns = all.filter(({ name }) => names.every((own) => own.has(name.normalize())))
+  const places = named.map((table) => columnPlaces(table.columns, all))
+  let columns = all.filter((_, at) => places.every((own) => own[at] >= 0))
   if (columns.length === 0) columns = [...all]
   const read = tables.map((table) => {
     const { rows } = table

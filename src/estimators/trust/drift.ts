@@ -1,5 +1,6 @@
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { listed } from '../../base/text/fault-text.ts'
+import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { type ColumnInfo, matchColumns, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import { binOf, type ColumnProfile, type Profile } from './profile.ts'
 import { evenSample } from './sample.ts'
@@ -44,8 +45,8 @@ export class DriftCheck {
     const weight = isLarge ? (rows as Dataset).rows / given.rows : 1
     const isByName = isNamed && given.isNamed
     if (!isByName && given.columns.length !== width) return this
-    const names = new Set(given.columns.map(({ name }) => name))
-    const present = this.#tallies.filter(({ column }) => !isByName || names.has(column.name))
+    const places = columnPlaces(given.columns, columns)
+    const present = this.#tallies.filter((_, at) => !isByName || places[at] >= 0)
     const like = Array.from({ length: width }, (_, at): ColumnInfo => ({ name: `x${at}` }))
     for (const { column } of present) like[column.at] = column
     const table = matchColumns(given, { columns: like, isNamed }, new Set(present.map(({ column }) => column.at)))

@@ -13,10 +13,10 @@ const barLength = 14
 
 const sizeText = (value: number, unit: Unit): string => (isShare(unit) ? `${(100 * value).toFixed(1)} points` : formatNumber(value))
 
-/** The row and its prediction: `Row 0 (id 17): predicted yes, with a probability of 83.0 %`. */
+/** The row and its prediction: `Row 1 (id 17): predicted yes, with a probability of 83.0 %`. */
 export function headline({ row, kept = {}, predictedClass, class: explained, probability, prediction }: FileRow, unit: Unit): string {
   const ids = Object.entries(kept).map(([name, text]) => `${label(name)} ${label(text)}`)
-  const name = `Row ${row}${ids.length > 0 ? ` (${ids.join(', ')})` : ''}`
+  const name = `Row ${row + 1}${ids.length > 0 ? ` (${ids.join(', ')})` : ''}`
   if (predictedClass === undefined)
     return `${name}: ${unit === 'score' ? 'score' : 'predicted'} ${formatNumber(unit === 'log of target' ? Math.exp(prediction) : prediction)}`
   if (probability === undefined) return `${name}: predicted ${label(predictedClass)}`

@@ -88,7 +88,9 @@ export function scoreSection(scores: Scores, isJson: boolean): Section {
     { classes, sampleWeight: cells.map(({ rows }) => rows) },
   ] as const
   const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
-  return { text: report(...given).trimEnd(), facts: { accuracy: accuracyScore(...given), classes, confusion } }
+  // Sums of weights would be printed with all their digits.
+  const text = report(...given).replaceAll(/ +(\d+\.\d{4,})$/gm, (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`)
+  return { text: text.trimEnd(), facts: { accuracy: accuracyScore(...given), classes, confusion } }
 }
 
 /** The most clusters that are printed. Noise is always printed. */
