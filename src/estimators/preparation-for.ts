@@ -1,9 +1,10 @@
 import { kinds } from '../base/option-checks.ts'
-import { automaticPreparation, type Embedded, type ModelInput, type TargetKind, targetKindOf } from '../data/preprocessing/automatic.ts'
+import { automaticPreparation, type Embedded, type ModelInput, ownTarget } from '../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../data/preprocessing/column-transformer.ts'
-import { type FitTarget, targetOf } from '../data/preprocessing/fit-target.ts'
+import type { FitTarget } from '../data/preprocessing/fit-target.ts'
 import { legacyPreparation } from '../data/preprocessing/legacy-preparation.ts'
 import { type TableRows, tableOf } from '../data/preprocessing/table.ts'
+import type { AutomaticTarget } from '../data/preprocessing/telling-gaps.ts'
 import { resumesLegacyPreparation } from '../run/launch/same-rows.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import type { AnyEstimator } from './table.ts'
@@ -34,7 +35,12 @@ export function preparationFor(
   { embedded, y, resume, hasMoreSteps }: Circumstances = {},
 ): ColumnTransformer {
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
-  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, targetFor(estimator, rows, y))
+  return automaticPreparation(
+    rows,
+    hasMoreSteps ? estimator.takes : inputOf(estimator),
+    embedded,
+    targetFor(estimator, rows, y as FitTarget | undefined),
+  )
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a recommender or a list of first centres does. */
@@ -45,12 +51,10 @@ function fixesColumns({ takes, options }: AnyEstimator, rows: TableRows): boolea
   return kinds.object.fits(monotonicCst) && tableOf(rows).columns.some(({ name, words }) => words && name in (monotonicCst as object))
 }
 
-function targetFor(estimator: AnyEstimator, rows: TableRows, y: unknown): TargetKind {
+function targetFor(estimator: AnyEstimator, rows: TableRows, y: FitTarget | undefined): AutomaticTarget | null {
   const task = estimator['task']
-  const count = 'rows' in rows ? rows.rows : rows.length
-  const given = y as FitTarget | undefined
-  const own = given ? (given.length === count && !kinds.array.fits(given[0]) ? 'values' : 'none') : targetKindOf(rows)
-  if (task === 'nothing' || own === 'none' || takesUnlabelled(estimator)) return 'none'
-  if (task === 'values') return 'values'
-  return own === 'values' ? new Set(Array.from<unknown>(targetOf('Pipeline', rows, count, given))).size : own
+  if (task === 'nothing' || takesUnlabelled(estimator)) return null
+  const isOnePerRow = y?.length === ('rows' in rows ? rows.rows : rows.length) && !kinds.array.fits(y[0])
+  const read = y ? isOnePerRow && (() => y) : ownTarget(rows)?.read
+  return read ? { hasClasses: task === 'classes', read } : null
 }

@@ -32,7 +32,7 @@ const orders = Array.from({ length: 2000 }, (_, i) => {
   }
 })
 const tableOf = (rows: readonly object[], dtype: 'float32' | 'float64' = 'float32') =>
-  data.fromRecords(rows, { target: 'cost', task: 'values', dtype })
+  data.fromRecords(rows, { target: 'cost', task: 'regression', dtype })
 const [earlier, later] = [orders.slice(0, 1600), orders.slice(1600)]
 const namesOf = ({ steps_ }: tutti.Pipeline) => (steps_[0] as tutti.ColumnTransformer).getFeatureNamesOut()
 const withGaps = [...later.slice(0, 50), { ...later[0]!, placed: null, shop_id: 999, size: 'XL', note: '' }]
@@ -75,6 +75,11 @@ describe('a pipeline', () => {
   it('leaves out constant parts of dates, and cycles that the rows do not cover', async () => {
     const rows = orders.slice(0, 40).map(({ cost }, i) => ({ day: new Date(Date.UTC(2024, 0, i)), cost }))
     expect(namesOf(await new Pipeline(['auto', new tutti.DummyRegressor()]).fit(tableOf(rows)))).toEqual(['day', 'day_weekday'])
+  })
+
+  it('marks only the gaps that go with the target', async () => {
+    const rows = orders.slice(0, 200).map((_, i) => ({ telling: i % 2 ? null : i % 9, random: i % 5 ? i % 9 : null, cost: i % 2 }))
+    expect(namesOf(await new Pipeline(['auto', new tutti.Ridge()]).fit(tableOf(rows)))).toEqual(['telling', 'random', 'telling_missing'])
   })
 
   it('lets boosting split a set of categories at once', slow, async () => {

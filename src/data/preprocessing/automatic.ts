@@ -1,13 +1,13 @@
 /** Chooses the preprocessing of a table. docs/estimators/automatic.md lists what each kind of column becomes. */
 import { isDataset } from '../dataset.ts'
-import { lazyOf, rowLength } from '../disk/lazy-tensor.ts'
-import { sparseOf } from '../sparse.ts'
+import { rowLength } from '../disk/lazy-tensor.ts'
 import { dateSteps } from './automatic-dates.ts'
 import { codesPart } from './declared-codes.ts'
-import { type ColumnKind, columnKinds, fewCategories, presentIn, sampleOf } from './column-kinds.ts'
+import { type ColumnKind, columnKinds, fewCategories, presentIn } from './column-kinds.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
 import { MissingIndicator } from './derived-columns.ts'
 import { LegacyEmbedder, TextEmbedder } from './embedding/text-embedder.ts'
+import { targetOf } from './fit-target.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
@@ -16,6 +16,7 @@ import { StandardScaler } from './standard-scaler.ts'
 import { StringEncoder } from './string-encoder.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { TargetEncoder } from './target-encoder.ts'
+import { type AutomaticTarget, mayHaveGaps, tellingGaps } from './telling-gaps.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
 
@@ -36,16 +37,13 @@ export interface Embedded {
   readonly isLegacy?: boolean
 }
 
-/** The number of classes of a target, or what the rows have instead. */
-export type TargetKind = number | 'values' | 'none'
-
 /** The facts about a model that decide how columns are encoded. */
 export interface Encodings {
   readonly isForTrees: boolean
   readonly isWide: boolean
   /** The steps that fill and scale numbers. */
   readonly numbers: readonly Transformer[]
-  readonly target: TargetKind
+  readonly target: AutomaticTarget | null
 }
 
 /** A target encoding has a column for each class, so it is left out above this number. */
@@ -58,7 +56,7 @@ export function automaticPreparation(
   rows: TableRows,
   takes: ModelInput = 'scaled',
   embedded?: Embedded,
-  target = targetKindOf(rows),
+  target = ownTarget(rows),
 ): ColumnTransformer {
   const table = tableOf(rows)
   const judged = columnKinds(table)
@@ -75,7 +73,8 @@ export function automaticPreparation(
   const entries: ColumnSteps[] = [
     ['numbers', numbers.length > 0 ? numbers : 'passthrough', numeric],
     ...dateSteps(table, encodings),
-    ['missing', new MissingIndicator(), gaps.filter((at) => needsIndicator(table, at, isForTrees))],
+    // Trees see for themselves whether gaps go with the target.
+    ['missing', new MissingIndicator(), tellingGaps(table, gaps, isForTrees ? null : target)],
     [takes === 'codes and gaps' ? codesPart : 'words', isForTrees ? codes : new OneHotEncoder(), places('category')],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
     ...places('many categories', 'text').flatMap((at) => textSteps(at, judged[at].kind === 'text', encodings, many.length)),
@@ -92,24 +91,9 @@ export function idColumns(table: Table): string[] {
 export { isFreeText } from './legacy-preparation.ts'
 
 /** The target of a dataset. Encoders cannot use one with several columns. */
-export function targetKindOf(rows: TableRows): TargetKind {
-  if (!isDataset(rows) || !rows.target || rowLength(rows.target) !== 1) return 'none'
-  return rows.classes?.length ?? 'values'
-}
-
-/** A quick test that spares most tables the search for gaps in each column. */
-function mayHaveGaps(rows: TableRows): boolean {
-  if (!isDataset(rows) || rows.missingValues) return true
-  return !lazyOf(rows.features) && (sparseOf(rows.features) ?? rows.features).values.includes(Number.NaN)
-}
-
-/** Trees see gaps themselves, except in a column with a single value, such as a box that is ticked or empty. */
-function needsIndicator(table: Table, at: number, isForTrees: boolean): boolean {
-  const sample = sampleOf(table, at)
-  const present = sample.filter((value) => !Number.isNaN(value))
-  const gaps = sample.length - present.length
-  if (gaps === 0 || present.length === 0) return false
-  return present.every((value) => value === present[0]) || (!isForTrees && gaps >= Math.max(10, sample.length / 100))
+export function ownTarget(rows: TableRows): AutomaticTarget | null {
+  if (!isDataset(rows) || !rows.target || rowLength(rows.target) !== 1) return null
+  return { hasClasses: rows.classes !== undefined, read: () => targetOf('auto', rows, rows.rows, undefined) }
 }
 
 /** The steps for the values of a column that repeat. @param sharers - The number of columns that share {@link mostSparse} */
@@ -117,7 +101,7 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
-  const usesTarget = target === 'values' || (target !== 'none' && target <= mostClasses)
+  const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
   const rare = { minFrequency: 2, handleUnknown: 'infrequent_if_exist' } as const
   const steps: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder(), ...numbers], [at]]] : []
   const maxCategories = isWide ? Math.ceil(mostSparse / sharers) : 2 * fewCategories
@@ -129,7 +113,7 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
 /** The steps for the words of free text, and for the parts of names. */
 function textSteps(at: number, isText: boolean, { isWide, numbers, target }: Encodings, sharers: number): ColumnSteps[] {
   const maxFeatures = Math.ceil(mostSparse / sharers)
-  const dense: ColumnSteps = [`text ${at}`, [new StringEncoder(target === 'none' ? { maxScores: 0 } : {}), ...numbers], [at]]
+  const dense: ColumnSteps = [`text ${at}`, [new StringEncoder(target ? {} : { maxScores: 0 }), ...numbers], [at]]
   if (!isWide || !isText) return [dense]
   return [dense, [`terms ${at}`, new TfidfVectorizer({ analyzer: 'multilingual', sublinearTf: true, maxFeatures }), [at]]]
 }

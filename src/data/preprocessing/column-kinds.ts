@@ -29,8 +29,8 @@ export function columnKinds(table: Table): JudgedColumn[] {
 }
 
 /** The values of a column. A long table gives 64 runs of rows from its start to its end, because files are often sorted. */
-export function sampleOf({ rows, read }: Table, at: number, runRows = 512): Float64Array {
-  const runs = 64
+export function sampleOf({ rows, read }: Table, at: number): Float64Array {
+  const [runs, runRows] = [64, 512]
   if (rows <= runs * runRows) return read(at, 0, rows)
   const sample = new Float64Array(runs * runRows)
   for (let run = 0; run < runs; run++) {
@@ -94,7 +94,7 @@ function kindOfWords(table: Table, at: number): ColumnKind {
 const unspacedWord = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\p{sc=Tibetan}]{1,2}/gu
 
 /** Whether these different values are free text, in any language. */
-export function areSentences(texts: readonly string[]): boolean {
+function areSentences(texts: readonly string[]): boolean {
   const words = texts.flatMap((text) => text.replace(unspacedWord, ' $& ').split(/\s+/)).filter((word) => /\p{L}/u.test(word))
   return words.length >= wordsOfText * texts.length
 }

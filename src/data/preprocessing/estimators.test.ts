@@ -226,9 +226,11 @@ describe('automaticPreparation', () => {
     expect(last('codes and gaps')).toEqual([null, null])
   })
 
-  test('merges the rarest categories to limit one-hot columns to 100', () => {
+  test('lets new categories join the rare ones', () => {
     const table = rows((i) => ({ word: `w${i < 150 ? i % 50 : i}` }))
-    expect(automaticPreparation(table).fit(table).getFeatureNamesOut()).toHaveLength(100)
+    const preparation = automaticPreparation(table).fit(table)
+    expect(preparation.getFeatureNamesOut()[50]).toBe('word_infrequent')
+    expect(listOf(preparation.transform([{ word: 'w199' }, { word: 'new' }, { word: 'w1' }])).map((row) => row[50])).toEqual([1, 1, 0])
   })
 })
 

@@ -88,7 +88,7 @@ export async function rowsToLabel(model: Member, x: RawRows, options: RowsToLabe
 function preparedOnAll(model: Member, data: Dataset): readonly [Member, Dataset] {
   if (!(model instanceof Pipeline) || model.steps[0] !== 'auto') return [model, data]
   const rest = new Pipeline(model.steps.slice(1) as unknown as Pipeline['steps'])
-  return [rest, automaticPreparation(data, inputOf(lastStep(model)), undefined, 'none').fitTransform(data)]
+  return [rest, automaticPreparation(data, inputOf(lastStep(model)), undefined, null).fitTransform(data)]
 }
 
 /**
