@@ -43,11 +43,11 @@ export function preparationFor(
   )
 }
 
-/** Whether an estimator relies on the positions or the codes of its columns, as a recommender or a list of first centres does. */
-function fixesColumns({ takes, options }: AnyEstimator, rows: TableRows): boolean {
+/** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */
+function fixesColumns({ options }: AnyEstimator, rows: TableRows): boolean {
   const { categoricalFeatures, monotonicCst, init, meansInit } = options as Readonly<Record<string, unknown>>
   const isList = (value: unknown): boolean => kinds.array.fits(value) && (value as ArrayLike<unknown>).length > 0
-  if (takes === 'codes' || [categoricalFeatures, monotonicCst, init, meansInit].some(isList)) return true
+  if ([categoricalFeatures, monotonicCst, init, meansInit].some(isList)) return true
   return kinds.object.fits(monotonicCst) && tableOf(rows).columns.some(({ name, words }) => words && name in (monotonicCst as object))
 }
 

@@ -3,11 +3,12 @@ import { isDataset } from '../dataset.ts'
 import { rowLength } from '../disk/lazy-tensor.ts'
 import { dateSteps } from './automatic-dates.ts'
 import { codesPart } from './declared-codes.ts'
-import { type ColumnKind, columnKinds, fewCategories, presentIn } from './column-kinds.ts'
+import { type ColumnKind, columnKinds, presentIn } from './column-kinds.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
 import { MissingIndicator } from './derived-columns.ts'
-import { LegacyEmbedder, TextEmbedder } from './embedding/text-embedder.ts'
+import { embeddingSteps } from './embedding/embedding-steps.ts'
 import { targetOf } from './fit-target.ts'
+import { legacyPreparation } from './legacy-preparation.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
@@ -17,6 +18,7 @@ import { StringEncoder } from './string-encoder.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { TargetEncoder } from './target-encoder.ts'
 import { type AutomaticTarget, mayHaveGaps, tellingGaps } from './telling-gaps.ts'
+import { termsIn } from './terms.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
 
@@ -50,6 +52,8 @@ export interface Encodings {
 const mostClasses = 20
 /** The number of sparse columns that the words of all columns share. Their categories have as many. */
 const mostSparse = 20_000
+/** The categories of one column for trees, and for other models without sparse input. */
+const [mostCodes, mostOneHot] = [250, 100]
 
 /** Returns the unfitted preprocessing of a table. The training rows must go through `fitTransform`, because some steps use the target. */
 export function automaticPreparation(
@@ -58,26 +62,28 @@ export function automaticPreparation(
   embedded?: Embedded,
   target = ownTarget(rows),
 ): ColumnTransformer {
+  // A recommender needs exactly one code for each user and each item.
+  if (takes === 'codes') return legacyPreparation(rows, takes, embedded)
   const table = tableOf(rows)
   const judged = columnKinds(table)
   const places = (...kinds: ColumnKind[]): number[] =>
     judged.flatMap(({ kind }, at) => (kinds.includes(kind) && !embedded?.columns.includes(at) ? [at] : []))
-  const isForTrees = takes.startsWith('codes')
+  const isForTrees = takes === 'codes and gaps'
   const scaler = takes.endsWith('shares') ? new MinMaxScaler({ clip: true }) : new StandardScaler()
-  const numbers = takes === 'codes and gaps' ? [] : isForTrees ? [new SimpleImputer({ strategy: 'median' })] : [new SimpleImputer(), scaler]
+  const numbers = isForTrees ? [] : [new SimpleImputer(), scaler]
   const encodings = { isForTrees, isWide: takes.startsWith('sparse'), numbers, target }
   const numeric = places('number', 'code', 'date')
   const many = places('code', 'many categories', 'text')
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
-  const codes = new OrdinalEncoder(takes === 'codes' ? { encodedMissingValue: -2 } : { unknownValue: Number.NaN })
   const entries: ColumnSteps[] = [
-    ['numbers', numbers.length > 0 ? numbers : 'passthrough', numeric],
+    ['numbers', isForTrees ? 'passthrough' : numbers, numeric],
     ...dateSteps(table, encodings),
     // Trees see for themselves whether gaps go with the target.
     ['missing', new MissingIndicator(), tellingGaps(table, gaps, isForTrees ? null : target)],
-    [takes === 'codes and gaps' ? codesPart : 'words', isForTrees ? codes : new OneHotEncoder(), places('category')],
+    [isForTrees ? codesPart : 'words', isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN }) : new OneHotEncoder(), places('category')],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
-    ...places('many categories', 'text').flatMap((at) => textSteps(at, judged[at].kind === 'text', encodings, many.length)),
+    ...places('many categories', 'text').map((at) => stringSteps(at, takes, encodings)),
+    ...(encodings.isWide ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
     ...embeddingSteps(takes, embedded),
   ]
   return new ColumnTransformer(entries)
@@ -102,25 +108,25 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
-  const rare = { minFrequency: 2, handleUnknown: 'infrequent_if_exist' } as const
-  const steps: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder(), ...numbers], [at]]] : []
-  const maxCategories = isWide ? Math.ceil(mostSparse / sharers) : 2 * fewCategories
-  if (!isForTrees) steps.push([`categories ${at}`, new OneHotEncoder({ ...rare, maxCategories }), [at]])
-  else if (table.columns[at].words) steps.push([`categories ${at}`, new OrdinalEncoder(rare), [at]])
-  return steps
+  const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder(), ...numbers], [at]]] : []
+  // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
+  const handleUnknown = 'infrequent_if_exist'
+  const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot
+  if (!isForTrees) return [...means, [`words ${at}`, new OneHotEncoder({ handleUnknown, minFrequency: 2, maxCategories }), [at]]]
+  return [...means, [`${codesPart} ${at}`, new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN }), [at]]]
 }
 
-/** The steps for the words of free text, and for the parts of names. */
-function textSteps(at: number, isText: boolean, { isWide, numbers, target }: Encodings, sharers: number): ColumnSteps[] {
-  const maxFeatures = Math.ceil(mostSparse / sharers)
-  const dense: ColumnSteps = [`text ${at}`, [new StringEncoder(target ? {} : { maxScores: 0 }), ...numbers], [at]]
-  if (!isWide || !isText) return [dense]
-  return [dense, [`terms ${at}`, new TfidfVectorizer({ analyzer: 'multilingual', sublinearTf: true, maxFeatures }), [at]]]
+/** The step for the parts of the words in names and free text. */
+function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target }: Encodings): ColumnSteps {
+  // Many standardised components would outweigh the other columns in a distance. So they are few, or they keep their small scale.
+  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 4 } : { maxScores: 0 })
+  return [`text ${at}`, target || takes.endsWith('shares') ? [encoder, ...numbers] : encoder, [at]]
 }
 
-/** The steps for embedded columns. An embedding is not standardised, because that would give its noise as much weight as its signal. */
-export function embeddingSteps(takes: ModelInput, embedded: Embedded | undefined): ColumnSteps[] {
-  if (!embedded) return []
-  const embedder = new (embedded.isLegacy ? LegacyEmbedder : TextEmbedder)({ model: embedded.model })
-  return [['embeddings', takes.endsWith('shares') ? [embedder, new MinMaxScaler({ clip: true })] : embedder, embedded.columns]]
+/** The step that gives each word of free text a sparse column, unless the texts have no words. */
+function termSteps(table: Table, at: number, sharers: number): ColumnSteps[] {
+  const options = { analyzer: 'multilingual', sublinearTf: true, maxFeatures: Math.ceil(mostSparse / sharers) } as const
+  const hasTerms = presentIn(table, at).some((code) => termsIn(table.columns[at].words![code], options).length > 0)
+  return hasTerms ? [[`terms ${at}`, new TfidfVectorizer(options), [at]]] : []
 }
+

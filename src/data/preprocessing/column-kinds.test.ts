@@ -4,8 +4,8 @@ import { columnKinds } from './column-kinds.ts'
 import { type Cell, type ColumnInfo, tableOf } from './table.ts'
 
 function kindOf(name: string, cell: (row: number) => Cell, declared?: ColumnInfo['declared'], rows = 1000): string {
-  const table = tableOf(Array.from({ length: rows }, (_, row) => ({ [name]: cell(row) })))
-  return columnKinds({ ...table, columns: [{ ...table.columns[0], ...(declared && { declared }) }] })[0].kind
+  const table = tableOf(Array.from({ length: rows }, (_, row) => ({ [name]: cell(row), other: 1 })))
+  return columnKinds({ ...table, columns: [{ ...table.columns[0], ...(declared && { declared }) }, table.columns[1]] })[0].kind
 }
 const word = (i: number): string => [...String(i)].map((digit) => 'aeioulmnrs'[Number(digit)]).join('')
 
@@ -15,7 +15,8 @@ test.each<[string, string, (row: number) => Cell]>([
   ['Chinese', 'text', (i) => `这个产品非常好${String.fromCodePoint(0x4e00 + i)}`],
   ['answers', 'category', (i) => `I agree with ${word(i % 5)}`],
   ['guest', 'id', (i) => `guest${i % 997}`],
-  ['gaps', 'id', (i) => (i % 9 === 0 ? null : `T-${i}`)],
+  ['refund', 'many categories', (i) => (i % 2 ? null : `R-${i}`)],
+  ['gaps', 'id', (i) => (i % 99 === 0 ? null : `T-${i}`)],
   ['hash', 'id', (i) => createHash('md5').update(String(i)).digest('hex')],
   ['order_id', 'id', (i) => 37 * (i % 997)],
   ['person', 'many categories', (i) => `Anna ${word(i)}`],

@@ -14,16 +14,19 @@ export interface JudgedColumn {
 }
 
 /** A column with more different values than this has many categories. */
-export const fewCategories = 50
-/** In a column of ids, at least this fraction of the values differ. */
+const fewCategories = 50
+/** In a column of ids, at least this fraction of the rows have a value of their own. Frequent gaps would be information. */
 const nearlyAll = 0.98
 /** The different values of free text have at least this many words on average. */
 const wordsOfText = 3
 
 /** The kind of each column. The reader options `numeric`, `categorical` and `text` override every guess. */
 export function columnKinds(table: Table): JudgedColumn[] {
-  return table.columns.map(({ name, words, date }, at) => {
-    const kind = date ? 'date' : words ? kindOfWords(table, at) : kindOfNumbers(table, at)
+  const kinds = table.columns.map(({ words, date }, at) => (date ? 'date' : words ? kindOfWords(table, at) : kindOfNumbers(table, at)))
+  const areAllIds = kinds.every((kind) => kind === 'id')
+  return table.columns.map(({ name, words }, at) => {
+    // If nothing else is left, a few repeats are all that a model can learn from.
+    const kind = areAllIds && !isUniqueId(table, at) ? (words ? 'many categories' : 'number') : kinds[at]
     return kind === 'id' ? { name, kind, reason: 'it only identifies the rows' } : { name, kind }
   })
 }
@@ -65,7 +68,7 @@ function kindOfNumbers(table: Table, at: number): ColumnKind {
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size <= 2 || !values.every(Number.isInteger)) return 'number'
-  if (!isPostcode && isIdName(name) && size >= fewRows && size >= nearlyAll * values.length) return 'id'
+  if (!isPostcode && isIdName(name) && size >= nearlyAll * sampleOf(table, at).length) return 'id'
   // Larger integers cannot be told apart in float32.
   return values.every((value) => Math.abs(value) <= 2 ** 24) ? 'code' : 'number'
 }
@@ -85,7 +88,7 @@ function kindOfWords(table: Table, at: number): ColumnKind {
   const texts = codes.filter((_, i) => i % step === 0).map((code) => words[code].slice(0, 200))
   if (areSentences(texts)) return 'text'
   // Values that are unique in a sample may still repeat in a long table.
-  const isUnique = Math.min(codes.length, (words.length * sample.length) / table.rows) >= nearlyAll * present.length
+  const isUnique = Math.min(codes.length, (words.length * sample.length) / table.rows) >= nearlyAll * sample.length
   if (!isUnique || isPostcodeName(name)) return 'many categories'
   return !isIdName(name) && haveMeaningfulParts(texts) ? 'many categories' : 'id'
 }

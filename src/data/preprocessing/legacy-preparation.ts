@@ -1,5 +1,6 @@
 /** The automatic preprocessing up to tutti 0.3.0. Its checkpoints need it, and so do models that fix their input columns. */
-import { type Embedded, embeddingSteps, type Taken } from './automatic.ts'
+import type { Embedded, Taken } from './automatic.ts'
+import { embeddingSteps } from './embedding/embedding-steps.ts'
 import { isUniqueId } from './column-kinds.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
