@@ -45,9 +45,9 @@ export function preparationFor(
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */
 function fixesColumns({ options }: AnyEstimator, rows: TableRows): boolean {
-  const { categoricalFeatures, monotonicCst, init, meansInit } = options as Readonly<Record<string, unknown>>
+  const { categoricalFeatures, monotonicCst, init, nominalAttributes } = options as Readonly<Record<string, unknown>>
   const isList = (value: unknown): boolean => kinds.array.fits(value) && (value as ArrayLike<unknown>).length > 0
-  if ([categoricalFeatures, monotonicCst, init, meansInit].some(isList)) return true
+  if ([categoricalFeatures, monotonicCst, init, nominalAttributes].some(isList)) return true
   return kinds.object.fits(monotonicCst) && tableOf(rows).columns.some(({ name, words }) => words && name in (monotonicCst as object))
 }
 

@@ -80,7 +80,11 @@ export function automaticPreparation(
     ...dateSteps(table, encodings),
     // Trees see for themselves whether gaps go with the target.
     ['missing', new MissingIndicator(), tellingGaps(table, gaps, isForTrees ? null : target)],
-    [isForTrees ? codesPart : 'words', isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN }) : new OneHotEncoder(), places('category')],
+    [
+      isForTrees ? codesPart : 'words',
+      isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN }) : new OneHotEncoder(),
+      places('category'),
+    ],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
     ...places('many categories', 'text').map((at) => stringSteps(at, takes, encodings)),
     ...(encodings.isWide ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
@@ -93,8 +97,6 @@ export function automaticPreparation(
 export function idColumns(table: Table): string[] {
   return columnKinds(table).flatMap(({ name, kind }) => (kind === 'id' ? [name] : []))
 }
-
-export { isFreeText } from './legacy-preparation.ts'
 
 /** The target of a dataset. Encoders cannot use one with several columns. */
 export function ownTarget(rows: TableRows): AutomaticTarget | null {
@@ -113,7 +115,10 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot
   if (!isForTrees) return [...means, [`words ${at}`, new OneHotEncoder({ handleUnknown, minFrequency: 2, maxCategories }), [at]]]
-  return [...means, [`${codesPart} ${at}`, new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN }), [at]]]
+  return [
+    ...means,
+    [`${codesPart} ${at}`, new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN }), [at]],
+  ]
 }
 
 /** The step for the parts of the words in names and free text. */
@@ -129,4 +134,3 @@ function termSteps(table: Table, at: number, sharers: number): ColumnSteps[] {
   const hasTerms = presentIn(table, at).some((code) => termsIn(table.columns[at].words![code], options).length > 0)
   return hasTerms ? [[`terms ${at}`, new TfidfVectorizer(options), [at]]] : []
 }
-

@@ -5,7 +5,7 @@ import { tableOf, type TableRows } from '../../data/preprocessing/table.ts'
 import type { PartitionSpec } from '../../engine/job/job.ts'
 
 /**
- * Adds the raw values of the column to the partition, unless the preprocessed rows still have that numeric column.
+ * Adds the raw values of the column to the partition, unless the preprocessed rows have a column of that name.
  * @param kept - The names of the columns after preprocessing
  * @throws {ConfigError} if there is no such column
  */
@@ -16,8 +16,11 @@ export function withGroups(partition: PartitionSpec, raw: TableRows, kept: reado
   const names = columns.map(({ name }) => name)
   const at = names.includes(column as string) ? names.indexOf(column as string) : Number(column)
   const name = names[at]
-  // An encoding of text may keep the name of its column, although it merges or splits the groups.
-  if (name !== undefined) return kept.includes(name) && !columns[at]!.words ? { ...partition, column: name } : { ...partition, groups: read(at, 0, rows) }
+  // Beside a `StringEncoder`, the name belongs to target means or merged codes, which do not identify the groups.
+  if (name !== undefined)
+    return kept.includes(name) && !kept.includes(`${name}_svd0`)
+      ? { ...partition, column: name }
+      : { ...partition, groups: read(at, 0, rows) }
   if (kept.includes(column as string) || at < kept.length) return partition
   const what = `partition: ${'features' in raw ? raw.name : 'the table'} has no column ${column}`
   throw new ConfigError(faultText(what, `one of ${listed(names)}`, column, 'name the column that identifies the groups'))

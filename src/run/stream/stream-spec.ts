@@ -35,6 +35,7 @@ export const readingNames = [
   'decimal',
   'delimiter',
   'header',
+  'headerRow',
   'columns',
 ] as const
 

@@ -201,7 +201,9 @@ function opener(
       maxCategories: spec.maxCategories ?? 50,
     })
     for (const text of notes) note(text)
-    const unused = sample.csv ? [] : (['delimiter', 'header', 'decimal'] as const).filter((option) => spec[option] !== undefined)
+    const unused = sample.csv
+      ? []
+      : (['delimiter', 'header', 'headerRow', 'decimal'] as const).filter((option) => spec[option] !== undefined)
     for (const option of unused) warn(spec, `${option} has no effect, because the rows are not CSV`)
     if (spec.columns && sample.names !== spec.columns) warn(spec, 'columns has no effect, because the rows have keys')
     return readerOf(spec, table, startOfText(sample.skipLines), { rows: 0, badRows: 0 })

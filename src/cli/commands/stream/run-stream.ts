@@ -18,7 +18,7 @@ import { StreamDisplay, withStreamFlags } from './stream-display.ts'
 /** The flags that are library options of the same name. */
 const sameNames = [
   ...(['follow', 'queue', 'target', 'task', 'onDrift', 'window', 'rows', 'seed', 'decimal', 'dates', 'delimiter', 'columns'] as const),
-  ...(['maxCategories', 'checkpointEverySeconds', 'resume', 'exact'] as const),
+  ...(['headerRow', 'maxCategories', 'checkpointEverySeconds', 'resume', 'exact'] as const),
 ]
 
 /** The parsed flags of `tutti stream`. */
