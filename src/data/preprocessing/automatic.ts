@@ -123,8 +123,8 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
 
 /** The step for the parts of the words in names and free text. */
 function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target }: Encodings): ColumnSteps {
-  // Many standardised components would outweigh the other columns in a distance. So they are few, or they keep their small scale.
-  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 4 } : { maxScores: 0 })
+  // Standardising a nearly constant component would give new texts huge values. So components are left out, or keep their scale.
+  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 0 } : { maxScores: 0 })
   return [`text ${at}`, target || takes.endsWith('shares') ? [encoder, ...numbers] : encoder, [at]]
 }
 

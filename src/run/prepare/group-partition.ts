@@ -17,10 +17,9 @@ export function withGroups(partition: PartitionSpec, raw: TableRows, kept: reado
   const at = names.includes(column as string) ? names.indexOf(column as string) : Number(column)
   const name = names[at]
   // Beside a `StringEncoder`, the name belongs to target means or merged codes, which do not identify the groups.
+  const isEncoded = kept.some((each) => each === `${name}_svd0` || each.startsWith(`${name}_score`))
   if (name !== undefined)
-    return kept.includes(name) && !kept.includes(`${name}_svd0`)
-      ? { ...partition, column: name }
-      : { ...partition, groups: read(at, 0, rows) }
+    return kept.includes(name) && !isEncoded ? { ...partition, column: name } : { ...partition, groups: read(at, 0, rows) }
   if (kept.includes(column as string) || at < kept.length) return partition
   const what = `partition: ${'features' in raw ? raw.name : 'the table'} has no column ${column}`
   throw new ConfigError(faultText(what, `one of ${listed(names)}`, column, 'name the column that identifies the groups'))
