@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { type Dataset, data } from 'tutti'
+import { findData } from './mixed-tables.ts'
 
 const listed = [
   ...['iris', 'wine', 'sonar', 'ionosphere', 'breast-cancer', 'banknote', 'pendigits', 'covtype', 'adult', 'a9a'],
@@ -8,16 +7,11 @@ const listed = [
 ]
 
 /** The bank marketing table of Moro et al. (UCI, CC BY 4.0) is not in the registry, so it is measured only if it is in `TUTTI_DATA`. */
-const bank = (process.env['TUTTI_DATA']?.split(delimiter) ?? [])
-  .map((root) => join(root, 'bank-marketing/bank-full.csv.gz'))
-  .find(existsSync)
+const bank = findData('bank-marketing/bank-full.csv.gz')
 
-/** Ids of the registry, or files whose last column is the target. `TUTTI_BENCH_TABLES` replaces them. */
-export const tableIds: readonly string[] = process.env['TUTTI_BENCH_TABLES']?.split(delimiter) ?? [
-  ...listed,
-  ...(bank ? ['bank-marketing'] : []),
-]
+export const plainIds: readonly string[] = [...listed, ...(bank ? ['bank-marketing'] : [])]
 
+/** @param id - One of {@link plainIds}, or a file whose last column is the target */
 export function loadTable(id: string): Promise<Dataset> {
   const known = data.datasetIds.find((each) => each === id)
   return known ? data.load(known) : data.readFile(id === 'bank-marketing' && bank ? bank : id)
