@@ -11,11 +11,17 @@ export const exactFlag = ['--exact', 'write text cells unchanged, even if a spre
 export class CsvCells {
   readonly #isExact: boolean
   readonly #isPrinted: boolean
+  readonly #needsQuotes: RegExp
   #formulas = 0
   #withControls = 0
 
   /** `exact` changes no cell. `isPrinted` is for standard output, which may reach a terminal through a pipe. */
-  constructor({ exact = false, isPrinted = false }: { readonly exact?: boolean | undefined; readonly isPrinted?: boolean } = {}) {
+  constructor({
+    exact = false,
+    isPrinted = false,
+    delimiter,
+  }: { exact?: boolean | undefined; isPrinted?: boolean; delimiter?: string } = {}) {
+    this.#needsQuotes = delimiter === '\t' ? /["\t\r\n]/ : /[",\r\n]/
     this.#isExact = exact
     this.#isPrinted = isPrinted
   }
@@ -23,7 +29,7 @@ export class CsvCells {
   readonly text = (cell: number | string): string => {
     if (typeof cell === 'number') return String(cell)
     const text = this.#isExact ? cell : this.#harmless(cell)
-    return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+    return this.#needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text
   }
 
   /** Says how many cells have changed, if any. */
@@ -38,7 +44,7 @@ export class CsvCells {
   #harmless(cell: string): string {
     const text = this.#isPrinted ? cell.replace(controls, ' ') : cell
     if (text !== cell) this.#withControls++
-    if (!formula.test(text) || Number.isFinite(Number(text))) return text
+    if (!formula.test(text) || Number.isFinite(Number(text)) || /^-[\d.,]+%?$/.test(text)) return text
     this.#formulas++
     return `'${text}`
   }

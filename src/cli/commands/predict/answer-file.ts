@@ -7,7 +7,7 @@ import type { Output } from '../../terminal/output.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
-  write(text: string): Promise<void>
+  write(content: string | Uint8Array): Promise<void>
   finish(): Promise<void>
 }
 
@@ -24,7 +24,7 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
   let file: Replacement | undefined
   const opened = (): Replacement => (file ??= new Replacement(target))
   return {
-    write: async (text) => opened().write(Buffer.from(text)),
+    write: async (content) => opened().write(Buffer.from(content)),
     finish: async () => opened().finish(),
     [Symbol.asyncDispose]: async () => file?.[Symbol.dispose](),
   }

@@ -1,5 +1,4 @@
 import { basename } from 'node:path'
-import { CsvCells } from '../../../data/cell-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Item } from '../../../data/convert/from-baskets.ts'
@@ -18,7 +17,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { formatCount, formatPercent, formatRatio } from '../../../base/text/format.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { openCsvFile } from '../predict/answer-file.ts'
+import { openTableFile } from '../../tables/table-file.ts'
 
 /** The parsed flags of `tutti rules`. */
 export interface RulesFlags extends Readonly<Record<string, unknown>>, BasketFileOptions, AssociationOptions {
@@ -44,9 +43,9 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   if (out !== undefined && !flags.resume && !flags.force) requireFreeRunFolder(out)
   const given = (...names: string[]) => Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name)))
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system)
-  await using file = flags.output === undefined ? undefined : await openCsvFile(flags.output, output)
+  await using file = flags.output === undefined ? undefined : await openTableFile(flags.output, output, flags)
   const data = await showLoading(output, basename(path), (onProgress) =>
-    readBaskets(path, given('basket', 'item', 'delimiter'), { onProgress }),
+    readBaskets(path, given('basket', 'item', 'delimiter', 'sheet', 'headerRow', 'encoding'), { onProgress }),
   )
   for (const text of assumptions(data)) output.note(text)
   if (flags.basket === undefined && hasEqualLines(data))
@@ -63,9 +62,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
     })
     const { rules_: rules, itemsets_: sets } = found
     const counts = { baskets: data.rows, items: found.nFeaturesIn_, itemsets: sets.length }
-    const cells = new CsvCells(flags)
-    await file?.write(csvOf(rules, cells))
-    cells.report((text) => output.note(text))
+    await file?.write(columns, rules.map(rowOf))
     await file?.finish()
     output.result({ ...counts, rules }, () => textOf(data.name, counts, rules, flags.top))
   } catch (error) {
@@ -110,9 +107,9 @@ function textOf(
   return `${head}\n\n${table}${rules.length > top ? `\n… and ${formatCount(rules.length - top)} more (raise --top, or add --output)` : ''}`
 }
 
-function csvOf(rules: readonly AssociationRule[], cells: CsvCells): string {
-  const lines = rules.map(({ items, others, support, confidence, lift }) =>
-    [items.join(' + '), others.join(' + '), support, confidence, lift].map(cells.text).join(','),
-  )
-  return `${['items,others,support,confidence,lift', ...lines].join('\n')}\n`
-}
+const columns = [
+  ...['items', 'others'].map((name) => ({ name, type: 'text' as const })),
+  ...['support', 'confidence', 'lift'].map((name) => ({ name, type: 'number' as const })),
+]
+
+const rowOf = (rule: AssociationRule) => [rule.items.join(' + '), rule.others.join(' + '), rule.support, rule.confidence, rule.lift]

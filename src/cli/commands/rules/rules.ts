@@ -1,5 +1,6 @@
 import { exactFlag } from '../../../data/cell-text.ts'
-import { addOptions } from '../../options/run-options.ts'
+import { addOptions, readingOptions } from '../../options/run-options.ts'
+import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { ofRun } from '../fit/fit-flags.ts'
@@ -37,10 +38,10 @@ export const addRules: AddCommand = (program, context) => {
     .option('--max-results <n>', 'fail if there are more itemsets or rules than this (default: 1000000)', count)
     .option('--system <id>', 'ar-pfp, ar-count, ar-data or ar-candidate (default: ar-pfp)')
     .option('--set <key=value>', 'option of the system (tutti systems ID lists them); may be repeated', repeatable(parseSetting))
-  addOptions(command, shared)
+  addOptions(command, [...readingOptions.filter(({ name }) => ['sheet', 'headerRow', 'encoding'].includes(name)), ...shared])
     .optionsGroup('Record and output:')
     .option('--top <n>', 'number of rules to print', count, 20)
-    .option('-o, --output <file>', 'also write all rules to a CSV file')
+    .option('-o, --output <file>', `also write all rules to a table: ${tableEndings}`)
     .option(...exactFlag)
     .option('--out <dir>', 'write the record and checkpoints to this folder')
     .option('--resume', 'continue from the checkpoint in --out')
