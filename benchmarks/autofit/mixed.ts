@@ -6,7 +6,7 @@ import { cores, install, startPeers } from './peers.ts'
 
 const peerNames = { skrub: 'skrub', flaml: 'FLAML' } as const
 
-/** One run of one side. The score is the accuracy or R². */
+/** One run of one side. The score is the accuracy or R², and NaN if the fit failed. */
 interface Measured {
   readonly seconds: number
   readonly score: number
@@ -52,7 +52,7 @@ async function measure(id: string, { seconds, seeds, peers, log }: Setup): Promi
     runs.get('ours')!.push(await ours({ ...data.take(all, train), test: data.take(all, test) }, table, seconds, seed))
     for (const [name, peer] of peers) {
       const { seconds_per_iteration: took, score } = await peer.round(1, { ...table, path, train, test, seed })
-      runs.get(name)!.push({ seconds: took, score: score as number })
+      runs.get(name)!.push({ seconds: took, score: (score as number | null) ?? Number.NaN })
     }
   }
   return rowsOf({ case: id, unit: task === 'classes' ? 'accuracy' : 'R²' }, runs)
@@ -77,6 +77,7 @@ function rowsOf(title: Pick<BenchRow, 'case' | 'unit'>, runs: ReadonlyMap<string
   return Object.values(peerNames).map((peerName): BenchRow => {
     if (!runs.has(peerName)) return { ...row, peer: null, peerName, ratio: null, note: install }
     const peer = mean(scoresOf(peerName))
+    if (Number.isNaN(peer)) return { ...row, peer: null, peerName, ratio: null, note: 'it cannot fit this table' }
     return { ...row, peer, peerName, ratio: peer > 0 ? row.ours / peer : null, note: `${secondsOf('ours')} against ${secondsOf(peerName)}` }
   })
 }

@@ -46,7 +46,11 @@ def measure(job):
     x, y = read(job)
     train, test, has_classes = job["train"], job["test"], job["task"] == "classes"
     start = time.perf_counter()
-    predict = fit(x.iloc[train].reset_index(drop=True), y.iloc[train].reset_index(drop=True), has_classes, job["seed"])
+    try:
+        predict = fit(x.iloc[train].reset_index(drop=True), y.iloc[train].reset_index(drop=True), has_classes, job["seed"])
+    except Exception:
+        # FLAML fails if the only column is a text that differs in every row. The benchmark reports that, and continues.
+        return 0, None
     took = time.perf_counter() - start
     return took, (accuracy_score if has_classes else r2_score)(y.iloc[test], predict(x.iloc[test].reset_index(drop=True)))
 

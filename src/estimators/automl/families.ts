@@ -64,13 +64,16 @@ const encodedWidth = ({ width, codes, derived }: TableShape): number => derived?
 /** By the id of the estimator, in the order in which they are tried. */
 export const families: Readonly<Record<string, Family>> = {
   'hist-gradient-boosting': {
-    starts: ({ rows, isPositive }) => {
+    starts: ({ rows, classes, derived, isPositive }) => {
       const leaf = Math.max(2, Math.min(20, Math.round(rows / 40)))
       const starts = [
         { learningRate: 0.1, maxIter: 100, maxLeafNodes: rows < 1000 ? 8 : 31, minSamplesLeaf: leaf, l2Regularization: 0.01 },
         { learningRate: 0.08, maxIter: 300, maxLeafNodes: rows < 1000 ? 4 : 10, minSamplesLeaf: Math.min(leaf, 5), l2Regularization: 1 },
         { learningRate: 0.08, maxIter: 160, maxLeafNodes: rows < 1000 ? 16 : 96, minSamplesLeaf: Math.min(leaf, 8), l2Regularization: 0.1 },
       ]
+      // Each class has its own trees and its own encoded columns. With few rows for a class, large trees are slow and overfit.
+      if (derived && classes > 2 && rows < 2000 * classes)
+        starts.unshift({ learningRate: 0.12, maxIter: 50, maxLeafNodes: 8, minSamplesLeaf: leaf, l2Regularization: 2 })
       return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
     space: ({ rows, isPositive }) => ({

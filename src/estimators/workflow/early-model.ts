@@ -17,6 +17,8 @@ import type { AutofitOptions, Workflow } from './workflow.ts'
 
 /** The early model takes time from the search, and an interrupt waits for it, so it must be cheap. */
 const most = { rows: 4000, seconds: 2 } as const
+/** An estimator that needs at most this many seconds is preferred. */
+const instant = 0.5
 
 /**
  * Fits the first cheap estimator of a search with its starting options, and saves it. It never replaces a model, which may be better.
@@ -32,7 +34,9 @@ export async function saveEarlyModel(
   const { train, weights } = parts
   const { estimators, fixed } = requestOf(parts, how)
   const rows = Math.min(train.rows, most.rows)
-  const id = (plan.estimators ?? estimators).find((each) => costsOf(each, train, plan.sizes)(rows).seconds <= most.seconds)
+  const firstWithin = (seconds: number): string | undefined =>
+    (plan.estimators ?? estimators).find((each) => costsOf(each, train, plan.sizes)(rows).seconds <= seconds)
+  const id = firstWithin(instant) ?? firstWithin(most.seconds)
   if (id === undefined) return undefined
   try {
     const numbers = evenRows(train.rows, rows)
