@@ -1,3 +1,4 @@
+import { grouped } from '../base/text/format.ts'
 import { arrayConstructor, type ArrayOf, bytesPerElement, type DType } from '../base/memory/dtype.ts'
 import { machineMemory, requireRowMemory } from '../base/memory/machine.ts'
 
@@ -57,7 +58,7 @@ export class GrowableArray<D extends DType> {
     let length = Math.max(least, this.#values.length * 2, 16)
     if (length * size > largeBytes && length * size > machineMemory().freeBytes) {
       length = Math.max(least, Math.ceil(this.#values.length * 1.25))
-      requireRowMemory(length * size, `a file of more than ${this.#length.toLocaleString('en')} values`)
+      requireRowMemory(length * size, `a file of more than ${grouped(this.#length)} values`)
     }
     const grown = new (arrayConstructor(this.dtype))(length) as ArrayOf[D]
     grown.set(this.#values.subarray(0, this.#length))

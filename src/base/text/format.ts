@@ -12,7 +12,8 @@ function notFinite(value: Maybe): string {
   return value === Number.NEGATIVE_INFINITY ? '-∞' : '–'
 }
 
-const grouped = (value: number): string => Math.round(value).toLocaleString('en-US')
+/** A rounded number with commas, such as `1,200`. It avoids `toLocaleString`, whose first call takes about 20 ms. */
+export const grouped = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',')
 
 /** A measurement with `digits` significant digits: `0.0124`, `26.0`. Larger numbers are whole (`1,520`), and extreme ones get an exponent. */
 export function formatNumber(value: Maybe, digits = 3): string {
@@ -128,7 +129,7 @@ export function metricTitle(name: string): string {
 
 /** `1 worker`, `1,200 rows`. */
 export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+  return `${Number.isInteger(count) ? grouped(count) : count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }
 
 /** `a`, `a and b`, `a, b and c`. */

@@ -9,7 +9,7 @@
 import { MemoryError } from '../../base/errors.ts'
 import { arrayConstructor, bytesPerElement, type DType, type NumericArray } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
-import { formatBytes } from '../../base/text/format.ts'
+import { formatBytes, grouped } from '../../base/text/format.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { RowRange } from '../rows/row-numbers.ts'
@@ -119,7 +119,7 @@ export function emptyArray(dtype: DType, length: number): NumericArray {
 export function requireLoadable(tensor: TensorType): void {
   const askedBytes = denseBytes(tensor)
   if (askedBytes <= 16 * blockBytes) return
-  const what = `an array of ${tensor.shape[0].toLocaleString('en')} rows × ${rowLength(tensor)}`
+  const what = `an array of ${grouped(tensor.shape[0])} rows × ${rowLength(tensor)}`
   requireRowMemory(askedBytes, what)
   if (askedBytes <= largestDenseBytes) return
   const fix = 'load fewer rows with the option rows'

@@ -1,3 +1,4 @@
+import { grouped } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
 import { GrowableArray } from '../growable-array.ts'
 import { type SparseRows, sparseFeatures } from '../sparse.ts'
@@ -53,8 +54,7 @@ export function countFilled(pieces: readonly Piece[]): number {
 /** @throws {MemoryError} if the rows do not fit into memory */
 export function denseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
   // Formatting the message takes longer than transforming a single row.
-  if (rows > 1)
-    requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${rows.toLocaleString('en')} rows × ${width}`)
+  if (rows > 1) requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${grouped(rows)} rows × ${width}`)
   const values = dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width)
   return {
     add: (pieces, start) => writeDense(pieces, width, values.subarray(start * width)),

@@ -1,3 +1,4 @@
+import { grouped } from '../../base/text/format.ts'
 import { checkedArrow } from './arrow-metadata.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
@@ -48,7 +49,7 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
     const places = table.names.flatMap((name, place) => (index.includes(name) ? [] : [place]))
     const names = places.map((place) => table.names[place])
     const rows = table.numRows
-    requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${rows.toLocaleString('en')} rows × ${names.length}`)
+    requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${grouped(rows)} rows × ${names.length}`)
     const columns = places.map((place) => arrowColumn(table.getChildAt(place)))
     return {
       rows,

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { grouped } from '../../base/text/format.ts'
 import { DataError } from '../../base/errors.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
@@ -40,7 +41,7 @@ export async function readColumnFiles(
       return file.rows
     }
     const expected = Math.min(limit, isKnown ? rows : await extrapolate(files, rowsOf))
-    const what = `${basename(path)}, ${expected.toLocaleString('en')} rows × ${width}`
+    const what = `${basename(path)}, ${grouped(expected)} rows × ${width}`
     requireRoomToStore(expected, width * (options.dtype === 'float64' ? 8 : 4), what, isKnown ? 1 : 1.2)
     return expected
   }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { grouped } from '../../base/text/format.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
@@ -115,10 +116,5 @@ async function expectedRows(files: readonly string[], { sample }: CsvLayout, opt
 }
 
 function requireRows(path: string, rows: number, width: number, { dtype }: CsvOptions, slack: number): void {
-  requireRoomToStore(
-    rows,
-    width * (dtype === 'float64' ? 8 : 4),
-    `${basename(path)}, about ${rows.toLocaleString('en')} rows × ${width}`,
-    slack,
-  )
+  requireRoomToStore(rows, width * (dtype === 'float64' ? 8 : 4), `${basename(path)}, about ${grouped(rows)} rows × ${width}`, slack)
 }

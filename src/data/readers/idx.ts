@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { grouped } from '../../base/text/format.ts'
 import { bytesPerElement, type DType, type F32, type F64, type I32, type U8 } from '../../base/memory/dtype.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
@@ -186,7 +187,7 @@ async function readIdxTensor(
     if (sizeBytes > Math.max(2 ** 32, stream.fileBytes * (stream.isPacked ? 2 ** 16 : 1)))
       throw fault(4, 'the header declares too much data', 'no more than the file contains', `${sizes.join(' × ')} elements`)
     const dtype = element.dtype === 'int32' ? integers : element.dtype
-    requireRoomToStore(rows, rowElements * bytesPerElement(dtype), `${basename(path)}, ${rows.toLocaleString('en')} rows × ${rowElements}`)
+    requireRoomToStore(rows, rowElements * bytesPerElement(dtype), `${basename(path)}, ${grouped(rows)} rows × ${rowElements}`)
     const firstByte = position + skip * rowElements * element.sizeBytes
     if (firstByte > position + pending.length && stream.skipTo(firstByte)) {
       pending = new Uint8Array(0)

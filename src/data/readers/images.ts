@@ -1,5 +1,6 @@
 import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
+import { grouped } from '../../base/text/format.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
@@ -184,7 +185,7 @@ async function decodeAll(files: readonly string[], options: ImagesOptions, conte
   if (next.done) throw context.broken.error
   const { height, width } = next.value
   const values = new Uint8Array(channels * height * width)
-  requireRoomToStore(total, values.length, `${total.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
+  requireRoomToStore(total, values.length, `${grouped(total)} images of ${channels} × ${height} × ${width}`)
   const writer = new RowWriter('uint8', total * values.length)
   for (let done = 1; !next.done; next = await all.next(), done++) {
     const image = next.value

@@ -1,5 +1,6 @@
 import { basename } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
+import { grouped } from '../../base/text/format.ts'
 import { parseRows } from '../../base/files/parse-json.ts'
 import { mostRowBytes } from '../../base/files/limits.ts'
 import type { Dataset } from '../dataset.ts'
@@ -57,7 +58,7 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
   const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
   const facts = () => {
-    const what = `${basename(path)}, about ${rows?.toLocaleString('en')} rows × ${keys.size}`
+    const what = `${basename(path)}, about ${grouped(rows ?? 0)} rows × ${keys.size}`
     if (rows !== undefined) requireRoomToStore(rows, keys.size * (options.dtype === 'float64' ? 8 : 4), what, 1.5)
     return { names: [...keys.keys()], sample: [...keys.values()], rows }
   }
@@ -123,7 +124,7 @@ async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: num
 function requireFewKeys(path: string, line: number, keys: number, rows: number): void {
   const most = Math.min(mostKeys, Math.floor(mostBlockCells / rows))
   if (keys <= most) return
-  const [expected, got] = [`at most ${most.toLocaleString('en')}`, keys.toLocaleString('en')]
+  const [expected, got] = [`at most ${grouped(most)}`, grouped(keys)]
   const mend = 'use the same keys in all records, or save sparse rows as LIBSVM text'
   throw fileFault({ area: 'json', path, line, what: 'the records have too many keys', expected, got, mend })
 }

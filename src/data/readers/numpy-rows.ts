@@ -1,5 +1,6 @@
 /** Makes datasets of NumPy arrays whose elements are all features. */
 import { basename } from 'node:path'
+import { grouped } from '../../base/text/format.ts'
 import { bytesPerElement } from '../../base/memory/dtype.ts'
 import type { Dataset } from '../dataset.ts'
 import { rowLength } from '../disk/lazy-tensor.ts'
@@ -39,7 +40,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
     return file.rows.shape[0] ?? 0
   })
   const expected = Math.max(0, Math.min(left, all - skip))
-  requireRoomToStore(expected, width * bytesPerElement(dtype), `${basename(path)}, ${expected.toLocaleString('en')} rows × ${width}`)
+  requireRoomToStore(expected, width * bytesPerElement(dtype), `${basename(path)}, ${grouped(expected)} rows × ${width}`)
   const writer = new RowWriter(dtype, expected * width)
   const labels = new LabelColumn(options)
   let extremes: readonly number[] = []

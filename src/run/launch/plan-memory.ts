@@ -4,7 +4,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
 import type { ProcessInfo } from '../../fabric/launch.ts'
 import { giveBackMemory, memoryFor, shortCount } from '../../base/memory/machine.ts'
-import { formatBytes } from '../../base/text/format.ts'
+import { formatBytes, grouped } from '../../base/text/format.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { evaluationBatchSize } from '../../engine/buffers/buffers.ts'
 import type { Job, JobRows } from '../../engine/job/job.ts'
@@ -178,7 +178,7 @@ interface Limit {
 }
 
 function nameOf({ system, job: { rows: plan } }: Pick<MemoryQuestion<Job>, 'system' | 'job'>): string {
-  return plan.rows === 0 ? system : `${system} on ${plan.name}, ${plan.rows.toLocaleString('en')} rows × ${plan.width},`
+  return plan.rows === 0 ? system : `${system} on ${plan.name}, ${grouped(plan.rows)} rows × ${plan.width},`
 }
 
 function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes, needOf }: Limit, limits: readonly Limit[]): MemoryError {
