@@ -39,6 +39,7 @@ export { linearCoefficients } from './generators/linear.ts'
 
 export { split, type SplitOptions } from './rows/split.ts'
 export { blocks, type BlocksOptions } from './rows/blocks.ts'
+export { type WindowOptions, type Windows, windows } from './series/windows.ts'
 export { take } from './rows/take.ts'
 export { labelledRows } from './rows/unlabelled.ts'
 export { sparseOf, type SparseRows, widthOf } from './sparse.ts'

@@ -3,6 +3,7 @@ import { anomalies } from './anomalies.ts'
 import { blobs } from './blobs.ts'
 import { concepts } from './concepts.ts'
 import { ctr } from './ctr.ts'
+import { demand } from './demand.ts'
 import { density } from './density.ts'
 import { friedman } from './friedman.ts'
 import type { Generator } from './generator.ts'
@@ -45,6 +46,7 @@ export const generators = {
   'moving-blobs': movingBlobs,
   profiles,
   'synthetic-devices': syntheticDevices,
+  demand,
 } as const satisfies Readonly<Record<string, Generator>>
 
 /** Id of a generator. */

@@ -40,7 +40,7 @@ export async function workloadData(workload: Workload, rows: number | undefined,
   if (workload.kind === 'agent') return noRows
   const options = { ...workload.dataOptions, ...(rows === undefined ? {} : { rows }) }
   const data = await load(workload.data, { ...options, ...loading })
-  const converted = workload.kind === 'statistic' && workload.convert ? workload.convert(data) : data
+  const converted = workload.convert?.(data) ?? data
   listedData.add(converted)
   return converted
 }

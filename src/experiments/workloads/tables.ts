@@ -1,6 +1,10 @@
-/** Networks for tables, graphs, clicks and ratings. */
+/** Networks for tables, graphs, clicks, ratings and time series. */
 import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { windows } from '../../data/series/windows.ts'
 import { freeze } from '../../nn/freeze.ts'
+import { dense, flatten, lstm } from '../../nn/layers/index.ts'
+import { model } from '../../nn/model.ts'
 import { ctrNetwork } from '../../nn/models/ctr-network.ts'
 import { gcn } from '../../nn/models/gcn.ts'
 import { graphSage } from '../../nn/models/graph-sage.ts'
@@ -15,6 +19,7 @@ const waveformSgd = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const graphAdam = optim.adam({ learningRate: 0.01, weightDecay: 5e-4 })
 const clickAdagrad = optim.adagrad({ learningRate: 0.1, initialAccumulator: 0.1 })
 const ratingSgd = optim.sgd({ learningRate: 1.28, weightDecay: 3e-4 })
+const seriesAdam = optim.adam({ learningRate: 0.01 })
 
 const edgesOf = ({ edges }: Dataset): Int32Array => edges?.values ?? new Int32Array(0)
 
@@ -80,5 +85,16 @@ export const tableWorkloads = deepWorkloads([
     recipe: { optimizer: ratingSgd, schedule: schedule.constant(), globalBatchSize: 256, loss: 'mean-squared-error' },
     epochs: 20,
     source: 'Koren, Bell, Volinsky 2009',
+  },
+  {
+    id: 'lstm/demand',
+    title: 'an LSTM that forecasts 14 days of generated demand from the last 28',
+    data: 'demand',
+    convert: (data) => windows(changeDataset(data, { dates: ['year'], test: undefined }), { time: 'x0', horizon: 14 }).train,
+    model: ({ features, target }) =>
+      model('lstm-forecast', { x: features.shape.slice(1) }, ({ x }) => dense(flatten(lstm(x, 16).state), target!.shape[1]!)),
+    recipe: { optimizer: seriesAdam, schedule: schedule.cosine(), globalBatchSize: 64, loss: 'mean-squared-error' },
+    epochs: 10,
+    source: 'Hochreiter, Schmidhuber 1997',
   },
 ])

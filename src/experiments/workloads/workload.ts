@@ -15,6 +15,8 @@ interface WorkloadBase {
   readonly title: string
   readonly data: DatasetId
   readonly dataOptions: LoadArguments
+  /** Converts the loaded dataset to the rows that the system gets. */
+  readonly convert?: (data: Dataset) => Dataset
   /** The ids of the default systems: for one worker, and for several. */
   readonly defaultSystems: readonly [string, string]
   /** A run of about a second, with which the tests check every system that lists this workload. Each system needs one workload that has it. */
@@ -71,8 +73,6 @@ export type Scoring =
 /** A classical learner to fit. */
 export interface StatisticWorkload extends WorkloadBase {
   readonly kind: 'statistic'
-  /** Converts the loaded dataset to the rows that the system gets. */
-  readonly convert?: (data: Dataset) => Dataset
   readonly maxSteps: number
   /** Replaces `maxSteps` for a system whose steps are not passes over all rows. */
   readonly stepsOf?: (data: Dataset, systemOptions: Readonly<Record<string, unknown>>) => number | undefined
@@ -82,7 +82,7 @@ export interface StatisticWorkload extends WorkloadBase {
 }
 
 /** A reinforcement learning task. Its environment replaces the dataset. */
-export interface AgentWorkload extends Omit<WorkloadBase, 'data'> {
+export interface AgentWorkload extends Omit<WorkloadBase, 'data' | 'convert'> {
   readonly kind: 'agent'
   /** The id or the file of the environment. */
   readonly data: string
