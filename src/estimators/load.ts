@@ -11,9 +11,10 @@ import { policyOf } from '../run/agents/load-policy.ts'
 import type { Policy } from '../run/agents/policy.ts'
 import type { StreamModel } from '../run/stream/stream-model.ts'
 import type { StreamSystem } from '../systems/streams/parts/define-stream.ts'
+import type { Forecaster } from './forecast/forecaster.ts'
 import type { SavedEstimator } from './load-estimator.ts'
 import type { OnnxModel } from './onnx-model.ts'
-import { openSaved } from './open-saved.ts'
+import { openForecaster, openSaved } from './open-saved.ts'
 
 /** The class of each kind of model. */
 interface Models {
@@ -37,6 +38,8 @@ export interface LoadOptions extends PretrainedOptions, Omit<ImportOptions, 'ext
   readonly system?: StreamSystem
 }
 
+type AnyOptions = Omit<LoadOptions, 'kind'> & { readonly kind?: keyof Models | 'forecaster' }
+
 /** For each source of a model: its name in errors, and the options that apply to it. */
 const sources = {
   network: { name: 'a network', options: importOptions },
@@ -45,10 +48,11 @@ const sources = {
   onnx: { name: 'an estimator as ONNX', options: {} },
   stream: { name: 'the model of a stream', options: { system: kinds.object } },
   policy: { name: 'a policy', options: { environment: kinds.text } },
+  forecaster: { name: 'a forecaster', options: {} },
 } as const
 
 const known = {
-  kind: oneOf('network', 'estimator', 'onnx', 'stream', 'policy'),
+  kind: oneOf('network', 'estimator', 'onnx', 'stream', 'policy', 'forecaster'),
   ...Object.assign({}, ...Object.values(sources).map(({ options }) => options)),
   signal: kinds.signal,
 }
@@ -68,26 +72,34 @@ export function load<Kind extends keyof Models = keyof Models>(
   path: string | URL,
   options?: LoadOptions & { readonly kind?: Kind },
 ): Promise<Models[Kind]>
+/** Opens a model that continues time series. */
+export function load(path: string | URL, options: Pick<LoadOptions, 'signal'> & { readonly kind: 'forecaster' }): Promise<Forecaster>
 /** Opens a policy. @typeParam Action - `Float32Array` if the actions are continuous */
 export function load<Action>(path: string | URL, options: LoadOptions & { readonly kind: 'policy' }): Promise<Policy<Action>>
-export async function load(path: string | URL, options: LoadOptions = {}): Promise<LoadedModel> {
+export async function load(path: string | URL, options: AnyOptions = {}): Promise<LoadedModel | Forecaster> {
   const from = pathOf(path)
   requireOptions('load', options, known)
-  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as LoadOptions
+  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as AnyOptions
   throwIfAborted(options.signal)
   const model = await open(from, given)
   throwIfAborted(options.signal)
   return model
 }
 
-async function open(from: string, { kind, signal, ...options }: LoadOptions): Promise<LoadedModel> {
+async function open(from: string, { kind, signal, ...options }: AnyOptions): Promise<LoadedModel | Forecaster> {
   if (isPretrained(from)) {
     requireFit(from, 'pretrained', kind, options)
     return loadPretrained(from, { ...options, ...(signal && { signal }) })
   }
+  const file = fileOf(from, kind)
+  const forecaster = await openForecaster('load', file)
+  if (forecaster) {
+    requireFit(from, 'forecaster', kind, options)
+    return forecaster
+  }
   const { environment, system } = options
   const forNetworks = Object.fromEntries(Object.entries(options).filter(([name]) => name in importOptions))
-  const saved = await openSaved('load', fileOf(from, kind), { ...forNetworks, kind, system })
+  const saved = await openSaved('load', file, { ...forNetworks, kind, system })
   const isPolicy = saved.kind === 'network' && kind !== 'network' && (saved.model.table.policy ?? environment) !== undefined
   requireFit(from, isPolicy ? 'policy' : saved.kind, kind, options)
   return isPolicy ? policyOf(saved.model, from, environment) : (saved.model as LoadedModel)
@@ -102,14 +114,14 @@ function pathOf(path: string | URL): string {
 }
 
 /** A folder may have its model in both formats. */
-function fileOf(from: string, kind: LoadOptions['kind']): string {
+function fileOf(from: string, kind: AnyOptions['kind']): string {
   if (kind === undefined) return findModelToUse('load', from)
   const names = ['model.onnx', 'model.safetensors']
   return findModelFile('load', from, kind === 'estimator' ? names.toReversed() : names)
 }
 
 /** @throws {ConfigError} if the model is not of the expected kind, or an option does not apply to it */
-function requireFit(from: string, source: keyof typeof sources, expected: LoadOptions['kind'], given: object): void {
+function requireFit(from: string, source: keyof typeof sources, expected: AnyOptions['kind'], given: object): void {
   const { name, options } = sources[source]
   const kind = source === 'pretrained' ? 'network' : source
   if (expected !== undefined && expected !== kind)

@@ -11,6 +11,7 @@ import type { ImportOptions } from '../nn/onnx/read.ts'
 import { decodeFile, RangeFile } from '../nn/pretrained/onnx-file/decode-file.ts'
 import type { StreamModel } from '../run/stream/stream-model.ts'
 import type { StreamSystem } from '../systems/streams/parts/define-stream.ts'
+import type { Forecaster } from './forecast/forecaster.ts'
 import type { Member } from './meta-estimator.ts'
 import type { OnnxModel } from './onnx-model.ts'
 
@@ -31,6 +32,8 @@ export interface Opening extends Omit<ImportOptions, 'external'> {
 /** @param who - The start of error messages @throws {DataError} if the file is incomplete, or contains no model */
 export async function openSaved(who: string, path: string, { kind, system, ...options }: Opening = {}): Promise<Saved> {
   const content = contentOf(who, path)
+  if (content === 'forecaster')
+    throw new DataError(`${who}: ${path} contains a forecaster — expected a model of single rows (use tutti predict or tutti evaluate)`)
   if (content === 'stream') {
     const { StreamModel } = await import('../run/stream/stream-model.ts')
     return { kind: 'stream', model: StreamModel.load(path, system && { system }) }
@@ -51,13 +54,19 @@ export async function openSaved(who: string, path: string, { kind, system, ...op
   }
 }
 
+/** Undefined if the file has another kind of model. */
+export async function openForecaster(who: string, path: string): Promise<Forecaster | undefined> {
+  if (/\.onnx$/i.test(path) || contentOf(who, path) !== 'forecaster') return undefined
+  return (await import('./forecast/forecaster.ts')).Forecaster.read(path)
+}
+
 /** A network's values count as the scores of classes. But a converted PCA, scaler or regression has no classes. */
 async function hasSeveralValues(network: TrainedModel): Promise<boolean> {
   const [{ networkClasses }, { scoresOf }] = await Promise.all([import('../nn/inference/network-answers.ts'), import('../nn/scores.ts')])
   return networkClasses(network) !== undefined && scoresOf(network.model) === 'scores'
 }
 
-function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' {
+function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' | 'forecaster' {
   const refuse = (what: string, got: string, fix: string, cause?: unknown): DataError =>
     new DataError(faultText(`${who}: ${path} ${what}`, 'a model as ONNX or safetensors', got, fix), { path }, cause)
   let head: Uint8Array = new Uint8Array(0)
@@ -80,6 +89,7 @@ function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator
     if (!isModel) throw refuse('is not a model', ...otherFormat(path, head), cause)
     throw refuse('is damaged', head.length === 0 ? 'an empty file' : 'an incomplete file', 'copy or save it again', cause)
   }
+  if (metadata['estimator'] === 'Forecaster') return 'forecaster'
   if (metadata['estimator'] !== undefined) return metadata['estimator'] === streamModelKind ? 'stream' : 'estimator'
   const folder = dirname(path)
   const fix = isPretrained(folder) ? `pass ${folder}` : basename(folder) === 'checkpoint' ? `pass ${dirname(folder)}` : 'use its ONNX file'

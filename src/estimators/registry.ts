@@ -97,6 +97,8 @@ function restoreWith({ estimator, options = '{}' }: Readonly<Record<string, stri
       `load: ${path} contains the model of a stream — expected an estimator (use tutti predict or StreamModel.load)`,
       { path },
     )
+  if (estimator === 'Forecaster')
+    throw new CheckpointError(`load: ${path} contains a forecaster — expected an estimator (use tutti predict or load)`, { path })
   const found = classes.get(estimator)
   const whole = found?.from?.(bytes, path)
   if (whole) return whole

@@ -2,6 +2,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import type { LeaderboardRow, Search } from '../charts/leaderboard.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
+import type { ForecastOptions, ForecastResult } from '../forecast/fit-forecast.ts'
 import type { Rows } from '../matrix.ts'
 import type { AnyEstimator } from '../table.ts'
 import type { Pipeline, RawRows } from '../pipeline.ts'
@@ -68,6 +69,8 @@ const known: KnownOptions = {
   test: true,
 }
 
+/** Finds the best model to continue time series. It compares models on rolling windows, and scores the chosen one on later windows. */
+export function autofit(table: Dataset, options: ForecastOptions): Promise<ForecastResult>
 /** Fits one estimator with the preprocessing that it needs, scores it on held-out rows, and fits it again on all rows. */
 export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<OneEstimatorResult>
 /**
@@ -82,11 +85,16 @@ export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<O
  * @throws The reason of an aborted `signal`. With `out`, the search can then be resumed
  */
 export function autofit(table: Dataset, options?: AutofitOptions): Promise<AutofitResult>
-export async function autofit(table: Dataset, options: WorkflowOptions = {}): Promise<OneEstimatorResult | AutofitResult> {
+export async function autofit(table: Dataset, options: WorkflowOptions | ForecastOptions = {}): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
   if (!isDataset(table))
     throw new ConfigError(
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,
     )
+  if (asksForForecast(options)) {
+    const { fitForecast, requireForecastOptions } = await import('../forecast/fit-forecast.ts')
+    requireForecastOptions(options, known)
+    return fitForecast(table, options)
+  }
   requireOptions('autofit', options, known)
   if (options.embedColumns && options.embed === undefined)
     throw new ConfigError('autofit: embedColumns has no encoder — expected embed, too (name one, such as hf:OWNER/MODEL)')
@@ -116,6 +124,11 @@ export async function autofit(table: Dataset, options: WorkflowOptions = {}): Pr
   if (!search) return result
   const { leaderboard, metric, positive, skipped, tried, run } = search
   return { ...result, leaderboard, metric, positive, skipped, tried, run }
+}
+
+function asksForForecast(options: object): options is ForecastOptions {
+  const { time, horizon, by } = { ...options } as Partial<ForecastOptions>
+  return (time ?? horizon ?? by) !== undefined
 }
 
 /** Unlike the result of a search, one estimator may have no probabilities, which most metrics need. */

@@ -5,6 +5,8 @@ import { colours, greys, image, narrow, shortened } from './svg.ts'
 export interface Axis {
   readonly label: string
   readonly range: readonly [low: number, high: number]
+  /** The labelled values of an x axis (default: round numbers). */
+  readonly ticks?: readonly { readonly value: number; readonly label: string }[]
 }
 
 /** Maps a value to its position in pixels. */
@@ -20,6 +22,8 @@ export interface Series {
   readonly radius?: (at: number) => number
   /** Whether the points are joined by a line (default: true). */
   readonly isJoined?: boolean
+  /** The edges of a shaded area around the line. */
+  readonly band?: readonly [lower: readonly number[], upper: readonly number[]]
 }
 
 /** A chart with two axes. */
@@ -70,7 +74,7 @@ export function scaleOf([low, high]: Axis['range'], start: number, end: number):
 export function plot({ title, x, y, series, guide }: Plot): string {
   const [across, up] = [scaleOf(x.range, left, left + width), scaleOf(y.range, top + height, top)]
   const bottom = top + height
-  const columns = ticksOf(x.range).map(
+  const columns = (x.ticks ?? ticksOf(x.range)).map(
     ({ value, label }) => html`<path d="M${across(value)} ${top}V${bottom}" stroke="${greys.grid}"/>
 <text x="${across(value)}" y="${bottom + 16}" text-anchor="middle">${label}</text>
 `,
@@ -104,7 +108,7 @@ function strokeOf(series: number): Markup {
   return html`fill="none" stroke="${colours[series % colours.length]}" stroke-width="2"${dashes}`
 }
 
-function marks({ x, y, radius, isJoined = true }: Series, series: number, across: Scale, up: Scale): Markup {
+function marks({ x, y, radius, band, isJoined = true }: Series, series: number, across: Scale, up: Scale): Markup {
   const points = Array.from(x, (value, at) => ({ at, x: across(value), y: up(y[at]!) })).filter((point) =>
     Number.isFinite(point.x + point.y),
   )
@@ -117,6 +121,8 @@ function marks({ x, y, radius, isJoined = true }: Series, series: number, across
   })
   const line = isJoined && html`<polyline points="${corners.map((point) => `${point.x},${point.y}`).join(' ')}" ${strokeOf(series)}/>`
   const dots = radius && points.map((point) => html`<circle cx="${point.x}" cy="${point.y}" r="${radius(point.at).toFixed(1)}"/>`)
-  return html`${line}${dots && html`<g fill="${colours[series % colours.length]}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
+  const [lower, upper] = band?.map((edge) => edge.map((value, at) => `${across(x[at]!)},${up(value)}`)) ?? []
+  const area = band && html`<polygon points="${[...lower, ...upper.reverse()].join(' ')}" fill="${colours[series]}" fill-opacity="0.2"/>`
+  return html`${area}${line}${dots && html`<g fill="${colours[series % colours.length]}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
 `
 }

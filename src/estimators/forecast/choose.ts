@@ -1,0 +1,96 @@
+/** Compares models on rolling windows. */
+import { DataError } from '../../base/errors.ts'
+import { joinWords } from '../../base/text/format.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { chooseEstimator } from '../workflow/choose-estimator.ts'
+import { trainingRows } from './features.ts'
+import type { ForecastOptions } from './fit-forecast.ts'
+import { averaged, forecastWith, type Learner, type Member, methods } from './members.ts'
+import type { Frame, Series } from './past.ts'
+import { type Errors, errorsOf } from './scores.ts'
+import type { Fold } from './windows.ts'
+
+/** A row of the leaderboard. */
+export interface Ranked extends Errors {
+  readonly name: string
+  readonly isChosen: boolean
+}
+
+/** The estimators that are tried by default, with their options. */
+const learners: Readonly<Record<string, object>> = {
+  ridge: { alpha: 10 },
+  'hist-gradient-boosting': { maxIter: 120, learningRate: 0.06, maxLeafNodes: 20, earlyStopping: false },
+  'extra-trees': { nEstimators: 40, minSamplesLeaf: 8, maxFeatures: 0.35 },
+}
+
+/** A small lead of one model over an average is often luck, so it needs a lead of this factor. */
+const clearLead = 1.05
+const fewestRows = 20
+
+/** Fits and compares the models for the series of one table. */
+export class Contest {
+  readonly skipped: { readonly name: string; readonly reason: string }[] = []
+  readonly #series: readonly Series[]
+  readonly #frame: Frame
+  readonly #options: ForecastOptions
+  readonly #onFit: (name: string) => void
+  readonly #rows = new Map<number, ReturnType<typeof trainingRows>>()
+
+  constructor(series: readonly Series[], frame: Frame, options: ForecastOptions, onFit: (name: string) => void) {
+    this.#series = series
+    this.#frame = frame
+    this.#options = options
+    this.#onFit = onFit
+  }
+
+  /** Fits a model on the values up to the position `cutoff`. */
+  async fit(name: string, cutoff: number): Promise<Member> {
+    if (Object.hasOwn(methods, name)) return { name }
+    this.#onFit(name)
+    const { time, horizon, by, estimator, estimators, set, metric, ensemble, minutes, out, overwrite, ...how } = this.#options
+    const { x, y } = this.#rowsUpTo(cutoff)
+    const chosen = chooseEstimator(name, { rows: y.length } as Dataset, { ...learners[name], ...set }, how.seed)
+    if (chosen.task !== 'values') throw new DataError(`forecast: ${name} predicts no values — expected a regressor, such as ridge`)
+    return { name, learner: (await chosen.estimator.fit(x, y, how)) as Learner }
+  }
+
+  /** Forecasts the windows of each fold with a model that was fitted before them. */
+  async backtest(name: string, folds: readonly Fold[]): Promise<number[][]> {
+    const paths: number[][][] = []
+    for (const { cutoff, windows } of folds) paths.push(await forecastWith(await this.fit(name, cutoff), windows, this.#frame, this.#options.signal))
+    return paths.flat()
+  }
+
+  /** @returns the names of the models to average, and their forecasts for the folds */
+  async choose(folds: readonly Fold[], metric: keyof Errors): Promise<{ names: string[]; paths: number[][]; leaderboard: Ranked[] }> {
+    const { estimator, estimators = estimator === undefined ? undefined : [estimator], ensemble = true, minutes = Infinity } = this.#options
+    // The other half of the time is for the test and the last fit.
+    const deadline = performance.now() + (minutes * 60_000) / 2
+    const windows = folds.flatMap((fold) => fold.windows)
+    const entry = (names: string[], paths: number[][]) => ({ names, paths, errors: errorsOf(windows, paths, this.#frame) })
+    type Entry = ReturnType<typeof entry>
+    const byError = (a: Entry, b: Entry): number => a.errors[metric] - b.errors[metric]
+    const singles: Entry[] = []
+    for (const name of Object.keys(methods))
+      if (name !== 'last value' || this.#frame.seasons.length > 0) singles.push(entry([name], await this.backtest(name, folds)))
+    for (const [at, name] of [...new Set(estimators ?? Object.keys(learners))].entries()) {
+      if (this.#rowsUpTo(folds[0].cutoff).y.length < fewestRows) this.skipped.push({ name, reason: 'the series are too short or constant' })
+      else if (at > 0 && performance.now() > deadline) this.skipped.push({ name, reason: 'the time was over' })
+      else singles.push(entry([name], await this.backtest(name, folds)))
+    }
+    const allowed = singles.filter(({ names }) => estimators?.includes(names[0]) ?? true).sort(byError)
+    if (allowed.length === 0) throw new DataError(`forecast: ${this.skipped[0].reason} for ${this.skipped[0].name} (name no estimator)`)
+    const groups = [3, 2].filter((count) => ensemble && count <= allowed.length).map((count) => allowed.slice(0, count))
+    const averages = groups.map((best) => entry(best.flatMap(({ names }) => names), averaged(best.map(({ paths }) => paths))))
+    const chosen = averages.find(({ errors }) => errors[metric] < clearLead * allowed[0].errors[metric]) ?? allowed[0]
+    const leaderboard = [...new Set([...singles, chosen])].sort(byError).map(({ names, errors }) => {
+      return { name: names.length > 1 ? `average of ${joinWords(names)}` : names[0], ...errors, isChosen: names === chosen.names }
+    })
+    return { ...chosen, leaderboard }
+  }
+
+  #rowsUpTo(cutoff: number): ReturnType<typeof trainingRows> {
+    if (!this.#rows.has(cutoff)) this.#rows.set(cutoff, trainingRows(this.#series, cutoff, this.#frame))
+    return this.#rows.get(cutoff)!
+  }
+}

@@ -1,0 +1,184 @@
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { readSaved } from '../../base/files/read-saved.ts'
+import { replaceFile } from '../../base/files/replace-file.ts'
+import { buildFromSafetensors, decodeSafetensors, encodeSafetensors, type NamedTensor } from '../../base/files/safetensors.ts'
+import { type Kind, kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
+import { type Dataset, isDataset } from '../../data/dataset.ts'
+import type { DateOrder } from '../../data/dates/date-text.ts'
+import { regularSeries } from '../../data/series/regular-series.ts'
+import { textAt } from '../../data/series/timeline.ts'
+import { type ModelNotes, packModel, unpackModel } from '../nested-files.ts'
+// This module registers the classes that `unpackModel` restores.
+import '../pipeline.ts'
+import { type Band, bandsOf, type Calibration, usualLevel } from './intervals.ts'
+import { averaged, forecastWith, type Learner, type Member } from './members.ts'
+import { endOf, type Frame, isKnown, type Past, pastOf, type Series } from './past.ts'
+import { forecastImage, reportOf } from './report.ts'
+import { type Errors, type ForecastScores, judge } from './scores.ts'
+import { type Window, windowAt } from './windows.ts'
+
+/** The columns and the settings of a forecaster. */
+export interface Setup extends Frame, Calibration {
+  readonly target: string
+  readonly time: string
+  readonly by: readonly string[]
+  /** The format of the dates in training, because a few new dates may be ambiguous. */
+  readonly dates: DateOrder | undefined
+  readonly metric: keyof Errors
+}
+
+/** One future value of one series. */
+export interface ForecastRow extends Band {
+  /** The value of each column of `by`, if there are any. */
+  readonly group?: Readonly<Record<string, string>>
+  /** A date in ISO format, or a number if the times are numbers. */
+  readonly time: string | number
+}
+
+/** Options of {@link Forecaster.forecast}. */
+export interface ContinueOptions {
+  /** Newer rows. They extend or correct the saved series, and may start new ones. The model does not keep them (default: none). */
+  readonly history?: Dataset | undefined
+  /** The number of steps, at most that of the fit (default: that of the fit). */
+  readonly horizon?: number | undefined
+  /** The share of the true values that the intervals should contain, 0.5 to 0.99 (default: 0.8). */
+  readonly level?: number | undefined
+}
+
+const table: Kind = { expected: 'a dataset from data.readFile or data.fromRecords', fits: isDataset }
+const share: Kind = { expected: 'a number from 0.5 to 0.99', fits: (level) => typeof level === 'number' && level >= 0.5 && level <= 0.99 }
+const idOf = ({ key }: Series): string => JSON.stringify(key)
+
+/** Continues time series. `autofit` with `time` and `horizon` fits one, and `load` opens a saved one. It contains its series. */
+export class Forecaster {
+  readonly setup: Setup
+  /** Receives the remarks about new rows, such as gaps. @internal */
+  onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
+  readonly #members: readonly Member[]
+  readonly #series: readonly Series[]
+
+  /** @internal */
+  constructor(setup: Setup, members: readonly Member[], series: readonly Series[]) {
+    this.setup = setup
+    this.#members = members
+    this.#series = series
+  }
+
+  /** Forecasts the steps after the last value of each series. The rows are ordered by series, and then by time. */
+  async forecast(options: ContinueOptions = {}): Promise<ForecastRow[]> {
+    const { by, timeline } = this.setup
+    return (await this.continued(options)).flatMap(({ series, origin, bands }) => {
+      const group = by.length > 0 && { group: Object.fromEntries(by.map((name, at) => [name, series.key[at]])) }
+      return bands.map((band, step) => {
+        const time = textAt(timeline, origin + step + 1)
+        return { ...group, time: timeline.unit === 'number' ? Number(time) : time, ...band }
+      })
+    })
+  }
+
+  /** Draws the forecasts of the 12 largest series as an SVG image. */
+  async chart(options: ContinueOptions = {}): Promise<string> {
+    return forecastImage(await this.continued(options), this.setup, options.level ?? usualLevel)
+  }
+
+  /** The forecasts of each series. @internal */
+  async continued(options: ContinueOptions = {}): Promise<{ series: Series; origin: number; bands: Band[] }[]> {
+    requireOptions('forecast', options, { history: table, horizon: kinds.count, level: share })
+    const { history, horizon = this.setup.horizon, level } = options
+    if (horizon > this.setup.horizon)
+      throw new ConfigError(faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'))
+    const all = history ? this.#extended(history) : this.#series
+    const pasts = all.map((series) => pastOf(series, endOf(series)))
+    const bands = (await this.#paths(pasts)).map((path, at) => bandsOf(pasts[at], path.slice(0, horizon), this.setup, level))
+    return all.map((series, at) => ({ series, origin: endOf(series), bands: bands[at] }))
+  }
+
+  /** Scores the rows that are later than the saved series, one horizon after the other. `report` is an HTML page. */
+  async evaluate(rows: Dataset): Promise<ForecastScores & { readonly report: string }> {
+    requireKind('evaluate', 'rows', table, rows)
+    const { horizon, timeline, metric } = this.setup
+    const ends = new Map(this.#series.map((series) => [idOf(series), endOf(series)]))
+    const end = [...ends.values()].reduce((a, b) => Math.max(a, b))
+    const windows: Window[] = []
+    for (const series of this.#extended(rows))
+      for (let origin = ends.get(idOf(series)) ?? end; origin < endOf(series); origin += isKnown(series, origin) ? horizon : 1)
+        windows.push(...windowAt(series, origin, horizon))
+    if (windows.length === 0)
+      throw new DataError(`evaluate: no row can be scored — expected the times after ${textAt(timeline, end)}, where the fit ended`)
+    const paths = await this.#paths(windows)
+    const scores = judge(windows, paths, this.setup, metric)
+    return { ...scores, report: reportOf(this.setup, scores, windows, paths) }
+  }
+
+  /** Like {@link forecast} with `history`, in the form in which all models answer. */
+  async predictRows(history: Dataset): Promise<(ForecastRow & { readonly prediction: number })[]> {
+    return (await this.forecast({ history })).map((row) => ({ ...row, prediction: row.forecast }))
+  }
+
+  /** Does nothing, because the model has no native memory. */
+  async close(): Promise<void> {}
+
+  async [Symbol.asyncDispose](): Promise<void> {}
+
+  /** Saves the model and its series as a safetensors file. */
+  save(path: string): void {
+    requireKind('save', 'path', kinds.text, path)
+    if (/\.onnx$/i.test(path)) throw new ConfigError('save: a forecaster cannot be written as ONNX — expected a .safetensors file')
+    const tensors: Record<string, NamedTensor> = {}
+    for (const [at, { values }] of this.#series.entries()) tensors[`series.${at}`] = { shape: [values.length], values }
+    const members = this.#members.map(({ name, learner }, at) => ({ name, notes: learner && packModel(learner, at, tensors) }))
+    const content: Content = { setup: this.setup, members, series: this.#series.map(({ key, start }) => ({ key, start })) }
+    replaceFile(path, encodeSafetensors(tensors, { estimator: 'Forecaster', content: JSON.stringify(content) }))
+  }
+
+  /** @internal */
+  static read(path: string): Forecaster {
+    const bytes = readSaved(path)
+    return buildFromSafetensors(bytes, path, (metadata) => {
+      const { tensors } = decodeSafetensors(bytes, path)
+      const { setup, members, series } = JSON.parse(metadata['content']) as Content
+      return new Forecaster(
+        setup,
+        members.map(({ name, notes }, at) => ({ name, learner: notes && (unpackModel(notes, at, tensors, path) as Learner) })),
+        series.map((each, at) => ({ ...each, values: tensors[`series.${at}`].values as Float64Array })),
+      )
+    })
+  }
+
+  async #paths(pasts: readonly Past[]): Promise<number[][]> {
+    return averaged(await Promise.all(this.#members.map((member) => forecastWith(member, pasts, this.setup))))
+  }
+
+  #extended(rows: Dataset): Series[] {
+    const { target, time, by, timeline } = this.setup
+    if ((rows.targetName ?? target) !== target)
+      throw new DataError(faultText('forecast: the rows have another target', target, rows.targetName!, 'set target when you read them'))
+    const { series, notes } = regularSeries(rows, { time, by, timeline })
+    const all = new Map(this.#series.map((each) => [idOf(each), each]))
+    const unseen = series.filter((each) => !all.has(idOf(each))).map(({ key }) => key.join(' '))
+    const isLate = series.some((each) => each.start > endOf(all.get(idOf(each)) ?? each) + 1)
+    for (const note of notes) this.onNote(note)
+    if (unseen.length > 0) this.onNote(`these series are new to the model: ${listed(unseen)}`)
+    if (isLate) this.onNote('there is a gap between the saved series and the new rows (pass all rows since the fit)')
+    for (const each of series) all.set(idOf(each), joined(all.get(idOf(each)) ?? each, each))
+    return [...all.values()]
+  }
+}
+
+/** The metadata of a saved forecaster. */
+interface Content {
+  readonly setup: Setup
+  readonly members: readonly { readonly name: string; readonly notes: ModelNotes | undefined }[]
+  readonly series: readonly Omit<Series, 'values'>[]
+}
+
+/** Where both have a value, the newer one counts. */
+function joined(older: Series, newer: Series): Series {
+  const start = Math.min(older.start, newer.start)
+  const length = Math.max(endOf(older), endOf(newer)) - start + 1
+  if (length > older.values.length + newer.values.length + 1e6)
+    throw new DataError('forecast: the new rows are over a million steps from the saved series — expected times that continue them')
+  const valueAt = (at: number): number => (isKnown(newer, at) ? newer.values[at - newer.start] : older.values[at - older.start])
+  return { key: older.key, start, values: Float64Array.from({ length }, (_, at) => valueAt(start + at) ?? Number.NaN) }
+}

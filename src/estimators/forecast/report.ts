@@ -1,0 +1,87 @@
+/** The charts and the report of forecasts. */
+import { shownText } from '../../base/text/fault-text.ts'
+import { capital, formatNumber, formatShare } from '../../base/text/format.ts'
+import { html } from '../../base/text/html.ts'
+import { htmlPage } from '../../base/text/page.ts'
+import { stepText, textAt } from '../../data/series/timeline.ts'
+import { plot, rangeOf } from '../charts/plot.ts'
+import { stackCharts } from '../charts/stack-charts.ts'
+import { shortened } from '../charts/svg.ts'
+import { facts, figure, figures, table, verdictBox, withFlags } from '../trust/report/parts.ts'
+import { style } from '../trust/report/style.ts'
+import type { ForecastResult } from './fit-forecast.ts'
+import type { Setup } from './forecaster.ts'
+import { type Band, bandsOf, usualLevel } from './intervals.ts'
+import { baseline } from './members.ts'
+import { meanOver, type Series } from './past.ts'
+import type { Errors, ForecastScores } from './scores.ts'
+import type { Window } from './windows.ts'
+
+/** The forecast of a series after the position `origin`. */
+interface Continued {
+  readonly series: Series
+  readonly origin: number
+  readonly bands: readonly Band[]
+}
+
+const mostCharts = 12
+
+/** One chart for each of the largest series. */
+function chartsOf(all: readonly Continued[], { timeline, target, time, seasons }: Setup, level: number): string[] {
+  const sized = all.map((each) => ({ ...each, size: meanOver(each.bands.length, (at) => Math.abs(each.bands[at].forecast)) }))
+  const largest = sized.sort((a, b) => b.size - a.size).slice(0, mostCharts)
+  return largest.map(({ series: { key, start, values }, origin, bands }) => {
+    const [first, last] = [Math.max(start, origin - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)), origin + bands.length]
+    const known = values.subarray(first - start, last - start + 1)
+    const line = (part: keyof Band): number[] => [values[origin - start], ...bands.map((band) => band[part])]
+    const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
+    const ticks = [first, Math.min(origin + 1, Math.round(first + 0.85 * (last - first)))].map((value) => ({ value, label: textAt(timeline, value) }))
+    return plot({
+      title: shortened(key.join(', ') || target),
+      x: { label: shortened(time), range: [first, last], ticks },
+      y: { label: shortened(target), range: rangeOf(known, ...band) },
+      series: [
+        { name: 'True values', x: known.map((_, at) => first + at), y: known },
+        { name: `Forecast with ${formatShare(level)} interval`, x: y.map((_, at) => origin + at), y, band },
+      ],
+    })
+  })
+}
+
+const someOf = ({ length }: readonly Continued[]): string => (length > mostCharts ? ` (${mostCharts} largest of ${length} series)` : '')
+
+/** One SVG image with the forecasts. */
+export function forecastImage(all: readonly Continued[], setup: Setup, level: number): string {
+  const charts = chartsOf(all, setup, level).map((chart) => ['', chart] as const)
+  return charts.length === 1 ? charts[0][1] : stackCharts(`Forecasts${someOf(all)}`, charts)
+}
+
+type OfFit = Pick<ForecastResult, 'leaderboard' | 'skipped' | 'notes'> & { readonly future: readonly Continued[] }
+
+/** The page about the forecasts `paths` for the tested windows. Without `fit`, it is that of `tutti evaluate`. */
+export function reportOf(setup: Setup, scores: ForecastScores, windows: readonly Window[], paths: readonly number[][], fit?: OfFit): string {
+  const { target, horizon, timeline, seasons, metric } = setup
+  const title = shownText(`Forecast of ${target}`)
+  const charts = (heading: string, all: readonly Continued[]) =>
+    html`<h2>${heading}${someOf(all)}</h2>${figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, '')))}`
+  const errors = (rows: readonly (Errors & { readonly name: string })[]) =>
+    table(['Model', 'MASE', 'MAE', 'RMSE'], rows.map((row) => ({ ...row, cells: [row.mase, row.mae, row.rmse].map((value) => formatNumber(value, 4)) })))
+  const lastOfSeries = new Map(windows.map(({ series }, at) => [series, at]))
+  const latest = [...lastOfSeries.values()].map((at) => ({ ...windows[at], bands: bandsOf(windows[at], paths[at], setup) }))
+  const tested = [{ name: 'this model', ...scores.testScores }, { name: baseline, ...scores.baselineScores }]
+  const method: [string, string][] = [
+    ['Steps', `${horizon} ahead. One step: ${stepText(timeline)}. Steps in a season: ${seasons.join(' and ') || 'no season'}.`],
+    ['Inputs', `Earlier values of ${target}, and the calendar. No other column is used.`],
+    ...(fit?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `Not tried, because ${reason}.`]),
+  ]
+  const body = html`<main><p class="soft"><b>tutti</b> ${fit ? 'fit' : 'evaluate'}</p><h1>${title}</h1>
+${verdictBox(scores.verdict, scores.verdict.code === 'better')}
+${fit && fit.notes.length > 0 && html`<h2>Notes</h2><ul class="warnings">${fit.notes.map((note) => html`<li>${withFlags(capital(note))}</li>`)}</ul>`}
+${fit && charts('Forecast', fit.future)}
+<h2>Scores</h2><p class="soft">These windows did not choose the model. Lower errors are better. MAE is the mean absolute error.
+MASE divides it by the usual change of each series, so that all series count alike. RMSE stresses large errors.</p>${errors(tested)}
+${charts('The last tested window', latest)}
+${fit && html`<h2>Leaderboard</h2><p class="soft">The ${metric.toUpperCase()} on earlier windows chose the marked model.</p>${errors(fit.leaderboard)}`}
+<h2>Method</h2>${facts(method)}</main>`
+  return htmlPage({ title, style, body })
+}
