@@ -54,5 +54,7 @@ export {
 } from './estimators/model-selection/index.ts'
 export * from './estimators/model-selection/search/index.ts'
 export type { AutofitOptions, AutofitResult } from './estimators/automl/autofit.ts'
+export type { ForecastOptions, ForecastResult } from './estimators/forecast/fit-forecast.ts'
+export type { Forecaster, ForecastRow } from './estimators/forecast/forecaster.ts'
 export type { LeaderboardRow } from './estimators/charts/leaderboard.ts'
 export { TuttiError } from './base/errors.ts'

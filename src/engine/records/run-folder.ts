@@ -30,6 +30,7 @@ const learned = [
   'model.safetensors',
   'confusion.svg',
   'importance.svg',
+  'forecast.svg',
   'report.html',
   'profile.json',
   'background.json',

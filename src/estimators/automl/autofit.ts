@@ -85,7 +85,10 @@ export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<O
  * @throws The reason of an aborted `signal`. With `out`, the search can then be resumed
  */
 export function autofit(table: Dataset, options?: AutofitOptions): Promise<AutofitResult>
-export async function autofit(table: Dataset, options: WorkflowOptions | ForecastOptions = {}): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
+export async function autofit(
+  table: Dataset,
+  options: WorkflowOptions | ForecastOptions = {},
+): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
   if (!isDataset(table))
     throw new ConfigError(
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,

@@ -47,7 +47,7 @@ export class Contest {
   async fit(name: string, cutoff: number): Promise<Member> {
     if (Object.hasOwn(methods, name)) return { name }
     this.#onFit(name)
-    const { time, horizon, by, estimator, estimators, set, metric, ensemble, minutes, out, overwrite, ...how } = this.#options
+    const { time, horizon, by, duplicates, estimator, estimators, set, metric, ensemble, minutes, out, overwrite, ...how } = this.#options
     const { x, y } = this.#rowsUpTo(cutoff)
     const chosen = chooseEstimator(name, { rows: y.length } as Dataset, { ...learners[name], ...set }, how.seed)
     if (chosen.task !== 'values') throw new DataError(`forecast: ${name} predicts no values — expected a regressor, such as ridge`)
@@ -57,7 +57,8 @@ export class Contest {
   /** Forecasts the windows of each fold with a model that was fitted before them. */
   async backtest(name: string, folds: readonly Fold[]): Promise<number[][]> {
     const paths: number[][][] = []
-    for (const { cutoff, windows } of folds) paths.push(await forecastWith(await this.fit(name, cutoff), windows, this.#frame, this.#options.signal))
+    for (const { cutoff, windows } of folds)
+      paths.push(await forecastWith(await this.fit(name, cutoff), windows, this.#frame, this.#options.signal))
     return paths.flat()
   }
 
@@ -81,7 +82,12 @@ export class Contest {
     const allowed = singles.filter(({ names }) => estimators?.includes(names[0]) ?? true).sort(byError)
     if (allowed.length === 0) throw new DataError(`forecast: ${this.skipped[0].reason} for ${this.skipped[0].name} (name no estimator)`)
     const groups = [3, 2].filter((count) => ensemble && count <= allowed.length).map((count) => allowed.slice(0, count))
-    const averages = groups.map((best) => entry(best.flatMap(({ names }) => names), averaged(best.map(({ paths }) => paths))))
+    const averages = groups.map((best) =>
+      entry(
+        best.flatMap(({ names }) => names),
+        averaged(best.map(({ paths }) => paths)),
+      ),
+    )
     const chosen = averages.find(({ errors }) => errors[metric] < clearLead * allowed[0].errors[metric]) ?? allowed[0]
     const leaderboard = [...new Set([...singles, chosen])].sort(byError).map(({ names, errors }) => {
       return { name: names.length > 1 ? `average of ${joinWords(names)}` : names[0], ...errors, isChosen: names === chosen.names }

@@ -7,6 +7,8 @@ import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { regularSeries } from '../../data/series/regular-series.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import { namedColumn } from '../../data/series/series-columns.ts'
 import { seasonsOf, textAt } from '../../data/series/timeline.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
@@ -17,11 +19,24 @@ import { calibrate, usualLevel } from './intervals.ts'
 import { averaged, type Member } from './members.ts'
 import { detectSeasons, endOf, meanOver, type Series } from './past.ts'
 import { forecastImage, reportOf } from './report.ts'
-import { type Errors, type ForecastScores, judge } from './scores.ts'
+import { type Errors, type ForecastScores, judge, metrics } from './scores.ts'
 import { rollingFolds } from './windows.ts'
 
 /** The other options of `autofit` that do not apply to forecasts. */
-export const notForForecasts = ['trials', 'positive', 'split', 'test', 'refit', 'weight', 'embed', 'embedColumns', 'resume', 'system', 'systemOptions', 'onProgress'] as const
+export const notForForecasts = [
+  'trials',
+  'positive',
+  'split',
+  'test',
+  'refit',
+  'weight',
+  'embed',
+  'embedColumns',
+  'resume',
+  'system',
+  'systemOptions',
+  'onProgress',
+] as const
 
 /** Options of `autofit` for a forecast. */
 export interface ForecastOptions extends Omit<AutofitOptions, (typeof notForForecasts)[number] | 'metric'> {
@@ -31,6 +46,8 @@ export interface ForecastOptions extends Omit<AutofitOptions, (typeof notForFore
   readonly horizon: number
   /** The columns that tell several series apart (default: one series). */
   readonly by?: string | readonly string[] | undefined
+  /** How rows of the same time and series are combined (default: `mean`, with a note). */
+  readonly duplicates?: 'mean' | 'sum' | undefined
   /** The id of the one regressor to use, with the options in `set` (default: the best models are chosen). */
   readonly estimator?: string | undefined
   /** Ranks the models (default: `mase`, or `rmse` if most values are 0). */
@@ -52,20 +69,31 @@ export interface ForecastResult extends ForecastScores {
 /** @param shared - The checks of `autofit` @throws {ConfigError} for an invalid option, or one that does not apply */
 export function requireForecastOptions(options: ForecastOptions, shared: KnownOptions): void {
   const by = { expected: 'a column name, or a list of them', fits: (names: unknown) => [names].flat().every(kinds.text.fits) }
-  const own = { time: required(kinds.text), horizon: required(kinds.count), by, metric: oneOf('mase', 'mae', 'rmse') }
+  const own = {
+    time: required(kinds.text),
+    horizon: required(kinds.count),
+    by,
+    metric: oneOf(...metrics),
+    duplicates: oneOf('mean', 'sum'),
+  }
   requireOptions('autofit', options, { ...shared, ...own })
   const refused = notForForecasts.find((name) => (options as AutofitOptions)[name] !== undefined)
   if (refused) throw new ConfigError(`autofit: ${refused} does not apply to a forecast (leave it out)`)
-  if (options.estimator && options.estimators) throw new ConfigError('autofit: estimator and estimators are both set — expected one of them')
+  if (options.estimator && options.estimators)
+    throw new ConfigError('autofit: estimator and estimators are both set — expected one of them')
 }
 
 /** Chooses a model on earlier windows, scores it on later ones, and fits it on all rows. @param onFit - Called before each fit */
-export async function fitForecast(table: Dataset, options: ForecastOptions, onFit: (name: string) => void = () => {}): Promise<ForecastResult> {
-  const { time, horizon, out } = options
+export async function fitForecast(
+  table: Dataset,
+  options: ForecastOptions,
+  onFit: (name: string) => void = () => {},
+): Promise<ForecastResult> {
+  const { time, horizon, duplicates, out } = options
   if (Object.keys(options.set ?? {}).length > 0 && options.estimator === undefined && options.estimators?.length !== 1)
     throw new ConfigError('set: the options belong to no estimator — expected exactly one estimator, such as ridge')
   const by = [options.by ?? []].flat()
-  const { timeline, series, notes: ofRows } = regularSeries(table, { time, by })
+  const { timeline, series, notes: ofRows } = regularSeries(table, { time, by, duplicates })
   const { choice, test, steps } = rollingFolds(series, horizon)
   const [earlier, later] = [choice.flatMap(({ windows }) => windows), test.flatMap(({ windows }) => windows)]
   if (horizon > 6 * steps)
@@ -86,8 +114,9 @@ export async function fitForecast(table: Dataset, options: ForecastOptions, onFi
     members.push(await contest.fit(name, Number.POSITIVE_INFINITY))
   }
   const tested = averaged(tests)
-  const dates = table.dates?.[table.featureNames?.indexOf(time) ?? -1] ?? undefined
-  const setup = { ...frame, ...calibrate(earlier, paths, frame), target: table.targetName ?? 'target', time, by, dates, metric }
+  const columnOf = (name: string) => namedColumn(tableOf(table), 'by', name)
+  const reading = { time, by, duplicates, dates: columnOf(time).date, textKeys: by.filter((name) => columnOf(name).words) }
+  const setup = { ...frame, ...calibrate(earlier, paths, frame), target: table.targetName ?? 'target', metric, ...reading }
   const model = new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, series)
   const notes = [...ofRows, ...notesOf(table, series, setup, steps)]
   const facts = { ...judge(later, tested, setup, metric), leaderboard, metric, skipped: contest.skipped, notes }

@@ -14,7 +14,7 @@ import '../pipeline.ts'
 import { type Band, bandsOf, type Calibration, usualLevel } from './intervals.ts'
 import { averaged, forecastWith, type Learner, type Member } from './members.ts'
 import { endOf, type Frame, isKnown, type Past, pastOf, type Series } from './past.ts'
-import { forecastImage, reportOf } from './report.ts'
+import { type Continued, forecastImage, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { type Window, windowAt } from './windows.ts'
 
@@ -25,6 +25,9 @@ export interface Setup extends Frame, Calibration {
   readonly by: readonly string[]
   /** The format of the dates in training, because a few new dates may be ambiguous. */
   readonly dates: DateOrder | undefined
+  /** The columns of `by` that had text, because a few new keys such as 007 may look like numbers. */
+  readonly textKeys: readonly string[]
+  readonly duplicates: 'mean' | 'sum' | undefined
   readonly metric: keyof Errors
 }
 
@@ -67,8 +70,13 @@ export class Forecaster {
 
   /** Forecasts the steps after the last value of each series. The rows are ordered by series, and then by time. */
   async forecast(options: ContinueOptions = {}): Promise<ForecastRow[]> {
+    return this.rowsOf(await this.continued(options))
+  }
+
+  /** @internal */
+  rowsOf(future: readonly Continued[]): ForecastRow[] {
     const { by, timeline } = this.setup
-    return (await this.continued(options)).flatMap(({ series, origin, bands }) => {
+    return future.flatMap(({ series, origin, bands }) => {
       const group = by.length > 0 && { group: Object.fromEntries(by.map((name, at) => [name, series.key[at]])) }
       return bands.map((band, step) => {
         const time = textAt(timeline, origin + step + 1)
@@ -83,11 +91,13 @@ export class Forecaster {
   }
 
   /** The forecasts of each series. @internal */
-  async continued(options: ContinueOptions = {}): Promise<{ series: Series; origin: number; bands: Band[] }[]> {
+  async continued(options: ContinueOptions = {}): Promise<Continued[]> {
     requireOptions('forecast', options, { history: table, horizon: kinds.count, level: share })
     const { history, horizon = this.setup.horizon, level } = options
     if (horizon > this.setup.horizon)
-      throw new ConfigError(faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'))
+      throw new ConfigError(
+        faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'),
+      )
     const all = history ? this.#extended(history) : this.#series
     const pasts = all.map((series) => pastOf(series, endOf(series)))
     const bands = (await this.#paths(pasts)).map((path, at) => bandsOf(pasts[at], path.slice(0, horizon), this.setup, level))
@@ -126,7 +136,7 @@ export class Forecaster {
     requireKind('save', 'path', kinds.text, path)
     if (/\.onnx$/i.test(path)) throw new ConfigError('save: a forecaster cannot be written as ONNX — expected a .safetensors file')
     const tensors: Record<string, NamedTensor> = {}
-    for (const [at, { values }] of this.#series.entries()) tensors[`series.${at}`] = { shape: [values.length], values }
+    for (const [at, { values }] of this.#series.entries()) tensors[`series.${at}`] = { shape: [values.length], values: values.slice() }
     const members = this.#members.map(({ name, learner }, at) => ({ name, notes: learner && packModel(learner, at, tensors) }))
     const content: Content = { setup: this.setup, members, series: this.#series.map(({ key, start }) => ({ key, start })) }
     replaceFile(path, encodeSafetensors(tensors, { estimator: 'Forecaster', content: JSON.stringify(content) }))
@@ -151,10 +161,10 @@ export class Forecaster {
   }
 
   #extended(rows: Dataset): Series[] {
-    const { target, time, by, timeline } = this.setup
+    const { target } = this.setup
     if ((rows.targetName ?? target) !== target)
       throw new DataError(faultText('forecast: the rows have another target', target, rows.targetName!, 'set target when you read them'))
-    const { series, notes } = regularSeries(rows, { time, by, timeline })
+    const { series, notes } = regularSeries(rows, this.setup)
     const all = new Map(this.#series.map((each) => [idOf(each), each]))
     const unseen = series.filter((each) => !all.has(idOf(each))).map(({ key }) => key.join(' '))
     const isLate = series.some((each) => each.start > endOf(all.get(idOf(each)) ?? each) + 1)

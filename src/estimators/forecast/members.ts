@@ -37,7 +37,12 @@ export const methods: Readonly<Record<string, typeof seasonalNaive>> = {
 }
 
 /** Forecasts all steps after each past. A series without negative values gets no negative forecast. */
-export async function forecastWith({ name, learner }: Member, pasts: readonly Past[], frame: Frame, signal?: AbortSignal): Promise<number[][]> {
+export async function forecastWith(
+  { name, learner }: Member,
+  pasts: readonly Past[],
+  frame: Frame,
+  signal?: AbortSignal,
+): Promise<number[][]> {
   const paths: number[][] = []
   for (const past of pasts) {
     // Signals arrive only between turns of the event loop.

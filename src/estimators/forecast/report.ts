@@ -18,7 +18,7 @@ import type { Errors, ForecastScores } from './scores.ts'
 import type { Window } from './windows.ts'
 
 /** The forecast of a series after the position `origin`. */
-interface Continued {
+export interface Continued {
   readonly series: Series
   readonly origin: number
   readonly bands: readonly Band[]
@@ -35,7 +35,10 @@ function chartsOf(all: readonly Continued[], { timeline, target, time, seasons }
     const known = values.subarray(first - start, last - start + 1)
     const line = (part: keyof Band): number[] => [values[origin - start], ...bands.map((band) => band[part])]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
-    const ticks = [first, Math.min(origin + 1, Math.round(first + 0.85 * (last - first)))].map((value) => ({ value, label: textAt(timeline, value) }))
+    const ticks = [first, Math.min(origin + 1, Math.round(first + 0.85 * (last - first)))].map((value) => ({
+      value,
+      label: textAt(timeline, value),
+    }))
     return plot({
       title: shortened(key.join(', ') || target),
       x: { label: shortened(time), range: [first, last], ticks },
@@ -59,16 +62,28 @@ export function forecastImage(all: readonly Continued[], setup: Setup, level: nu
 type OfFit = Pick<ForecastResult, 'leaderboard' | 'skipped' | 'notes'> & { readonly future: readonly Continued[] }
 
 /** The page about the forecasts `paths` for the tested windows. Without `fit`, it is that of `tutti evaluate`. */
-export function reportOf(setup: Setup, scores: ForecastScores, windows: readonly Window[], paths: readonly number[][], fit?: OfFit): string {
+export function reportOf(
+  setup: Setup,
+  scores: ForecastScores,
+  windows: readonly Window[],
+  paths: readonly number[][],
+  fit?: OfFit,
+): string {
   const { target, horizon, timeline, seasons, metric } = setup
   const title = shownText(`Forecast of ${target}`)
   const charts = (heading: string, all: readonly Continued[]) =>
     html`<h2>${heading}${someOf(all)}</h2>${figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, '')))}`
   const errors = (rows: readonly (Errors & { readonly name: string })[]) =>
-    table(['Model', 'MASE', 'MAE', 'RMSE'], rows.map((row) => ({ ...row, cells: [row.mase, row.mae, row.rmse].map((value) => formatNumber(value, 4)) })))
+    table(
+      ['Model', 'MASE', 'MAE', 'RMSE'],
+      rows.map((row) => ({ ...row, cells: [row.mase, row.mae, row.rmse].map((value) => formatNumber(value, 4)) })),
+    )
   const lastOfSeries = new Map(windows.map(({ series }, at) => [series, at]))
   const latest = [...lastOfSeries.values()].map((at) => ({ ...windows[at], bands: bandsOf(windows[at], paths[at], setup) }))
-  const tested = [{ name: 'this model', ...scores.testScores }, { name: baseline, ...scores.baselineScores }]
+  const tested = [
+    { name: 'this model', ...scores.testScores },
+    { name: baseline, ...scores.baselineScores },
+  ]
   const method: [string, string][] = [
     ['Steps', `${horizon} ahead. One step: ${stepText(timeline)}. Steps in a season: ${seasons.join(' and ') || 'no season'}.`],
     ['Inputs', `Earlier values of ${target}, and the calendar. No other column is used.`],

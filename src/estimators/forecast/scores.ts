@@ -5,8 +5,10 @@ import { seasonalNaive } from './members.ts'
 import { type Frame, meanOver, usualChange } from './past.ts'
 import type { Window } from './windows.ts'
 
+export const metrics = ['mase', 'mae', 'rmse'] as const
+
 /** The errors of forecasts. `mase` divides each absolute error by the mean change of its series over one season, before the window. */
-export type Errors = Readonly<Record<'mase' | 'mae' | 'rmse', number>>
+export type Errors = Readonly<Record<(typeof metrics)[number], number>>
 
 /** The scores of a model on windows that neither fitted nor chose it. */
 export interface ForecastScores {
@@ -21,7 +23,9 @@ export interface ForecastScores {
 
 /** The mean of a term over all known values of all windows. */
 function meanOfAll(windows: readonly Window[], term: (truth: number, window: number, step: number) => number): number {
-  const terms = windows.flatMap(({ truth }, at) => Array.from(truth, (value, step) => (Number.isNaN(value) ? value : term(value, at, step))))
+  const terms = windows.flatMap(({ truth }, at) =>
+    Array.from(truth, (value, step) => (Number.isNaN(value) ? value : term(value, at, step))),
+  )
   return meanOver(terms.length, (at) => terms[at])
 }
 
@@ -37,7 +41,12 @@ export function errorsOf(windows: readonly Window[], paths: readonly number[][],
 const headlines = { better: 'Better than', similar: 'About as good as', worse: 'Worse than' }
 
 /** Compares forecasts with the seasonal naive ones, and checks their intervals. */
-export function judge(windows: readonly Window[], paths: readonly number[][], frame: Frame & Calibration, metric: keyof Errors): ForecastScores {
+export function judge(
+  windows: readonly Window[],
+  paths: readonly number[][],
+  frame: Frame & Calibration,
+  metric: keyof Errors,
+): ForecastScores {
   const naive = windows.map((window) => seasonalNaive(window, frame))
   const [own, baselineScores] = [errorsOf(windows, paths, frame), errorsOf(windows, naive, frame)]
   const bands = windows.map((window, at) => bandsOf(window, paths[at], frame))
@@ -51,7 +60,9 @@ export function judge(windows: readonly Window[], paths: readonly number[][], fr
   const sentences = [
     `In ${counted(windows.length, 'window')} from ${tested.from} to ${tested.to}, the forecasts were off by ${formatNumber(own.mae)} on average.`,
     `Repeating ${repeated} was off by ${formatNumber(baselineScores.mae)}.`,
-    code !== 'similar' && Number.isFinite(gain) && `The model's ${metric.toUpperCase()} is ${formatShare(Math.abs(gain))} ${gain > 0 ? 'lower' : 'higher'}.`,
+    code !== 'similar' &&
+      Number.isFinite(gain) &&
+      `The model's ${metric.toUpperCase()} is ${formatShare(Math.abs(gain))} ${gain > 0 ? 'lower' : 'higher'}.`,
     `The ${formatShare(usualLevel)} intervals contained ${formatShare(coverage)} of the true values${coverage < usualLevel - 0.1 ? ', so they were too narrow' : ''}.`,
     last - first < 2 * frame.horizon && 'The test covers at most two horizons, so these scores are uncertain.',
   ]

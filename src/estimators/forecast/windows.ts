@@ -38,7 +38,10 @@ export function rollingFolds(all: readonly Series[], horizon: number): { choice:
   const origins = Math.min(length - steps + 1, 24, Math.ceil(400 / all.length))
   const folds = Array.from({ length: count }, (_, fold): Fold => {
     const first = times.length - 1 - (count - fold) * length
-    const starts = Array.from({ length: origins }, (_, at) => times[first + length - steps - Math.floor((at * (length - steps + 1)) / origins)])
+    const starts = Array.from(
+      { length: origins },
+      (_, at) => times[first + length - steps - Math.floor((at * (length - steps + 1)) / origins)],
+    )
     const windows = starts.toReversed().flatMap((origin) => all.flatMap((series) => windowAt(series, origin, steps)))
     // The first few values of a new series give no reliable scale for its errors.
     return { cutoff: times[first], windows: windows.filter(({ values }) => values.length > Math.min(first, 5)) }

@@ -24,9 +24,7 @@ export const addEvaluate: AddCommand = (program, context) => {
       '\nExamples:\n  tutti evaluate runs/my-run people.csv\n  tutti evaluate runs/my-run people.csv --target income --out scores.html',
     )
     // This module is imported late, so that `--help` is fast.
-    .action(async (from: string, file: string, flags: EvaluateFlags) =>
-      (await import('./run-evaluate.ts')).runEvaluate(from, file, flags, context),
-    )
+    .action(async (from: string, file: string) => (await import('./run-evaluate.ts')).runEvaluate(from, file, command, context))
   command.options.find(({ long }) => long === '--target')!.description =
     'target column: first, last, a name, or a number from 0 (default: that of training)'
 }

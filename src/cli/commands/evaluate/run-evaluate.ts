@@ -1,10 +1,12 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import type { Command } from 'commander'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { replaceFile, requireWritable } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
+import { openForecaster } from '../../../estimators/open-saved.ts'
 import { readProfile } from '../../../estimators/trust/profile.ts'
 import { findingsPage } from '../../../estimators/trust/report/findings.ts'
 import { defaultRunFolder } from '../../../run/launch/run-job.ts'
@@ -17,16 +19,19 @@ import { openEvaluated } from './open-evaluated.ts'
 import { readTruth } from './read-truth.ts'
 
 /** Runs the command. The code that it shares with `tutti predict` names that command in its errors, so they are renamed. */
-export function runEvaluate(from: string, file: string, flags: EvaluateFlags, context: CommandContext): Promise<void> {
-  return run(from, file, flags, context).catch((error: unknown) => {
+export function runEvaluate(from: string, file: string, command: Command, context: CommandContext): Promise<void> {
+  return run(from, file, command, context).catch((error: unknown) => {
     if (error instanceof TuttiError) error.message = error.message.replace(/^(predict|--keep): /, 'evaluate: ')
     throw error
   })
 }
 
-async function run(from: string, file: string, flags: EvaluateFlags, { output }: CommandContext): Promise<void> {
+async function run(from: string, file: string, command: Command, { output }: CommandContext): Promise<void> {
+  const flags = command.opts<EvaluateFlags>()
   const source = findModelToUse('evaluate', from)
   const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))
+  const forecaster = await openForecaster('evaluate', source)
+  if (forecaster) return (await import('../forecast/use-forecaster.ts')).evaluateForecast(forecaster, file, report, command, output)
   await using opened = await openEvaluated(source)
   const targetName = opened.targetName ?? readProfile(source)?.table?.target
   const truth = await readTruth(file, { ...opened, targetName }, flags, (text) => output.note(shownText(text)))

@@ -8,6 +8,7 @@ import { addOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { addSeriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 
 const examples = `
@@ -19,6 +20,7 @@ Examples:
   tutti fit --estimator gradient-boosting --data prices.parquet --target price --set n-estimators=300
   tutti fit --estimator random-forest --data customers.csv --target stays --split by:region
   tutti fit --data reviews.csv --target label --embed hf:sentence-transformers/all-MiniLM-L6-v2
+  tutti fit --data sales.csv --target units --time day --horizon 14 --by shop
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
@@ -54,7 +56,7 @@ export const addFit: AddCommand = (program, context) => {
       text.split(',').map((name) => name.trim()),
     )
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
-  addOptions(command, shared)
+  addSeriesFlags(addOptions(command, shared))
     .optionsGroup('Search:')
     .option('--minutes <n>', 'time for the search and the final fits (default: 1, or no limit with --trials)', argument(parseMinutes))
     .option('--trials <n>', 'maximum number of models to try (default: 100, or no limit with --minutes)', argument(parseCount))
@@ -77,6 +79,8 @@ export const addFit: AddCommand = (program, context) => {
           `fit: there are two tables — expected one, got ${data} and --data ${parsed.data} (put a pattern in quotes to read several files)`,
         )
       if (data !== undefined) command.setOptionValueWithSource('data', data, 'cli')
+      if (['time', 'horizon', 'by', 'duplicates'].some((name) => name in parsed))
+        return (await import('../forecast/fit-series.ts')).fitSeries(command, context)
       const flags = flagsOf(command.opts<FitFlags>(), command)
       if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
         throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')

@@ -91,7 +91,7 @@ async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<Workfl
  * @param id - The name of the estimator in the default folder name
  * @throws {ConfigError} if the folder contains another run, or if the file of `--save` cannot be written
  */
-function chooseFolder(flags: FitFlags, id: string, output: Output): string {
+export function chooseFolder(flags: FitFlags, id: string, output: Output): string {
   if (flags.save !== undefined && !/\.(onnx|safetensors)$/i.test(flags.save))
     throw new ConfigError(`--save: unknown format — expected a file that ends in .onnx or .safetensors, got ${flags.save}`)
   if (flags.embed !== undefined && /\.onnx$/i.test(flags.save ?? ''))

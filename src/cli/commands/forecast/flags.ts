@@ -1,0 +1,56 @@
+/** The flags for time series. The work is in other modules, so that `--help` is fast. */
+import { existsSync } from 'node:fs'
+import type { Command } from 'commander'
+import { ConfigError } from '../../../base/errors.ts'
+import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { argument, parseCells, parseCount, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+
+/** Adds the flags of `tutti fit`. */
+export function addSeriesFlags(command: Command): Command {
+  return command
+    .optionsGroup('Forecast:')
+    .option('--time <column>', 'forecast the target along this column of dates or numbers; --metric is then mase, mae or rmse')
+    .option('--horizon <steps>', 'number of steps to forecast, such as 14 for two weeks of daily rows', argument(parseCount))
+    .option('--by <a,b>', 'columns that tell several series apart, such as shop', (text, earlier: string[] = []) => [
+      ...earlier,
+      ...parseCells(text),
+    ])
+    .option(
+      '--duplicates <mean|sum>',
+      'how rows of the same time and series are combined (default: mean)',
+      argument(parseOneOf(['mean', 'sum'])),
+    )
+}
+
+/** Adds the flags of `tutti predict`. */
+export function addForecastFlags(command: Command): Command {
+  const parseLevel = (text: string): number => parseNumber(text, { min: 0.5, max: 0.99 })
+  return command
+    .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
+    .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', argument(parseLevel))
+    .option('--chart <file>', 'for a forecast: draw it in this .svg file')
+}
+
+/** @throws {ConfigError} if the user has typed a flag whose name `isRefused` */
+export function refuseTyped(command: Command, isRefused: (name: string) => boolean, why = 'does not apply to a forecast'): void {
+  const flag = command.options.find(
+    (each) => command.getOptionValueSource(each.attributeName()) === 'cli' && isRefused(each.attributeName()),
+  )
+  if (flag) throw new ConfigError(`${command.name()}: ${flag.long} ${why} (leave it out)`)
+}
+
+/** Runs `tutti predict` if its model is a forecaster. @returns whether it is one */
+export async function predictsForecast(
+  from: string,
+  files: readonly string[],
+  command: Command,
+  context: CommandContext,
+): Promise<boolean> {
+  const { openForecaster } = await import('../../../estimators/open-saved.ts')
+  const model = existsSync(from) && !isPretrained(from) && (await openForecaster('predict', findModelToUse('predict', from)))
+  if (model) await (await import('./use-forecaster.ts')).printForecast(model, files, command, context)
+  else
+    refuseTyped(command, (name) => ['horizon', 'level', 'chart'].includes(name), `needs a model of tutti fit --time, which ${from} is not`)
+  return Boolean(model)
+}
