@@ -47,7 +47,8 @@ export class Contest {
   async fit(name: string, cutoff: number): Promise<Member> {
     if (Object.hasOwn(methods, name)) return { name }
     this.#onFit(name)
-    const { time, horizon, by, duplicates, estimator, estimators, set, metric, ensemble, minutes, out, overwrite, ...how } = this.#options
+    const { time, horizon, by, duplicates, estimator, estimators, set, metric, ensemble, minutes, trials, out, overwrite, ...how } =
+      this.#options
     const { x, y } = this.#rowsUpTo(cutoff)
     const chosen = chooseEstimator(name, { rows: y.length } as Dataset, { ...learners[name], ...set }, how.seed)
     if (chosen.task !== 'values') throw new DataError(`forecast: ${name} predicts no values — expected a regressor, such as ridge`)
@@ -76,6 +77,7 @@ export class Contest {
       if (name !== 'last value' || this.#frame.seasons.length > 0) singles.push(entry([name], await this.backtest(name, folds)))
     for (const [at, name] of [...new Set(estimators ?? Object.keys(learners))].entries()) {
       if (this.#rowsUpTo(folds[0].cutoff).y.length < fewestRows) this.skipped.push({ name, reason: 'the series are too short or constant' })
+      else if (at >= (this.#options.trials ?? Infinity)) this.skipped.push({ name, reason: 'the trials were used up' })
       else if (at > 0 && performance.now() > deadline) this.skipped.push({ name, reason: 'the time was over' })
       else singles.push(entry([name], await this.backtest(name, folds)))
     }

@@ -24,7 +24,6 @@ import { rollingFolds } from './windows.ts'
 
 /** The other options of `autofit` that do not apply to forecasts. */
 export const notForForecasts = [
-  'trials',
   'positive',
   'split',
   'test',

@@ -20,7 +20,7 @@ Examples:
   tutti fit --estimator gradient-boosting --data prices.parquet --target price --set n-estimators=300
   tutti fit --estimator random-forest --data customers.csv --target stays --split by:region
   tutti fit --data reviews.csv --target label --embed hf:sentence-transformers/all-MiniLM-L6-v2
-  tutti fit --data sales.csv --target units --time day --horizon 14 --by shop
+  tutti fit --data daily-sales.csv --target units --time day --horizon 14 --by shop
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv

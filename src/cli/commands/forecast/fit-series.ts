@@ -23,7 +23,7 @@ import { refuseTyped } from './flags.ts'
 /** Runs `tutti fit --time`. */
 export async function fitSeries(command: Command, { output, interrupts }: CommandContext): Promise<void> {
   const flags = command.opts<FitFlags & Pick<ForecastOptions, 'time' | 'horizon' | 'by' | 'duplicates' | 'metric'>>()
-  const { time, horizon, by, duplicates, metric, minutes, ensemble, save, force: overwrite = false } = flags
+  const { time, horizon, by, duplicates, metric, minutes, trials, ensemble, save, force: overwrite = false } = flags
   const missing = ['data', 'time', 'horizon'].find((name) => flags[name] === undefined)
   if (missing) throw new ConfigError(`fit: a forecast needs --${missing} — expected flags such as --data sales.csv --time day --horizon 14`)
   refuseTyped(command, (name) => [...notForForecasts, 'systemSet'].includes(name) || (name === 'task' && flags[name] !== 'values'))
@@ -43,7 +43,8 @@ export async function fitSeries(command: Command, { output, interrupts }: Comman
   using progress = lateProgress(output, { title: 'forecast', unit: 'fits' })
   let fits = 0
   const how = { ...spreadOf(settings), ...present({ seed: settings.seed }), out, overwrite, signal: stop.signal }
-  const options = { time, horizon, by, duplicates, metric, minutes, ensemble, estimators, set: Object.fromEntries(flags.set ?? []), ...how }
+  const set = Object.fromEntries(flags.set ?? [])
+  const options = { time, horizon, by, duplicates, metric, minutes, trials, ensemble, estimators, set, ...how }
   const { model, ...facts } = await fitForecast(table, options, (name) => progress.update(++fits, name, Number.POSITIVE_INFINITY))
   progress.close()
   if (save !== undefined) model.save(save)
