@@ -90,7 +90,11 @@ export class Contest {
         averaged(best.map(({ paths }) => paths)),
       ),
     )
-    const chosen = averages.find(({ errors }) => errors[metric] < clearLead * allowed[0].errors[metric]) ?? allowed[0]
+    // A single early fold says nothing about smoothing if only the whole series is long enough to show its season or trend.
+    const isLong = ({ values }: Pick<Series, 'values'>): boolean => values.length >= 2 * (this.#frame.seasons[0] ?? 3)
+    const isBlind = folds.length === 1 && !windows.some(isLong) && this.#series.some(isLong)
+    const fallback = allowed.find(({ names }) => isBlind && names[0] === 'exponential smoothing')
+    const chosen = fallback ?? averages.find(({ errors }) => errors[metric] < clearLead * allowed[0].errors[metric]) ?? allowed[0]
     const leaderboard = [...new Set([...singles, chosen])].sort(byError).map(({ names, errors }) => {
       return { name: names.length > 1 ? `average of ${joinWords(names)}` : names[0], ...errors, isChosen: names === chosen.names }
     })

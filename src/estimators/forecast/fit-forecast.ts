@@ -37,6 +37,8 @@ export const notForForecasts = [
   'onProgress',
 ] as const
 
+const forDuplicates = 'separate several series with --by COLUMN, or add the rows with --duplicates sum'
+
 /** Options of `autofit` for a forecast. */
 export interface ForecastOptions extends Omit<AutofitOptions, (typeof notForForecasts)[number] | 'metric'> {
   /** The column with the date or the number of each row. */
@@ -117,7 +119,7 @@ export async function fitForecast(
   const reading = { time, by, duplicates, dates: columnOf(time).date, textKeys: by.filter((name) => columnOf(name).words) }
   const setup = { ...frame, ...calibrate(earlier, paths, frame), target: table.targetName ?? 'target', metric, ...reading }
   const model = new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, series)
-  const notes = [...ofRows, ...notesOf(table, series, setup, steps)]
+  const notes = [...ofRows.map((note) => note.replace(/^averaged .*/, `$& (${forDuplicates})`)), ...notesOf(table, series, setup, steps)]
   const facts = { ...judge(later, tested, setup, metric), leaderboard, metric, skipped: contest.skipped, notes }
   if (!folder) return { model, ...facts }
 

@@ -14,7 +14,7 @@ import type { Setup } from './forecaster.ts'
 import { type Band, bandsOf, usualLevel } from './intervals.ts'
 import { baseline } from './members.ts'
 import { meanOver, type Series } from './past.ts'
-import type { Errors, ForecastScores } from './scores.ts'
+import { type Errors, type ForecastScores, whyNotFirst } from './scores.ts'
 import type { Window } from './windows.ts'
 
 /** The forecast of a series after the position `origin`. */
@@ -35,10 +35,7 @@ function chartsOf(all: readonly Continued[], { timeline, target, time, seasons }
     const known = values.subarray(first - start, last - start + 1)
     const line = (part: keyof Band): number[] => [values[origin - start], ...bands.map((band) => band[part])]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
-    const ticks = [first, Math.min(origin + 1, Math.round(first + 0.85 * (last - first)))].map((value) => ({
-      value,
-      label: textAt(timeline, value),
-    }))
+    const ticks = [first, Math.round(first + 0.75 * (last - first))].map((value) => ({ value, label: textAt(timeline, value) }))
     return plot({
       title: shortened(key.join(', ') || target),
       x: { label: shortened(time), range: [first, last], ticks },
@@ -96,7 +93,11 @@ ${fit && charts('Forecast', fit.future)}
 <h2>Scores</h2><p class="soft">These windows did not choose the model. Lower errors are better. MAE is the mean absolute error.
 MASE divides it by the usual change of each series, so that all series count alike. RMSE stresses large errors.</p>${errors(tested)}
 ${charts('The last tested window', latest)}
-${fit && html`<h2>Leaderboard</h2><p class="soft">The ${metric.toUpperCase()} on earlier windows chose the marked model.</p>${errors(fit.leaderboard)}`}
+${
+  fit &&
+  html`<h2>Leaderboard</h2><p class="soft">The ${metric.toUpperCase()} on earlier windows chose the marked model.
+${!fit.leaderboard[0].isChosen && whyNotFirst}</p>${errors(fit.leaderboard)}`
+}
 <h2>Method</h2>${facts(method)}</main>`
   return htmlPage({ title, style, body })
 }

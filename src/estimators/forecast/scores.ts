@@ -38,6 +38,8 @@ export function errorsOf(windows: readonly Window[], paths: readonly number[][],
   return { mase: Number.isNaN(mase) ? mae : mase, mae, rmse }
 }
 
+export const whyNotFirst = 'The lead of the first model may be luck, so a more reliable one is chosen.'
+
 const headlines = { better: 'Better than', similar: 'About as good as', worse: 'Worse than' }
 
 /** Compares forecasts with the seasonal naive ones, and checks their intervals. */

@@ -9,7 +9,7 @@ import { counted, formatNumber } from '../../../base/text/format.ts'
 import { stepText } from '../../../data/series/timeline.ts'
 import type { Ranked } from '../../../estimators/forecast/choose.ts'
 import { type ForecastOptions, fitForecast, notForForecasts } from '../../../estimators/forecast/fit-forecast.ts'
-import { metrics } from '../../../estimators/forecast/scores.ts'
+import { metrics, whyNotFirst } from '../../../estimators/forecast/scores.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
 import { noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
@@ -18,7 +18,7 @@ import { lateProgress } from '../../terminal/progress.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type FitFlags, shared } from '../fit/fit-flags.ts'
 import { chooseFolder } from '../fit/run-fit.ts'
-import { refuseTyped } from './flags.ts'
+import { refuseTyped } from './refuse-typed.ts'
 
 /** Runs `tutti fit --time`. */
 export async function fitSeries(command: Command, { output, interrupts }: CommandContext): Promise<void> {
@@ -57,6 +57,7 @@ export async function fitSeries(command: Command, { output, interrupts }: Comman
   const lines = [
     `Forecasts of ${shownText(target)} for ${counted(horizon, 'step')} (one step: ${step}), compared on rolling windows:\n\n${board}\n`,
     `* is the chosen model. A lower ${facts.metric.toUpperCase()} is better. Later windows, which did not choose it, give the verdict.`,
+    ...(facts.leaderboard[0]!.isChosen ? [] : [whyNotFirst]),
     ...facts.skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
     `\n${facts.verdict.headline}\n${facts.verdict.text.replaceAll('. ', '.\n')}\n`,
     ...Object.entries({ ...files, ...present({ saved: save }), next: `tutti predict ${out}` }).map(

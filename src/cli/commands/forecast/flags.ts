@@ -1,10 +1,10 @@
 /** The flags for time series. The work is in other modules, so that `--help` is fast. */
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
-import { ConfigError } from '../../../base/errors.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { argument, parseCells, parseCount, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { refuseTyped } from './refuse-typed.ts'
 
 /** Adds the flags of `tutti fit`. */
 export function addSeriesFlags(command: Command): Command {
@@ -30,14 +30,6 @@ export function addForecastFlags(command: Command): Command {
     .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
     .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', argument(parseLevel))
     .option('--chart <file>', 'for a forecast: draw it in this .svg file')
-}
-
-/** @throws {ConfigError} if the user has typed a flag whose name `isRefused` */
-export function refuseTyped(command: Command, isRefused: (name: string) => boolean, why = 'does not apply to a forecast'): void {
-  const flag = command.options.find(
-    (each) => command.getOptionValueSource(each.attributeName()) === 'cli' && isRefused(each.attributeName()),
-  )
-  if (flag) throw new ConfigError(`${command.name()}: ${flag.long} ${why} (leave it out)`)
 }
 
 /** Runs `tutti predict` if its model is a forecaster. @returns whether it is one */

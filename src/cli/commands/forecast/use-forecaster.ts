@@ -18,7 +18,7 @@ import { csvEncoder } from '../../tables/text-encoders.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { ReadingFlags } from '../predict/reading-flags.ts'
-import { refuseTyped } from './flags.ts'
+import { refuseTyped } from './refuse-typed.ts'
 
 const accepted = ['output', 'out', 'exact', 'json', 'horizon', 'level', 'chart', 'target', 'decimal', 'missingValues']
 
