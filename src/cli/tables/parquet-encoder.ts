@@ -22,7 +22,7 @@ export function parquetEncoder(columns: readonly Column[]): Encoder {
     ...children,
   ])
   const writer = new ByteWriter()
-  const file = new ParquetWriter({ writer, schema: [{ name: 'root', num_children: columns.length }, ...schemas.flat()] })
+  const file = new ParquetWriter({ writer, schema: [{ name: 'root', num_children: columns.length }, ...schemas.flat().map(writable)] })
   const waiting: Row[] = []
   const flush = (isLast: boolean): Uint8Array => {
     const rows = waiting.splice(0)
@@ -41,6 +41,11 @@ export function parquetEncoder(columns: readonly Column[]): Encoder {
     },
     end: () => flush(true),
   }
+}
+
+/** The library writes the logical type of an integer so that pyarrow cannot open the file. Its converted type says the same. */
+function writable({ logical_type: logical, ...element }: SchemaElement) {
+  return !logical || logical.type === 'INTEGER' || logical.type === 'FILE' ? element : { ...element, logical_type: logical }
 }
 
 function stored(cell: unknown, { type, converted_type: converted, logical_type: logical }: SchemaElement): unknown {

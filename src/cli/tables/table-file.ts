@@ -45,3 +45,19 @@ export async function openTableFile(path: string, output: Output, { exact }: { r
     [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),
   }
 }
+
+/** Prints a table as CSV. */
+export function printedTable(
+  output: Output,
+  { exact }: { readonly exact?: boolean },
+  hasHeader: boolean,
+): Pick<TableFile, 'write' | 'finish'> {
+  let encoder: Encoder | undefined
+  return {
+    async write(columns, rows) {
+      encoder ??= csvEncoder(columns, { exact, isPrinted: true }, hasHeader)
+      output.print(String(encoder.add(rows)).slice(0, -1))
+    },
+    finish: async () => void encoder?.end((text) => output.note(text)),
+  }
+}

@@ -11,6 +11,8 @@ import { mostTextBytes } from './whole-limit.ts'
 export interface SheetText {
   readonly name: string
   readonly text: string
+  /** The CSV fields of a row, from 0. */
+  readonly fieldsAt: (row: number) => string[]
   readonly others: readonly string[]
 }
 
@@ -134,14 +136,14 @@ export function sheetText(read: Find, wanted?: string | number): SheetText {
   const texts = elements(find('xl/sharedStrings.xml') ?? '', 'si').map(([, , text = '']) => textIn(text))
   const formats = formatsIn(find('xl/styles.xml'))
   for (const { name, xml } of sheets) {
-    const text = tableIn(xml, texts, formats, is1904)
-    if (text !== undefined) return { name, text, others: sheets.map((sheet) => sheet.name).filter((other) => other !== name) }
+    const table = tableIn(xml, texts, formats, is1904)
+    if (table) return { name, ...table, others: sheets.map((sheet) => sheet.name).filter((other) => other !== name) }
   }
   throw new Error(`${chosen ? `the sheet ${chosen.name}` : 'a workbook'} without a table`)
 }
 
 /** Converts a sheet to CSV text. Returns undefined if it has fewer than two rows or two columns. */
-function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[], is1904: boolean): string | undefined {
+function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[], is1904: boolean) {
   const rows: string[][] = []
   let row: string[] = []
   let [least, most, filled, last] = [Number.POSITIVE_INFINITY, 0, 0, 0]
@@ -175,9 +177,8 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   const width = most + 1 - least
   if (last * width > Math.min(1000 * filled, mostCells)) throw new Error('a few cells that are very far apart')
   // The table may start in any column, so empty columns on the left are dropped.
-  return present
-    .map((cells) => (cells.length === 0 ? '' : Array.from({ length: width }, (_, i) => cells[least + i] ?? '').join(',')))
-    .join('\n')
+  const fieldsAt = (at: number): string[] => Array.from({ length: width }, (_, i) => present[at][least + i] ?? '')
+  return { fieldsAt, text: present.map((cells, at) => (cells.length === 0 ? '' : fieldsAt(at).join(','))).join('\n') }
 }
 
 /** `B3` is column 1. */

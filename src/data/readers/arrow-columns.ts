@@ -15,7 +15,7 @@ const units: Readonly<Record<number, Unit>> = {
 const binary: readonly number[] = [Type.Binary, Type.LargeBinary, Type.BinaryView, Type.FixedSizeBinary]
 
 /** The type of the values behind a dictionary or run-end encoding. */
-function valueType(type: DataType): DataType {
+export function valueType(type: DataType): DataType {
   if (type.typeId === Type.Dictionary) return valueType(type.dictionary)
   return type.typeId === Type.RunEndEncoded ? valueType(type.children[1].type) : type
 }

@@ -1,4 +1,5 @@
 import { grouped } from '../../base/text/format.ts'
+import type { Table } from '@uwdata/flechette'
 import { checkedArrow } from './arrow-metadata.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
@@ -33,7 +34,7 @@ function isStream(head: Uint8Array): boolean {
   return mark === 0xffff_ffff && schema > 0 && schema < bytes && bytes < 2 ** 24
 }
 
-async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile> {
+export async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile & { table: Table }> {
   const content = await readAll(path, { copies: 3, mend: 'save the table as Parquet, or as a folder of smaller files' }, context)
   const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayColumns, extraction }] =
     await Promise.all([import('@uwdata/flechette'), import('fzstd'), import('./arrow-columns.ts')])
@@ -52,6 +53,7 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
     requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${grouped(rows)} rows × ${names.length}`)
     const columns = places.map((place) => arrowColumn(table.getChildAt(place)))
     return {
+      table,
       rows,
       width: names.length,
       names,

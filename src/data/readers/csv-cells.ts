@@ -34,6 +34,12 @@ export class Texts {
     return text
   }
 
+  /** The text without trimming and normalising. */
+  unchanged(number: number): string {
+    const letters = number === 0 ? '' : this.#parser.letters(number)
+    return notPlain.test(letters) ? this.#letters.decode(this.#parser.text(number)) : letters
+  }
+
   #decode(number: number): string {
     return this.#letters.decode(this.#parser.text(number)).trim().normalize('NFC').replaceAll(/\r\n?/g, '\n')
   }

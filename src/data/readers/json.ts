@@ -161,7 +161,7 @@ function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
 }
 
 /** Parses line by line if the first line is a complete record. Otherwise parses the file as one document. */
-async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Records> {
+export async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Records> {
   const isLines = await startsWithRecord(path)
   const whole: string[] = []
   let records: unknown[] = []

@@ -204,7 +204,7 @@ export class ParquetTable {
 }
 
 /** Decodes a big-endian integer with a sign. Other values are unchanged. */
-function integerOfBytes(value: unknown): unknown {
+export function integerOfBytes(value: unknown): unknown {
   if (!(value instanceof Uint8Array)) return value
   return BigInt.asIntN(8 * value.length, BigInt(`0x0${Buffer.from(value).toString('hex')}`))
 }
@@ -220,13 +220,13 @@ const parsers: Partial<ParquetParsers> = {
 const units = { MILLIS: 'ms', MICROS: 'us', NANOS: 'ns' } as const
 
 /** The unit of a time of day. */
-function timeUnit({ converted_type: converted, logical_type: logical }: SchemaElement): TimeUnit | undefined {
+export function timeUnit({ converted_type: converted, logical_type: logical }: SchemaElement): TimeUnit | undefined {
   if (logical?.type === 'TIME') return units[logical.unit]
   return converted === 'TIME_MILLIS' ? 'ms' : converted === 'TIME_MICROS' ? 'us' : undefined
 }
 
 /** Finds the duration columns. Parquet stores them as plain integers, so only the embedded Arrow schema identifies them. */
-async function durationsIn({ key_value_metadata: notes, schema }: FileMetaData): Promise<ReadonlyMap<string, TimeUnit>> {
+export async function durationsIn({ key_value_metadata: notes, schema }: FileMetaData): Promise<ReadonlyMap<string, TimeUnit>> {
   const note = notes?.find(({ key }) => key === 'ARROW:schema')?.value
   if (note === undefined || !schema.some(({ type, logical_type: logical }) => type === 'INT64' && !logical)) return new Map()
   const [{ tableFromIPC, Type }, { dayUnit }] = await Promise.all([import('@uwdata/flechette'), import('./arrow-columns.ts')])

@@ -36,7 +36,7 @@ export async function parquetRows(path: string): Promise<number> {
   }
 }
 
-function unreadable(path: string, error: unknown): Error {
+export function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
   const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]
   const mend = 'fetch or write the file again'

@@ -39,9 +39,8 @@ const limit = { mostBytes: mostTextBytes, copies: 4, mend: 'save the sheet as CS
 /** Excel ignores the case of the names in a workbook, and accepts backslashes. */
 const usualName = (name: string): string => name.toLowerCase().replaceAll('\\', '/')
 
-async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
+export async function readSheet(path: string, wanted: XlsxOptions['sheet'], context: ReadContext): Promise<SheetText> {
   const archive = await readAll(path, limit, context)
-  let sheet: SheetText
   let [expected, mend] = ['a complete Excel file (.xlsx)', 'fetch or write the file again, or save the sheet as CSV']
   try {
     const entries = zipEntries(archive, limit, (name) => /^xl\/.*\.(xml|rels)$/.test(usualName(name)))
@@ -49,16 +48,19 @@ async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadCo
     const files = new Map(Array.from(entries, ([name, content]) => [usualName(name), content]))
     if (!files.has('xl/workbook.xml')) throw new Error('an archive without xl/workbook.xml')
     ;[expected, mend] = ['a sheet with a table', 'save it again, or save the sheet as CSV']
-    sheet = sheetText((name) => {
+    return sheetText((name) => {
       const content = files.get(usualName(name))
       return content && new TextDecoder().decode(content)
-    }, options.sheet)
+    }, wanted)
   } catch (error) {
     if (error instanceof TuttiError) throw error
     const got = error instanceof Error ? error.message : String(error)
     throw fileFault({ area: 'xlsx', path, what: 'the workbook cannot be read', expected, got, mend }, error)
   }
-  const { name, text, others } = sheet
+}
+
+async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
+  const { name, text, others } = await readSheet(path, options.sheet, context)
   const note = shownText(`only the sheet ${name} is read: the option sheet selects ${listed(others)}`)
   const dataset = await readTable(
     path,

@@ -51,7 +51,7 @@ export async function judgeFile(
     const { target: _, ...reading } = flags
     const blocks =
       opened.readRows?.(file, reading, {}, (line) => progress.note(line)) ??
-      fileRows(file, opened, { ...reading, keep: truth.columns, batchSize: 4096 }, {})
+      fileRows(file, opened, { ...reading, ...(truth.columns.length > 0 && { target: 'none', keep: truth.columns }), batchSize: 4096 }, {})
     let done = 0
     for await (const { count, values } of blocks) {
       const first = done

@@ -95,7 +95,7 @@ async function readTexts(file: string, flags: EvaluateFlags, choose: (names: rea
     return { name: 'the target', columns: [], texts: [Array.from(target?.values ?? [], (value) => classes?.[value] ?? String(value))] }
   }
   const options = { ...rowOptions(flags), target: 'none' }
-  const found = isText ? await csvColumns(file, options) : (await columnNames(file, {})).map((name, column) => ({ name, column }))
+  const found = isText ? await csvColumns(file, options) : (await columnNames(file, options)).map((name, column) => ({ name, column }))
   const names: string[] = []
   for (const { column, name } of found) names[column] = name ?? `column ${column}`
   const target = flags.target ?? (found[0]?.name === undefined ? 'last' : choose(names))

@@ -4,6 +4,8 @@ import type { Dataset } from '../../../data/dataset.ts'
 import { take } from '../../../data/rows/take.ts'
 import { type Explanation, explain, type RowExplanation } from '../../../estimators/explain/explain.ts'
 import { formatCount } from '../../../base/text/format.ts'
+import type { Column } from '../../tables/columns.ts'
+import type { TableFile } from '../../tables/table-file.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import { inFile, rowOptions } from '../predict/file-rows.ts'
 import { type KeptRow, keptRows, nextRows } from '../predict/kept-columns.ts'
@@ -20,9 +22,8 @@ export type FileRow = RowExplanation & { readonly row: number; readonly kept?: K
 const firstRows = 5
 
 export async function explainFile(explaining: Explaining, file: string): Promise<void> {
-  const { flags, output, opened, source, background, options, target } = explaining
-  const isTable = target?.format === '.csv'
-  const limit = flags.rows ?? (isTable || (output.json && !target) ? Number.POSITIVE_INFINITY : firstRows)
+  const { flags, output, opened, source, background, options, target, table } = explaining
+  const limit = flags.rows ?? (table || (output.json && !target) ? Number.POSITIVE_INFINITY : firstRows)
   // The first pass is much faster than the explanations. It reads the whole file early, and gives the progress bar its end.
   const checks = new RowWarnings(source, opened, output)
   let total = 0
@@ -50,7 +51,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
         throw inFile(error, file, first)
       })
       const numbered = found.rows.map((row, i): FileRow => ({ row: first + i, ...(ids && { kept: ids[i]! }), ...row }))
-      if (isTable) await target.sink.write(csvText(numbered, found.unit, first === 0, explaining))
+      if (table) await writeRows(table, numbered, found.unit)
       else for (const row of numbered) rows.push(row)
       done += block.rows
       if (done === total) break
@@ -61,9 +62,9 @@ export async function explainFile(explaining: Explaining, file: string): Promise
 
   const warnings = checks.report()
   const facts = { model: opened.name, method, unit, backgroundRows, rows: total, warnings }
-  if (target) {
-    if (target.format !== '.csv') await target.sink.write(rowPictures(rows, unit, explaining, target.format))
-    await target.sink.finish()
+  if (table ?? target) {
+    await target?.sink.write(rowPictures(rows, unit, explaining, target.format))
+    await (table ?? target?.sink)?.finish()
     const written = `${flags.output}: ${formatCount(total)} explained ${total === 1 ? 'row' : 'rows'}`
     output.result({ ...facts, file: resolve(flags.output!) }, () => written)
   } else {
@@ -78,7 +79,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
 const firstOf = (block: Dataset, most: number): Dataset => (block.rows > most ? take(block, most) : block)
 
 /** One line per row, with a column `NAME_contribution` for each column of the table. */
-function csvText(rows: readonly FileRow[], unit: string, hasHeader: boolean, { cells }: Explaining): string {
+function writeRows(table: TableFile, rows: readonly FileRow[], unit: string): Promise<void> {
   const short = (value: number): number => Number(value.toPrecision(9))
   const cellsOf = (row: FileRow): (readonly [string, string | number])[] => [
     ...Object.entries(row.kept ?? {}),
@@ -94,8 +95,9 @@ function csvText(rows: readonly FileRow[], unit: string, hasHeader: boolean, { c
     ['base', short(row.base)],
     ...row.contributions.map(({ column, contribution }) => [`${column}_contribution`, short(contribution)] as const),
   ]
-  const header = hasHeader ? [cellsOf(rows[0]!).map(([name]) => name)] : []
-  return [...header, ...rows.map((row) => cellsOf(row).map(([, cell]) => cell))]
-    .map((line) => `${line.map(cells.text).join(',')}\n`)
-    .join('')
+  const columns = cellsOf(rows[0]!).map(([name, cell]): Column => ({ name, type: typeof cell === 'number' ? 'number' : 'text' }))
+  return table.write(
+    columns,
+    rows.map((row) => cellsOf(row).map(([, cell]) => cell)),
+  )
 }

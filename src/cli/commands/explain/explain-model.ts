@@ -10,7 +10,7 @@ import { modelPictures } from './pictures.ts'
 import { dependenceText, importanceText, methodText } from './wording.ts'
 
 export async function explainModel(explaining: Explaining): Promise<void> {
-  const { flags, output, opened, background, options, target } = explaining
+  const { flags, output, opened, background, options, target, table } = explaining
   const { method, unit, backgroundRows, importances, rows } = await showLongWork(
     output,
     { title: 'importances', unit: 'steps' },
@@ -29,12 +29,17 @@ export async function explainModel(explaining: Explaining): Promise<void> {
         )
   const shown = columns.flatMap((column) => strongestCurve(curves, column) ?? [])
   const facts = { model: opened.name, method, unit, backgroundRows, rows: background.sample.rows, importances, partialDependence: curves }
-  if (target) {
-    const lines = (): string => importances.map(({ column, importance }) => `${explaining.cells.text(column)},${importance}\n`).join('')
-    await target.sink.write(
-      target.format === '.csv' ? `column,importance\n${lines()}` : modelPictures(importances, shown, unit, explaining, target.format),
+  if (table ?? target) {
+    const cells = importances.map(({ column, importance }) => [column, importance])
+    await table?.write(
+      [
+        { name: 'column', type: 'text' },
+        { name: 'importance', type: 'number' },
+      ],
+      cells,
     )
-    await target.sink.finish()
+    await target?.sink.write(modelPictures(importances, shown, unit, explaining, target.format))
+    await (table ?? target?.sink)?.finish()
     output.result({ ...facts, file: resolve(flags.output!) }, () => `${flags.output}: the explanation of ${explaining.title}`)
     return
   }

@@ -1,6 +1,7 @@
 import { exactFlag } from '../../../data/cell-text.ts'
 import { fabricNames, type FabricName } from '../../../fabric/launch.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
+import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
 import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
@@ -38,7 +39,7 @@ export const addExplain: AddCommand = (program, context) => {
     )
     .argument('<model>', 'a run folder of tutti fit or tutti run, an .onnx file, or a .safetensors file')
     .argument('[file]', 'a file with the rows to explain')
-    .option('-o, --output <file>', 'write the contributions of all rows to a .csv file, or a picture to an .svg or .html file')
+    .option('-o, --output <file>', `write a picture to an .svg or .html file, or the contributions of all rows to ${tableEndings}`)
     .option('--class <name>', 'the class to explain (default: the second of two classes, or else the predicted class)')
     .option('--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)')
     .option(
@@ -46,7 +47,7 @@ export const addExplain: AddCommand = (program, context) => {
       'treeshap, linear, ig or shapley (default: the first that suits the model)',
       argument(parseOneOf(['treeshap', 'linear', 'ig', 'shapley'])),
     )
-    .option('--rows <n>', 'explain only the first n rows (default: 5; all for a .csv file and for --json)', count)
+    .option('--rows <n>', 'explain only the first n rows (default: 5; all for a table and for --json)', count)
     .option('--top <k>', 'number of columns to show', count, 8)
     .option('--keep <column>', 'column that identifies a row, such as an id: name, or number from 0; may be repeated', repeatable(String))
     .option(...exactFlag)

@@ -1,4 +1,4 @@
-import type { CsvCells } from '../../../data/cell-text.ts'
+import type { TableFile } from '../../tables/table-file.ts'
 import type { Background } from '../../../estimators/explain/rare-rows.ts'
 import type { ExplainOptions } from '../../../estimators/explain/explain.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -27,7 +27,8 @@ export interface Explaining extends Reading {
   readonly title: string
   /** The name of a column for people. */
   readonly nameOf: (column: string) => string
-  readonly cells: CsvCells
-  /** The file of `--output`. */
-  readonly target: { readonly sink: AnswerFile; readonly format: '.csv' | '.svg' | '.html' } | undefined
+  /** The file of `--output`, if it is a table. */
+  readonly table: TableFile | undefined
+  /** The file of `--output`, if it is a picture. */
+  readonly target: { readonly sink: AnswerFile; readonly format: '.svg' | '.html' } | undefined
 }

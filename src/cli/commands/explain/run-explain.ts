@@ -1,11 +1,12 @@
 /** Opens the model and the background of `tutti explain`, and explains the rows of a file or the whole model. */
 import { basename, extname, resolve } from 'node:path'
-import { CsvCells } from '../../../data/cell-text.ts'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
+import { openTableFile } from '../../tables/table-file.ts'
+import { tableEndings, tableFormat } from '../../tables/table-format.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { openAnswerFile } from '../predict/answer-file.ts'
 import type { Answering } from '../predict/answering.ts'
@@ -16,7 +17,7 @@ import { explainModel } from './explain-model.ts'
 import type { Explaining } from './explaining.ts'
 import { findBackground } from './find-background.ts'
 
-const formats = ['.csv', '.svg', '.html'] as const
+const formats = ['.svg', '.html'] as const
 
 /** Runs the command. The code that it shares with `tutti predict` names that command in its errors, so they are renamed. */
 export function runExplain(from: string, file: string | undefined, flags: ExplainFlags, context: CommandContext): Promise<void> {
@@ -29,14 +30,17 @@ export function runExplain(from: string, file: string | undefined, flags: Explai
 async function run(from: string, file: string | undefined, flags: ExplainFlags, context: CommandContext): Promise<void> {
   const { output } = context
   const format = formats.find((ending) => ending === extname(flags.output ?? '').toLowerCase())
-  if (flags.output !== undefined && format === undefined)
-    throw new ConfigError(`explain: unknown format of --output — expected a file that ends in ${formats.join(', ')}, got ${flags.output}`)
+  if (flags.output !== undefined && !format && !tableFormat(flags.output))
+    throw new ConfigError(
+      `explain: unknown format of --output — expected a file that ends in .svg, .html, ${tableEndings}, got ${flags.output}`,
+    )
   const source = findModelToUse('explain', from)
   await using opened = await openModel(source, { batchSize: 256, top: 1 })
   using stop = context.interrupts()
   // Ctrl-C must leave no incomplete file and no worker.
   const { signal } = stop.listen()
-  await using sink = flags.output === undefined ? undefined : await openAnswerFile(flags.output)
+  await using sink = format && (await openAnswerFile(flags.output!))
+  await using table = flags.output === undefined || format ? undefined : await openTableFile(flags.output, output, flags)
   const background = await findBackground({ source, opened, flags, output, signal }, file)
   const { workers, fabric } = flags
   const image = imageShape(opened)
@@ -52,10 +56,9 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
     image,
     nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background.sample),
     target: sink && format && { sink, format },
-    cells: new CsvCells(flags),
+    table,
   }
   await (file === undefined ? explainModel(explaining) : explainFile(explaining, file))
-  explaining.cells.report((text) => output.note(text))
 }
 
 /** The channels, height and width of the input, if the model is a network for images. */

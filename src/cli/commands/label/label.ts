@@ -1,6 +1,7 @@
 import { exactFlag } from '../../../data/cell-text.ts'
 import { strategies } from '../../../systems/few-labels/parts/uncertainty.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
+import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, parseOneOf, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { ofRun } from '../fit/fit-flags.ts'
@@ -31,7 +32,7 @@ export const addLabel: AddCommand = (program, context) => {
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
   addOptions(command, shared)
     .optionsGroup('Output:')
-    .option('-o, --output <file>', 'also write these rows with all their columns to a CSV file')
+    .option('-o, --output <file>', `also write these rows with all their columns to a table: ${tableEndings}`)
     .option(...exactFlag)
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

@@ -1,4 +1,4 @@
-import { CsvCells } from '../../../data/cell-text.ts'
+import { present } from '../../../base/present.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { changeDataset } from '../../../data/make-dataset.ts'
 import { classNumbers, rowsThatAre } from '../../../data/rows/unlabelled.ts'
@@ -13,17 +13,18 @@ import { formatCount, formatPercent } from '../../../base/text/format.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { chooseEstimator } from '../../../estimators/workflow/choose-estimator.ts'
-import { openCsvFile } from '../predict/answer-file.ts'
 import { partFiles } from '../../../data/files/part-files.ts'
-import { csvColumns } from '../../../data/readers/csv-blocks.ts'
-import { csvRecords } from '../../../data/readers/csv-records.ts'
-import { isSeparatedText } from '../predict/row-blocks.ts'
+import { findReader } from '../../../data/readers/read-file.ts'
+import { cellBlocks } from '../../tables/cell-blocks.ts'
+import type { Column, Row } from '../../tables/columns.ts'
+import { copiedTable } from '../../tables/copied-table.ts'
+import { openTableFile, type TableFile } from '../../tables/table-file.ts'
 
-/** Some rows as they are in their file. */
-interface FileLines {
-  readonly names: readonly string[]
-  /** By row number: the line on which the row begins, from 1, and the unchanged text of its cells. */
-  readonly rows: ReadonlyMap<number, { readonly line: number; readonly cells: readonly string[] }>
+/** Some rows as they are in their file, by their number from 0. */
+interface FileRows {
+  readonly hasLines: boolean
+  readonly columns: readonly Column[]
+  readonly rows: ReadonlyMap<number, { readonly place: Pick<Suggestion, 'line' | 'sheetRow'>; readonly cells: Row }>
 }
 
 /** The parsed flags of `tutti label`. */
@@ -37,9 +38,10 @@ export interface LabelFlags extends Readonly<Record<string, unknown>> {
   readonly exact?: boolean
 }
 
-/** A row to label. `row` counts from 1, and `line` exists for text files. */
+/** A row to label. `row` counts from 1, like `line` in a text file and `sheetRow` in a workbook. */
 interface Suggestion extends RowToLabel {
   readonly line?: number
+  readonly sheetRow?: number
 }
 
 /** Runs `tutti label`. @param shared - The options among the flags that are for reading and for the workers */
@@ -47,7 +49,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   using stop = interrupts()
   const settings = settingsOf(flags, shared) as RunSettings
   const { seed } = settings
-  await using file = flags.output === undefined ? undefined : await openCsvFile(flags.output, output)
+  await using file = flags.output === undefined ? undefined : await openTableFile(flags.output, output, flags)
   const data = await readUserFile(flags.data, { ...settings, unlabelled: 'keep' }, output)
   await noteAssumptions(data, undefined, output, isTable(data) ? data : undefined)
   if (data.target && !data.classes)
@@ -68,18 +70,13 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
     signal: stop.signal,
     onEvent: () => stop.listen(),
   })
-  const lines = await fileLines(
-    flags.data,
-    data,
-    found.map(({ row }) => row),
-  )
-  const rows = found.map(({ row, ...rest }): Suggestion => ({ ...(lines && { line: lines.rows.get(row)!.line }), row: row + 1, ...rest }))
+  const how = { ...settings, isTyped: file?.isTyped === true, signal: stop.signal }
+  const original = await fileRows(flags.data, data, new Set(found.map(({ row }) => row)), how)
+  const rows = found.map(({ row, ...rest }): Suggestion => ({ ...original?.rows.get(row)?.place, row: row + 1, ...rest }))
   const labelled = rowsThatAre('labelled', classNumbers(data)).length
   output.result({ labelled, unlabelled: data.rows - labelled, rows }, () => textOf(data, labelled, rows))
   if (!file) return
-  const cells = new CsvCells(flags)
-  await file.write(csvOf(rows, lines, cells))
-  cells.report((text) => output.note(text))
+  await writeRows(file, rows, original)
   await file.finish()
   output.print(`\nsaved  ${flags.output}`)
 }
@@ -89,8 +86,8 @@ function textOf({ name, rows: all }: Dataset, labelled: number, rows: readonly S
   if (!first) return `All ${formatCount(all)} rows of ${name} have a label.`
   const counts = `Labelled rows of ${name}: ${formatCount(labelled)} of ${formatCount(all)}.`
   const place = {
-    title: first.line === undefined ? 'row' : 'line',
-    value: ({ line, row }: Suggestion) => String(line ?? row),
+    title: first.line ? 'line' : first.sheetRow ? 'Excel row' : 'row',
+    value: ({ line, sheetRow, row }: Suggestion) => String(line ?? sheetRow ?? row),
     align: 'right',
   } as const
   if (first.guess === undefined)
@@ -103,38 +100,42 @@ function textOf({ name, rows: all }: Dataset, labelled: number, rows: readonly S
   return `${counts} Label these next:\n\n${table}`
 }
 
-function csvOf(rows: readonly Suggestion[], lines: FileLines | undefined, cells: CsvCells): string {
-  const head = [lines ? 'line' : 'row', 'guess', 'certainty', ...(lines?.names ?? [])]
-  const body = rows.map(({ line, row, guess = '', certainty }) => [
+function writeRows(file: TableFile, rows: readonly Suggestion[], original: FileRows | undefined): Promise<void> {
+  const own: Column[] = [
+    { name: original?.hasLines ? 'line' : 'row', type: 'integer' },
+    { name: 'guess', type: 'text' },
+    { name: 'certainty', type: 'number' },
+  ]
+  const cellsOf = ({ line, row, guess, certainty }: Suggestion): Row => [
     line ?? row,
     guess,
-    certainty?.toFixed(4) ?? '',
-    ...(lines?.rows.get(row - 1)?.cells ?? []),
-  ])
-  return [head, ...body].map((line) => `${line.map(cells.text).join(',')}\n`).join('')
+    certainty?.toFixed(4),
+    ...(original?.rows.get(row - 1)?.cells ?? []),
+  ]
+  return file.write([...own, ...(original?.columns ?? [])], rows.map(cellsOf))
 }
 
-/**
- * Finds rows of a dataset in its file. Titles, empty lines and line breaks in cells make the line differ from the row number.
- * @returns undefined unless the dataset came from a single text file
- */
-async function fileLines(path: string, data: Dataset, wanted: readonly number[]): Promise<FileLines | undefined> {
-  if (partFiles(path) || !(await isSeparatedText(path))) return undefined
-  const options = { target: 'none', header: data.featureNames !== undefined, ...(data.decimal && { decimal: data.decimal }) }
-  const categorical = [...(await csvColumns(path, options)).keys()]
-  const isWanted = new Set(wanted)
-  const rows = new Map<number, { line: number; cells: string[] }>()
-  let names: readonly string[] = []
-  let row = 0
-  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, { ...options, categorical }, {})) {
-    const places = [...columns.roles.keys()].filter((place) => columns.roles[place] !== 'ignored')
-    names = places.map((place) => columns.names?.[place] ?? `column${place}`)
-    for (let record = first; record < end; record++, row++) {
-      if (!isWanted.has(row)) continue
-      const cell = at + (record - first) * layout.width
-      const cells = places.map((place) => texts.at(parser.block.words[2 * (cell + place)]!))
-      rows.set(row, { line: parser.records[2 * record + 1]!, cells })
+/** Finds rows of a dataset in its file, if that is a table. Titles, empty lines and line breaks make the line differ from the row number. */
+async function fileRows(
+  path: string,
+  data: Dataset,
+  wanted: ReadonlySet<number>,
+  how: RunSettings & { isTyped: boolean; signal: AbortSignal },
+): Promise<FileRows | undefined> {
+  const { id, options } = await findReader(path)
+  if (!('dates' in options) || id === 'numpy') return undefined
+  const layout = present({ sheet: how.sheet, headerRow: how.headerRow, encoding: how.encoding, decimal: data.decimal })
+  const read = () => cellBlocks(path, { ...layout, header: data.featureNames !== undefined, keepsEmpty: false })
+  const copied = await copiedTable([path], read, how)
+  const hasLines = 'delimiter' in options && !partFiles(path)
+  const rows = new Map<number, { place: object; cells: Row }>()
+  let first = 0
+  for await (const block of read()) {
+    for (const [at, cells] of copied.rowsOf(block).entries()) {
+      const line = block.lines?.[at]
+      if (wanted.has(first + at)) rows.set(first + at, { cells, place: hasLines ? { line } : id === 'xlsx' ? { sheetRow: line } : {} })
     }
+    first += block.rows.length
   }
-  return row === data.rows ? { names, rows } : undefined
+  return first === data.rows ? { columns: copied.columns, hasLines, rows } : undefined
 }

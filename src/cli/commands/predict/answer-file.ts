@@ -1,9 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { extname } from 'node:path'
-import { shownText } from '../../../base/text/fault-text.ts'
 import { Replacement, writeError } from '../../../base/files/replace-file.ts'
-import type { Output } from '../../terminal/output.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
@@ -28,14 +25,6 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
     finish: async () => opened().finish(),
     [Symbol.asyncDispose]: async () => file?.[Symbol.dispose](),
   }
-}
-
-/** Like {@link openAnswerFile}, for a command that writes only CSV. It says so if the name of the file promises another format. */
-export async function openCsvFile(path: string, output: Output): Promise<AnswerFile> {
-  const file = await openAnswerFile(path)
-  if (/^\.(parquet|arrow|feather|jsonl?|ndjson|tsv|xlsx?|np[yz]|gz|zip)$/i.test(extname(path)))
-    output.note(shownText(`${path} will be a plain CSV file, in spite of its name (end the name with .csv)`))
-  return file
 }
 
 async function openDevice(path: string): Promise<AnswerFile> {

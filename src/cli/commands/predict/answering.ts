@@ -17,6 +17,8 @@ export interface Asked extends TextFlags {
   readonly batchSize: number
   /** The number of most likely classes per row. */
   readonly top: number
+  /** The class whose probability each row also gets. */
+  readonly probabilityOf?: string
   /** Return the raw outputs, even for a classifier. */
   readonly values?: boolean
   /** Side of the images of a pretrained model, in pixels. */
@@ -28,6 +30,8 @@ export interface Predicting extends AsyncDisposable {
   readonly name: string
   /** The columns and the preprocessing that the model was trained with. */
   readonly table: ModelTable
+  /** Whether some class is a number with a fraction (default: false). */
+  readonly hasFractionalClass?: boolean
   /** False if the model does not list its categories (default: true). */
   readonly knowsWords?: boolean
   /** The positions of the columns of which the model lists only the first categories. */

@@ -1,27 +1,32 @@
-import type { CsvCells } from '../../../data/cell-text.ts'
+import { faultText, listed } from '../../../base/text/fault-text.ts'
+import { findCategory } from '../../../data/spellings.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { type Answers, probabilitiesAt, valuesAt } from '../../../nn/inference/prediction.ts'
+import { type Column, distinctColumns, type Row } from '../../tables/columns.ts'
+import type { Asked, Predicting } from './answering.ts'
 import type { KeptRow } from './kept-columns.ts'
 
 /**
  * The prediction for one row: the most likely classes with their probabilities, the output values, or generated text. `kept` has the
- * columns of `--keep`.
+ * columns of `--keep`, and `probabilityOf` is for `--probability-of`.
  */
-export type Answer = { readonly kept?: KeptRow } & (
+export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number } & (
   | { readonly classes: readonly { readonly class: number | string; readonly probability?: number }[] }
   | { readonly values: readonly number[] }
   | { readonly text: string }
 )
 
 /** Converts a block to its `top` most likely classes or its values, row by row. Ties go to the first class. */
-export function answersOf(answers: Answers, top: number): Answer[] {
+export function answersOf(answers: Answers, { top, probabilityOf }: Asked): Answer[] {
   const { classes, scores } = answers
+  const wanted = classes && probabilityOf !== undefined ? classNumber(probabilityOf, classes) : undefined
   return Array.from({ length: answers.rows }, (_, row): Answer => {
     if (!classes) return { values: valuesAt(answers, row) }
     if (!scores) return { classes: [{ class: classes[answers.values[row]!]! }] }
     const shares = probabilitiesAt(answers, row)
     const order = shares.map((_, k) => k).sort((a, b) => shares[b]! - shares[a]! || a - b)
-    return { classes: order.slice(0, top).map((k) => ({ class: classes[k]!, probability: shares[k]! })) }
+    const best = order.slice(0, top).map((k) => ({ class: classes[k]!, probability: shares[k]! }))
+    return wanted === undefined ? { classes: best } : { classes: best, probabilityOf: shares[wanted]! }
   })
 }
 
@@ -31,31 +36,39 @@ export function requireTop(top: number, classes: Answers['classes'] = []): void 
     throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${classes.length}, got ${top}`)
 }
 
-/** Formats a prediction as one CSV line, such as `7,0.998231` or `0.25,-1.5`. */
-export function answerText(answer: Answer, cells: CsvCells, keptCells: CsvCells): string {
-  return [...Object.values(answer.kept ?? {}).map(keptCells.text), ...cellsOf(answer, cells)].join(',')
+/** Finds the class of `--probability-of`. @throws {ConfigError} if the model has no such class */
+export function classNumber(name: string, classes: NonNullable<Answers['classes']>): number {
+  const names = Array.from(classes, String)
+  const at = names.indexOf(findCategory(name, (each) => names.includes(each)) ?? name)
+  if (at >= 0) return at
+  throw new ConfigError(faultText('--probability-of: unknown class', `one of ${listed(names)}`, `'${name}'`, 'check the spelling'))
 }
 
-function cellsOf(answer: Answer, cells: CsvCells): readonly (number | string)[] {
-  if ('values' in answer) return answer.values
-  // Without quotes, readers would skip an empty text as a blank line, and trim the spaces around a text.
-  if ('text' in answer) return [cells.text(answer.text).replace(/^(?!").*/s, '"$&"')]
-  return answer.classes.flatMap(({ class: k, probability }) => [
-    cells.text(k),
-    ...(probability === undefined ? [] : [Number(probability.toPrecision(6))]),
-  ])
+/** A prediction as a row of a table. `probabilityOf` keeps all digits, because rounding would tie the best rows. */
+export function answerCells(answer: Answer, kept: Row = Object.values(answer.kept ?? {})): Row {
+  if (!('classes' in answer)) return kept.concat('values' in answer ? answer.values : answer.text)
+  const best = answer.classes.flatMap(({ class: k, probability: p }) => (p === undefined ? [k] : [k, Number(p.toPrecision(6))]))
+  return kept.concat(best, answer.probabilityOf ?? [])
 }
 
-/** Names of the columns of {@link answerText}. */
-export function answerColumns(answer: Answer, cells: CsvCells): string {
-  return [...Object.keys(answer.kept ?? {}).map(cells.text), ...columnsOf(answer)].join(',')
+/** The columns of {@link answerCells}. If one of `inputs` has the name of a prediction, the prediction gets `predicted_` in front. */
+export function answerColumns(answer: Answer, model: Predicting, { probabilityOf }: Asked, inputs?: readonly Column[]): Column[] {
+  const own = columnsOf(answer, model)
+  if (probabilityOf !== undefined) own.push({ name: `probability_${probabilityOf}`, type: 'number' })
+  if (!inputs) return [...Object.keys(answer.kept ?? {}).map((name): Column => ({ name, type: 'text' })), ...own]
+  // Databases and Excel's tables ignore the case of names.
+  const taken = new Set(inputs.map(({ name }) => name.toLowerCase()))
+  const renamed = own.map((column) => (taken.has(column.name.toLowerCase()) ? { ...column, name: `predicted_${column.name}` } : column))
+  return [...inputs, ...distinctColumns([...inputs, ...renamed]).slice(inputs.length)]
 }
 
-function columnsOf(answer: Answer): readonly string[] {
-  if ('values' in answer) return answer.values.map((_, k) => (answer.values.length === 1 ? 'value' : `value${k}`))
-  if ('text' in answer) return ['continuation']
-  return answer.classes.map(({ probability }, k) => {
+function columnsOf(answer: Answer, { hasFractionalClass }: Predicting): Column[] {
+  if ('values' in answer) return answer.values.map((_, k) => ({ name: answer.values.length === 1 ? 'value' : `value${k}`, type: 'number' }))
+  if ('text' in answer) return [{ name: 'continuation', type: 'text', predicted: 'continuation' }]
+  return answer.classes.flatMap(({ class: name, probability }, k): Column[] => {
     const place = k === 0 ? '' : k + 1
-    return probability === undefined ? `class${place}` : `class${place},probability${place}`
+    const type = typeof name === 'string' ? 'text' : hasFractionalClass ? 'number' : 'integer'
+    const best = { name: `class${place}`, type, predicted: 'class' } as const
+    return probability === undefined ? [best] : [best, { name: `probability${place}`, type: 'number' }]
   })
 }

@@ -39,12 +39,14 @@ function openConverted(model: OnnxModel, asked: Asked): Answering {
 }
 
 function answering(model: Member | OnnxModel, last: object, asked: Asked): Omit<Answering, 'name' | 'table' | 'input'> {
-  requireTop(asked.top, (last as Partial<OnnxModel>).classes_)
+  const { classes_: classes } = last as Partial<OnnxModel>
+  requireTop(asked.top, classes)
   return {
     model,
+    hasFractionalClass: classes?.some((name) => typeof name === 'number' && !Number.isSafeInteger(name)) === true,
     async answer(rows, count) {
       const x = (isDataset(rows) ? rows : { values: rows, rows: count }) as Dataset
-      return answersOf(await estimatorAnswers(last, model instanceof Pipeline ? model.transform(x) : x, asked.values), asked.top)
+      return answersOf(await estimatorAnswers(last, model instanceof Pipeline ? model.transform(x) : x, asked.values), asked)
     },
     [Symbol.asyncDispose]: () => model.close(),
   }

@@ -5,25 +5,28 @@ import { present } from '../../../base/present.ts'
 import type { Predicting } from './answering.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import type { ReadingFlags } from './reading-flags.ts'
-import { type RowOptions, type Rows, rowBlocks } from './row-blocks.ts'
+import { optionsFor, type RowOptions, type Rows, rowBlocks } from './row-blocks.ts'
 import { knowsTables, tableBlocks } from './table-blocks.ts'
 
 /** Maximum number of values in a block, whatever the batch size is. */
 const blockValues = 2 ** 22
 
 /** Reads a file in blocks, in the form that a model takes. @throws {ConfigError} for a flag that does not apply to the model */
-export function fileRows(
+export async function* fileRows(
   file: string,
   { table, input }: Predicting,
   flags: ReadingFlags & { readonly batchSize: number },
   context: ReadContext,
 ): AsyncGenerator<Rows> {
-  if (table.image) return imageBlocks(file, table.image, imageBlockRows, context)
-  const options = { ...rowOptions(flags), ...(flags.indexBase !== undefined && { indexBase: Number(flags.indexBase) as 0 | 1 }) }
+  if (table.image) return yield* imageBlocks(file, table.image, imageBlockRows, context)
+  const options = {
+    ...(await optionsFor(file, rowOptions(flags))),
+    ...(flags.indexBase !== undefined && { indexBase: Number(flags.indexBase) as 0 | 1 }),
+  }
   if (knowsTables(table, options))
-    return tableBlocks(file, table, input, { ...options, ...notFeatures(flags), missingValues: flags.missingValues ?? [] }, context)
+    return yield* tableBlocks(file, table, input, { ...options, ...notFeatures(flags), missingValues: flags.missingValues ?? [] }, context)
   const blockRows = Math.min(flags.batchSize, Math.max(256, Math.floor(blockValues / input.width)))
-  if (!flags.missingValues) return rowBlocks(file, input, blockRows, { ...options, ...notFeatures(flags) }, context)
+  if (!flags.missingValues) return yield* rowBlocks(file, input, blockRows, { ...options, ...notFeatures(flags) }, context)
   const what = 'predict: --missing-values does not apply to this model'
   throw new ConfigError(`${what} — expected one that learned from a table, got one that takes numbers (leave the option out)`)
 }
@@ -45,6 +48,18 @@ function notFeatures({ keep, target }: ReadingFlags): Pick<RowOptions, 'ignore'>
   return keep ? { ignore: keep.filter((column) => column !== target) } : {}
 }
 
-export function rowOptions({ target, header, delimiter, decimal, scale, shift }: ReadingFlags): RowOptions {
-  return present({ target, header: header === false ? header : undefined, delimiter, decimal, scale, shift })
+export function rowOptions({ target, header, delimiter, decimal, scale, shift, ...flags }: ReadingFlags): RowOptions {
+  const { sheet, headerRow, encoding, dates } = flags
+  return present({
+    target,
+    header: header === false ? header : undefined,
+    delimiter,
+    decimal,
+    scale,
+    shift,
+    sheet,
+    headerRow,
+    encoding,
+    dates,
+  })
 }

@@ -3,8 +3,9 @@ import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { type Asked, type Predicting, refuseFlags } from './answering.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import { answererOf } from './network.ts'
+import { layoutFlags } from './reading-flags.ts'
 
-const tableFlags = ['keep', 'target', 'header', 'delimiter', 'decimal', 'missingValues', 'indexBase', 'scale', 'shift']
+const tableFlags = ['keep', 'target', 'header', 'delimiter', 'decimal', 'missingValues', 'indexBase', 'scale', 'shift', ...layoutFlags]
 
 /** Opens a pretrained network that reads images. It returns classes or embeddings. */
 export function openImageModel(trained: TrainedModel, asked: Asked): Predicting {

@@ -6,6 +6,7 @@ import { findReader, readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex } from '../../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
 import type { Fitted } from '../../../data/preprocessing/fitted.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
 
@@ -23,12 +24,13 @@ export type KeptRow = Readonly<Record<string, string>>
 export async function* keptRows(
   path: string,
   keep: readonly string[],
-  { header, delimiter }: RowOptions,
+  given: RowOptions,
   context: ReadContext,
   windowRows = usualWindow,
 ): AsyncGenerator<KeptRow> {
-  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context, windowRows)
-  const options = { target: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
+  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, given, context, windowRows)
+  const { header, delimiter, headerRow, encoding } = given
+  const options = { target: 'none', categorical: keep, ...present({ header, delimiter, headerRow, encoding }) }
   const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
   for await (const { layout, columns, parser, texts, first, end, at } of records) {
     const { names, roles } = columns
@@ -55,23 +57,35 @@ export async function idColumn(path: string, { columns, parts }: Fitted, { targe
   return (await csvColumns(path, { ...options, target: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
 }
 
-const all: CsvOptions = { target: 'none', dtype: 'float64' }
+/** The options that read all columns of a file. */
+async function allColumns(path: string, { sheet, headerRow, header, encoding }: RowOptions): Promise<CsvOptions> {
+  const { options } = await findReader(path)
+  const layout = Object.entries(present({ sheet, headerRow, header, encoding })).filter(([name]) => name in options)
+  return { ...Object.fromEntries(layout), target: 'none', dtype: 'float64' }
+}
 
 /** The columns of a table that is not separated text. Those of lists and objects, which cannot be read, come last. */
-export async function columnNames(path: string, context: ReadContext, ignore: readonly string[] = []): Promise<readonly string[]> {
+export async function columnNames(path: string, given: RowOptions, ignore: readonly string[] = []): Promise<readonly string[]> {
   try {
-    return [...((await readFile(path, { ...all, rows: 1, ignore }, context)).featureNames ?? []), ...ignore]
+    return [...((await readFile(path, { ...(await allColumns(path, given)), rows: 1, ignore })).featureNames ?? []), ...ignore]
   } catch (error) {
     const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable?.map(String) : undefined
     if (!unreadable?.some((name) => !ignore.includes(name))) throw error
-    return columnNames(path, context, [...ignore, ...unreadable])
+    return columnNames(path, given, [...ignore, ...unreadable])
   }
 }
 
-async function* keptOfFile(path: string, keep: readonly string[], context: ReadContext, windowRows: number): AsyncGenerator<KeptRow> {
+async function* keptOfFile(
+  path: string,
+  keep: readonly string[],
+  given: RowOptions,
+  context: ReadContext,
+  windowRows: number,
+): AsyncGenerator<KeptRow> {
   const { options } = await findReader(path)
   if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
-  const names = await columnNames(path, context)
+  const names = await columnNames(path, given)
+  const all = await allColumns(path, given)
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
   // Every text is kept as it is, even one that usually means a missing value.
   const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }

@@ -24,12 +24,12 @@ export async function openNetwork(trained: TrainedModel, asked: Asked, answer = 
 /** Returns a function that converts the output of a network to the requested predictions. */
 export function answererOf(trained: TrainedModel, asked: Asked): (output: Predictions) => Answer[] {
   if (trained.origin && !trained.classes) refuseFlags(asked, ['top'], trained.model.name, 'a classifier', 'a model without classes')
-  if (asked.values) return ({ shape: [rows = 0], values }) => answersOf({ rows, values }, asked.top)
+  if (asked.values) return ({ shape: [rows = 0], values }) => answersOf({ rows, values }, asked)
   const names = networkClasses(trained)
   requireTop(asked.top, names)
   // Classes named 0, 1, 2, … are printed as numbers.
   const numbered = names?.every((name, number) => name === String(number)) ? { classes: [...names.keys()] } : {}
-  return (output) => answersOf({ ...networkAnswers(trained, output), ...numbered }, asked.top)
+  return (output) => answersOf({ ...networkAnswers(trained, output), ...numbered }, asked)
 }
 
 function onlyInput(model: Model): { readonly name: string; readonly width: number } {

@@ -16,6 +16,6 @@ export function actionsOf({ model }: TrainedModel, { environment }: PolicyJSON, 
       const value = all[Math.floor(at / actions) * columns + i]!
       return bounds ? Math.min(bounds.high[i]!, Math.max(bounds.low[i]!, value)) : value
     })
-    return answersOf({ rows, values, ...(!bounds && { classes, scores: 'scores' }) }, asked.top)
+    return answersOf({ rows, values, ...(!bounds && { classes, scores: 'scores' }) }, asked)
   }
 }

@@ -1,12 +1,20 @@
 import { type Command, Option } from 'commander'
 import { withTargetAs } from '../../../data/readers/table-options.ts'
+import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { argument, parseCells, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+
+/** The flags for reading that training has, too. */
+export const layoutFlags = ['sheet', 'headerRow', 'encoding', 'dates']
 
 /** The flags that control how the rows for a trained model are read. */
 export interface ReadingFlags {
   readonly keep?: readonly string[] | undefined
   readonly target?: string
   readonly header?: boolean
+  readonly sheet?: string
+  readonly headerRow?: number
+  readonly encoding?: string
+  readonly dates?: 'day' | 'month'
   readonly delimiter?: string
   readonly decimal?: '.' | ','
   readonly missingValues?: readonly string[]
@@ -17,7 +25,8 @@ export interface ReadingFlags {
 
 /** Adds all {@link ReadingFlags} except `--keep`, which each command describes in its own way. */
 export function addReadingFlags(command: Command): Command {
-  return command
+  const shared = readingOptions.filter(({ name }) => layoutFlags.includes(name)).map((option) => ({ ...option, group: 'Options:' }))
+  return addOptions(command, shared)
     .option('--target <column>', 'target column of CSV files, which is ignored: first, last, a name, or a number from 0')
     .addOption(new Option('--label <column>', 'the older name of --target').hideHelp())
     .hook('preAction', () => {

@@ -6,10 +6,13 @@ import { csvBlocks } from '../../../data/readers/csv-blocks.ts'
 import { type CsvRowOptions, csvRows } from '../../../data/readers/csv-rows.ts'
 import { findReader, readFile } from '../../../data/readers/read-file.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
-import { isSparse } from '../../../data/sparse.ts'
+import { warnOfUnused } from '../../../data/readers/unused-options.ts'
+import type { XlsxOptions } from '../../../data/readers/xlsx.ts'
+import { isSparse, widthOf } from '../../../data/sparse.ts'
 import { ShapeError } from '../../../base/errors.ts'
 import { commandFault } from './command-fault.ts'
 import type { KeptRow } from './kept-columns.ts'
+import { layoutFlags } from './reading-flags.ts'
 import { readForModel } from './read-libsvm.ts'
 
 /** One block of input rows for the model. */
@@ -25,7 +28,7 @@ export interface Rows<Values = ArrayLike<number> | Dataset> {
 export type AnyRows = Rows | Rows<readonly string[]>
 
 /** How files are read. */
-export interface RowOptions extends CsvRowOptions {
+export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
   /** The model's input is value·scale + shift (default: set by the format; image bytes are divided by 255). */
   readonly scale?: number
   readonly shift?: number
@@ -50,6 +53,15 @@ export async function isSeparatedText(path: string): Promise<boolean> {
   if (partFiles(path)) return 'delimiter' in (await findReader(path)).options
   // If the format cannot be detected, the CSV reader reports what is wrong with the file.
   return textFile.test(path) && (await findReader(path).catch(() => undefined))?.id !== 'libsvm'
+}
+
+/** Leaves out the layout flags that the format of a file does not have, with a warning. Another file of the command may need them. */
+export async function optionsFor(path: string, options: RowOptions): Promise<RowOptions> {
+  if (!layoutFlags.some((name) => name in options)) return options
+  const reader = await findReader(path)
+  const unused = layoutFlags.filter((name) => !(name in reader.options))
+  warnOfUnused(basename(path), options, unused, `the format is ${reader.id}`)
+  return Object.fromEntries(Object.entries(options).filter(([name]) => !unused.includes(name)))
 }
 
 /**
@@ -87,13 +99,23 @@ export async function* rowBlocks(
     for (const values of blocks(dataset, { rows: blockRows })) yield { count: values.rows, values }
     return
   }
-  const dataset = await readFile(path, 'dtype' in reader.options ? { dtype } : undefined, context)
+  const known = Object.fromEntries(Object.entries({ ...options, dtype }).filter(([name]) => name in reader.options))
+  const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
+  const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : known, context)
   requireWidth(path, dataset.features, input)
   const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined
   for (const block of blocks(dataset, { rows: blockRows })) {
     const { rows: count, features, normalize } = block
     yield { count, values: staysSparse ? block : scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift) }
   }
+}
+
+/** Without `--target`, the last column is the target only if the table has a column too many. A kept column may be a feature. */
+async function withTarget(path: string, options: RowOptions, width: number): Promise<RowOptions> {
+  const all = { target: 'none', ...options }
+  const found = widthOf(await readFile(path, { ...all, rows: 1 }))
+  if (found < width && options.ignore?.length) return withTarget(path, { ...options, ignore: [] }, width)
+  return found === width + 1 ? options : all
 }
 
 /** Reads separated text with missing values, or with numbers that float32 would round. */

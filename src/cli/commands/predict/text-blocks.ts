@@ -13,7 +13,7 @@ import { isTextFile, linesOf } from '../../files/text-file.ts'
 import { rowOptions } from './file-rows.ts'
 import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
 import type { ReadingFlags } from './reading-flags.ts'
-import { isSeparatedText, type RowOptions, type Rows } from './row-blocks.ts'
+import { isSeparatedText, optionsFor, type RowOptions, type Rows } from './row-blocks.ts'
 
 /** How the texts of a file are found and grouped. */
 export interface TextReading extends ReadingFlags {
@@ -37,6 +37,7 @@ interface TextRow {
  */
 export async function* textBlocks(path: string, reading: TextReading, context: ReadContext): AsyncGenerator<Rows<readonly string[]>> {
   const { onProgress, ...silent } = context
+  await optionsFor(path, rowOptions(reading))
   const rowsOf = await openTexts(path, reading)
   let [done, total] = [0, 0]
   for await (const _ of rowsOf(silent)) total++
@@ -63,7 +64,7 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
     const fix = 'leave out --text and --keep, or read it as a table with --delimiter'
     throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
   }
-  const { names, options } = await openTable(path, partFiles(path)?.[0] ?? path, reading)
+  const { names, options } = await openTable(path, reading)
   const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
   const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
   const name = text === undefined ? usualColumn(path, names, reading.trainedOn) : nameOf('--text', text)
@@ -89,15 +90,15 @@ async function* rowsOfLines(path: string, context: ReadContext): AsyncGenerator<
 }
 
 /** The names of the columns, and the options with which every pass finds the same ones. */
-async function openTable(path: string, first: string, reading: TextReading): Promise<{ names: readonly string[]; options: RowOptions }> {
+export async function openTable(path: string, reading: TextReading): Promise<{ names: readonly string[]; options: RowOptions }> {
   if (!(await isSeparatedText(path))) {
     const { id, options } = await findReader(path)
-    if ('ignore' in options) return { names: await columnNames(path, {}), options: {} }
+    if ('ignore' in options) return { names: await columnNames(path, rowOptions(reading)), options: rowOptions(reading) }
     throw new DataError(faultText(`predict: ${basename(path)} has no texts`, 'a table or a .txt file', id, 'this model reads texts'))
   }
-  const head = await readHead(first, 2 ** 16)
+  const head = await readHead(partFiles(path)?.[0] ?? path, 2 ** 16)
   const start = new TextDecoder(markedEncoding(head) ?? 'utf-8').decode(head)
-  const [line = ''] = start.split(/[\r\n]/)
+  const line = start.split(/\r\n?|\n/)[(reading.headerRow ?? 1) - 1] ?? ''
   // Under a header with one name, commas and spaces belong to the texts. Detection could take them for delimiters.
   const isSingle = !/[,;\t|]/.test(line.replaceAll(/"[^"]*"/g, '')) && reading.delimiter === undefined
   const isNamed = isSingle || (reading.text !== undefined && !/^(-?\d+|first|last)$/.test(reading.text))

@@ -20,7 +20,7 @@ export function openTextModel(whole: TrainedModel, asked: Asked): Predicting {
   const { name } = whole.model
   const isGenerator = generates(whole)
   const got = isGenerator ? 'one that generates text' : 'one that classifies or embeds texts'
-  refuseFlags(asked, ['scale', 'shift', 'decimal', 'missingValues', 'indexBase'], name, 'a model that reads numbers', got)
+  refuseFlags(asked, ['scale', 'shift', 'decimal', 'missingValues', 'indexBase', 'dates'], name, 'a model that reads numbers', got)
   refuseFlags(asked, ['target'], name, 'a model that reads all other columns', 'one that reads only the column of --text')
   if (isGenerator) refuseFlags(asked, ['top', 'values'], name, 'a classifier', got)
   else refuseFlags(asked, generationFlags, name, 'a model that generates text', got)

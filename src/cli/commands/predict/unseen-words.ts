@@ -2,14 +2,17 @@ import { excerpt } from '../../../data/files/file-fault.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { applySteps } from '../../../data/preprocessing/apply-steps.ts'
 import type { Fitted } from '../../../data/preprocessing/fitted.ts'
-import { isRowRule } from '../../../data/preprocessing/rule.ts'
 import { type ColumnInfo, matchColumns, tableOf } from '../../../data/preprocessing/table.ts'
 import { formatCount } from '../../../base/text/format.ts'
 
 /** The number of new categories that the note names per column. */
 const namedWords = 3
 
-/** Finds categories and missing values that did not occur in training, because the model cannot use them. */
+/** Whether a step encodes a new category by its spelling, or like the rare ones. */
+const guessesNew = ({ rule, options }: Fitted['parts'][number]['steps'][number]): boolean =>
+  rule.takesTexts ?? (options as { handleUnknown?: string }).handleUnknown === 'infrequent_if_exist'
+
+/** Finds categories and missing values that did not occur in training. */
 export class UnseenWords {
   readonly #fitted: Fitted
   readonly #used: ReadonlySet<number>
@@ -38,13 +41,13 @@ export class UnseenWords {
     }
     for (const { columns, steps } of this.#fitted.parts) {
       // Free text is split into words, so a new text is not a new category.
-      if (steps.some(({ rule }) => !isRowRule(rule) && rule.takesTexts)) continue
+      if (steps.some(({ rule }) => rule.takesTexts)) continue
       const last = steps.at(-1)
       if (!last?.rule.places && !columns.some((at) => this.#fitted.columns[at]!.words)) continue
       const read = columns.map((at) => ({ ...table.columns[at]!, values: table.read(at, 0, rows.rows) }))
       if (last?.rule.places) {
         for (const [at, column] of applySteps(read, steps.slice(0, -1)).entries()) {
-          const { places } = last.rule.places(column, last.facts![at], last.options)
+          const { places } = last.rule.places(column, last.facts![at], { ...(last.options as object), handleUnknown: 'ignore' })
           for (let row = places.indexOf(-1); row >= 0; row = places.indexOf(-1, row + 1)) note(column, column.values[row]!, row)
         }
         continue
@@ -69,6 +72,10 @@ export class UnseenWords {
     })
     const columns = [...categories, ...Array.from(this.#gaps, (name) => `${name} is empty`)]
     const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
-    return `${rows} have values that did not occur in training, and are predicted as if no known category applied: ${columns.join('; ')}`
+    const isEncoded = this.#fitted.parts.some(
+      ({ columns, steps }) => steps.some(guessesNew) && columns.some((at) => this.#words.has(this.#fitted.columns[at]!.name)),
+    )
+    const how = isEncoded ? 'like similar, rare or unknown categories' : 'as if no known category applied'
+    return `${rows} have values that did not occur in training, and are predicted ${how}: ${columns.join('; ')}`
   }
 }

@@ -1,0 +1,50 @@
+import { DataError } from '../../../base/errors.ts'
+import { isTextFile } from '../../files/text-file.ts'
+import { type CellBlock, cellBlocks } from '../../tables/cell-blocks.ts'
+import type { Column, Row } from '../../tables/columns.ts'
+import { copiedTable } from '../../tables/copied-table.ts'
+import type { Predicting } from './answering.ts'
+import { rowOptions } from './file-rows.ts'
+import { openTable, type TextReading, textBlocks } from './text-blocks.ts'
+
+/** The input columns that go in front of the predictions. */
+export interface InputColumns extends AsyncDisposable {
+  readonly columns: readonly Column[]
+  /** The next rows of all files. With 0, it checks that no row is left. */
+  take(count: number): Promise<Row[]>
+}
+
+/** Opens all columns of the files, or those of `--keep`. They are read separately from the features, so their values stay unchanged. */
+export async function openInputColumns(
+  files: readonly string[],
+  { table }: Predicting,
+  flags: Omit<TextReading, 'trainedOn' | 'blockRows' | 'note'> & { readonly keepAll?: boolean },
+  how: { readonly isTyped: boolean; readonly signal: AbortSignal },
+): Promise<InputColumns> {
+  const reading = { ...flags, trainedOn: undefined, blockRows: 4096, note: () => undefined }
+  async function* read(file: string): AsyncGenerator<CellBlock> {
+    if (!table.text || !isTextFile(file) || flags.delimiter !== undefined)
+      return yield* cellBlocks(file, table.text ? (await openTable(file, reading)).options : rowOptions(flags))
+    for await (const { values } of textBlocks(file, reading, {}))
+      yield { names: ['text'], rows: values.map((text) => [text]), typeAt: () => ({ type: 'text' }) }
+  }
+  const copied = await copiedTable(files, read, { ...how, keep: flags.keepAll ? undefined : flags.keep })
+  const blocks = (async function* () {
+    for (const file of files) yield* read(file)
+  })()
+  let waiting: Row[] = []
+  return {
+    columns: copied.columns,
+    async take(count) {
+      while (waiting.length <= count) {
+        const next = await blocks.next()
+        if (next.done) break
+        waiting = waiting.concat(copied.rowsOf(next.value))
+      }
+      if (count === 0 ? waiting.length > 0 : waiting.length < count)
+        throw new DataError('predict: the kept rows do not match the predictions — expected files that do not change while they are read')
+      return waiting.splice(0, count)
+    },
+    [Symbol.asyncDispose]: async () => void (await blocks.return()),
+  }
+}
