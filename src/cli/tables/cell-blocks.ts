@@ -90,13 +90,19 @@ async function* jsonCells(path: string): AsyncGenerator<CellBlock> {
 }
 
 async function* arrayCells(path: string, format: string): AsyncGenerator<CellBlock> {
-  const data = format === 'numpy' ? await readFile(path, { target: 'none', dtype: 'float64' }) : undefined
+  const data = format === 'numpy' ? await readFile(path, { target: 'none', rows: 1 }) : undefined
   if (!data || isSparse(data.features))
     throw new ConfigError(`predict: ${path} has no columns to keep — expected a table (leave out --keep and --keep-all)`)
   const names = data.featureNames ?? Array.from({ length: widthOf(data) }, (_, at) => `column${at}`)
-  const cellOf = (value: number, at: number) => (Number.isNaN(value) ? null : (data.categories?.[at]?.[value] ?? value))
-  for (const { rows: length, features } of blocks(data, { rows: 1024 })) {
+  // The fields of a structured array are read as texts, so that long integers keep their digits.
+  const all = await readFile(path, {
+    target: 'none',
+    dtype: 'float64',
+    ...(data.featureNames && { categorical: names, missingValues: [] }),
+  })
+  const cellOf = (value: number, at: number): string => all.categories?.[at]?.[value] ?? String(value)
+  for (const { rows: length, features } of blocks(all, { rows: 1024 })) {
     const rows = Array.from({ length }, (_, row) => names.map((_, at) => cellOf(features.values[row * names.length + at]!, at)))
-    yield { names, rows, typeAt: detecting(rows, typeOfValue) }
+    yield { names, rows, point: '.', typeAt: detecting(rows, (field) => typeOfField(field, '.')) }
   }
 }

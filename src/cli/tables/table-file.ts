@@ -1,4 +1,3 @@
-import { gzipSync } from 'node:zlib'
 import { shownText } from '../../base/text/fault-text.ts'
 import { openAnswerFile } from '../commands/predict/answer-file.ts'
 import type { Output } from '../terminal/output.ts'
@@ -28,8 +27,13 @@ export async function openTableFile(path: string, output: Output, { exact }: { r
     const columns = distinctColumns(given)
     return format === 'parquet' ? (await import('./parquet-encoder.ts')).parquetEncoder(columns) : jsonEncoder(columns, format === 'json')
   }
-  // A gzip file may consist of several members, so each piece is compressed alone.
-  const put = (piece: string | Uint8Array): Promise<void> => file.write(/\.gz$/i.test(path) ? gzipSync(piece) : piece)
+  // All pieces share one gzip member, because some programs read only the first member of a file.
+  const packed: Uint8Array[] = []
+  const gzip = /\.gz$/i.test(path) ? new (await import('fflate')).Gzip({ mtime: 0 }, (piece) => packed.push(piece)) : undefined
+  const put = (piece: string | Uint8Array, isLast = false): Promise<void> => {
+    gzip?.push(Buffer.from(piece), isLast)
+    return file.write(gzip ? Buffer.concat(packed.splice(0)) : piece)
+  }
   let encoder: Encoder | undefined
   return {
     path,
@@ -39,7 +43,7 @@ export async function openTableFile(path: string, output: Output, { exact }: { r
       await put(encoder.add(rows))
     },
     async finish() {
-      await put(encoder?.end((text) => output.note(text)) ?? '')
+      await put(encoder?.end((text) => output.note(text)) ?? '', true)
       await file.finish()
     },
     [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),

@@ -203,7 +203,7 @@ function cellText(attributes: string, content: string, texts: readonly string[],
   if (!shown) return value
   if (shown === 'percent') return percentText(Number(value))
   // Excel wrongly treats 1900 as a leap year.
-  const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) < 60 ? 25_568 : 25_569]
+  const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) >= 0 && Number(value) < 60 ? 25_568 : 25_569]
   const isTime = shown === 'time'
   return textOfDays(Math.round((serial - (isTime ? 0 : first)) * 86_400_000) / 86_400_000, isTime)
 }

@@ -43,9 +43,9 @@ describe('the file of predict --output', () => {
     expect(await readFile(model)).toEqual(before)
   })
 
-  it('is CSV, and a note says so if its name promises another format', async () => {
-    const other = join(home, 'answers.parquet')
-    expect((await tutti('predict', model, rows, '-o', other)).stderr).toContain('answers.parquet will be a plain CSV file')
+  it('is CSV, and a note says so if its name promises a format that tutti does not write', async () => {
+    const other = join(home, 'answers.feather')
+    expect((await tutti('predict', model, rows, '-o', other)).stderr).toContain('answers.feather will be a plain CSV file')
     expect(await readFile(other, 'utf8')).toBe('value\n1\n2\n')
     expect((await tutti('predict', model, rows, '-o', target)).stderr).toBe('')
   })

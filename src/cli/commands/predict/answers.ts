@@ -47,8 +47,13 @@ export function classNumber(name: string, classes: NonNullable<Answers['classes'
 /** A prediction as a row of a table. `probabilityOf` keeps all digits, because rounding would tie the best rows. */
 export function answerCells(answer: Answer, kept: Row = Object.values(answer.kept ?? {})): Row {
   if (!('classes' in answer)) return kept.concat('values' in answer ? answer.values : answer.text)
-  const best = answer.classes.flatMap(({ class: k, probability: p }) => (p === undefined ? [k] : [k, Number(p.toPrecision(6))]))
-  return kept.concat(best, answer.probabilityOf ?? [])
+  const cells = [...kept]
+  for (const { class: name, probability } of answer.classes) {
+    cells.push(name)
+    if (probability !== undefined) cells.push(Number(probability.toPrecision(6)))
+  }
+  if (answer.probabilityOf !== undefined) cells.push(answer.probabilityOf)
+  return cells
 }
 
 /** The columns of {@link answerCells}. If one of `inputs` has the name of a prediction, the prediction gets `predicted_` in front. */

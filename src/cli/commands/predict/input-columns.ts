@@ -33,17 +33,20 @@ export async function openInputColumns(
     for (const file of files) yield* read(file)
   })()
   let waiting: Row[] = []
+  let start = 0
   return {
     columns: copied.columns,
     async take(count) {
-      while (waiting.length <= count) {
+      while (waiting.length - start <= count) {
         const next = await blocks.next()
         if (next.done) break
-        waiting = waiting.concat(copied.rowsOf(next.value))
+        waiting = waiting.slice(start).concat(copied.rowsOf(next.value))
+        start = 0
       }
-      if (count === 0 ? waiting.length > 0 : waiting.length < count)
+      start += count
+      if (count === 0 ? waiting.length > start : waiting.length < start)
         throw new DataError('predict: the kept rows do not match the predictions — expected files that do not change while they are read')
-      return waiting.splice(0, count)
+      return waiting.slice(start - count, start)
     },
     [Symbol.asyncDispose]: async () => void (await blocks.return()),
   }

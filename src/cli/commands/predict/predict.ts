@@ -4,6 +4,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
+import { addForecastFlags, predictsForecast } from '../forecast/flags.ts'
 import type { Asked } from './answering.ts'
 import { addReadingFlags, type ReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
@@ -31,7 +32,10 @@ export const addPredict: AddCommand = (program, context) => {
       '<model>',
       'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, a .safetensors file of tutti fit or tutti stream, or a pretrained model: hf:NAME or its folder',
     )
-    .argument('[files...]', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
+    .argument(
+      '[files...]',
+      "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'; for a forecast, optional newer rows",
+    )
     .option('-o, --output <file>', `write the predictions to a table: ${tableEndings}`)
     .option(
       '--keep <column>',
@@ -54,7 +58,7 @@ export const addPredict: AddCommand = (program, context) => {
       'side of the images of a pretrained model; smaller is faster (default: set by the model)',
       argument(parseCount),
     )
-  addReadingFlags(addTextFlags(command))
+  addReadingFlags(addForecastFlags(addTextFlags(command)))
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
@@ -66,6 +70,7 @@ export const addPredict: AddCommand = (program, context) => {
         '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',
     )
     .action(async (from: string, files: string[], options: PredictOptions) => {
+      if (await predictsForecast(from, files, command, context)) return
       if (files.length === 0 && !options.input) command.error("missing required argument 'files'", { code: 'commander.missingArgument' })
       if (options.input && (files.length > 0 || (options.keep ?? options.text) !== undefined))
         throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')

@@ -29,8 +29,8 @@ export class RowWarnings {
     this.#unseen?.add(rows)
     this.#drift?.add(rows)
     for (const { kind, text } of rows.assumed ?? []) if (kind === 'rows') this.#skipped.add(text)
-    // `1.200` may be 1.2 or 1200.
-    const point = rows.assumed?.find(({ kind }) => kind === 'numbers')
+    // `1.200` may be 1.2 or 1200. Leading zeros need no note, because categories and kept columns retain them.
+    const point = rows.assumed?.find(({ kind, text }) => kind === 'numbers' && !text.includes('leading zeros'))
     if (point && file !== undefined) this.#output.note(`${basename(file)}: ${withTableFlags(point.text)}`)
   }
 
