@@ -58,6 +58,11 @@ describe('tutti predict with a model that reads texts', () => {
     ).toBeLessThan(1e-4)
   })
 
+  it('keeps all columns of lines and of tables', async () => {
+    expect((await predictions(bert, lines, '--keep-all')).map(({ kept }) => kept)).toEqual(texts.map((text) => ({ text })))
+    expect((await predictions(bert, table, '--text', 'review', '--keep-all'))[1]!.kept).toEqual({ id: '001', review: texts[1], n: '1' })
+  })
+
   it.each([
     ['lines', [lines]],
     ['packed lines', [file('packed.txt.gz', gzipSync(texts.join('\n')))]],

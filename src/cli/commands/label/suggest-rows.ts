@@ -70,7 +70,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
     signal: stop.signal,
     onEvent: () => stop.listen(),
   })
-  const how = { ...settings, isTyped: file?.isTyped === true, signal: stop.signal }
+  const how = { ...settings, isWritten: file !== undefined, isTyped: file?.isTyped === true, signal: stop.signal }
   const original = await fileRows(flags.data, data, new Set(found.map(({ row }) => row)), how)
   const rows = found.map(({ row, ...rest }): Suggestion => ({ ...original?.rows.get(row)?.place, row: row + 1, ...rest }))
   const labelled = rowsThatAre('labelled', classNumbers(data)).length
@@ -120,10 +120,10 @@ async function fileRows(
   path: string,
   data: Dataset,
   wanted: ReadonlySet<number>,
-  how: RunSettings & { isTyped: boolean; signal: AbortSignal },
+  how: RunSettings & { isWritten: boolean; isTyped: boolean; signal: AbortSignal },
 ): Promise<FileRows | undefined> {
   const { id, options } = await findReader(path)
-  if (!('dates' in options) || id === 'numpy') return undefined
+  if (!((how.isWritten ? 'dates' : 'headerRow') in options) || id === 'numpy') return undefined
   const layout = present({ sheet: how.sheet, headerRow: how.headerRow, encoding: how.encoding, decimal: data.decimal })
   const read = () => cellBlocks(path, { ...layout, header: data.featureNames !== undefined, keepsEmpty: false })
   const copied = await copiedTable([path], read, how)
@@ -131,9 +131,11 @@ async function fileRows(
   const rows = new Map<number, { place: object; cells: Row }>()
   let first = 0
   for await (const block of read()) {
-    for (const [at, cells] of copied.rowsOf(block).entries()) {
+    for (const [at, fields] of block.rows.entries()) {
+      if (!wanted.has(first + at)) continue
+      const cells = copied.rowsOf({ ...block, rows: [fields] })[0]!
       const line = block.lines?.[at]
-      if (wanted.has(first + at)) rows.set(first + at, { cells, place: hasLines ? { line } : id === 'xlsx' ? { sheetRow: line } : {} })
+      rows.set(first + at, { cells, place: hasLines ? { line } : id === 'xlsx' ? { sheetRow: line } : {} })
     }
     first += block.rows.length
   }

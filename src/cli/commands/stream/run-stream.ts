@@ -10,7 +10,6 @@ import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
 import { requireFreeRunFolder } from '../../files/record-folder.ts'
 import { type ReadingSettings, spreadOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
-import { tableFormat, unwrittenEnding } from '../../tables/table-format.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { shownLines, type TextSink } from '../../terminal/output.ts'
@@ -48,7 +47,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
   const out = flags.out ?? flags.resume ?? defaultRunFolder(`stream-${name}`, new Date())
   if (flags.force !== true && out !== flags.resume) requireFreeRunFolder(out)
   const file = flags.output ?? (saved?.output as string | undefined)
-  if (file && !/\.(csv|jsonl|ndjson)$/i.test(file) && (tableFormat(file) || unwrittenEnding.test(file) || file.endsWith('.gz')))
+  if (file && /\.(json|tsv|tab|pq|xls)$/i.test(file))
     output.note(`${file} will be a plain CSV file, because a stream appends its rows (end the name with .csv or .jsonl)`)
 
   using stop = interrupts().listen('the model')
