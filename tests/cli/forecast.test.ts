@@ -80,6 +80,7 @@ describe('the commands', slow, () => {
     [[...fit, '--out', at('run')], '--force'],
     [['predict', at('run'), '--horizon', '8'], 'at most 7'],
     [['predict', at('run'), '--top', '2'], '--top does not apply'],
+    [['predict', at('run'), file('future.csv', [`${dayOf(200)},007,,3`])], 'future times need no file'],
     [['evaluate', at('run'), sales], `after ${dayOf(199)}`],
     [['explain', at('run'), sales], 'contains a forecaster'],
   ])('refuse case %#', async (args, text) => {

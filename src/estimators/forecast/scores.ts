@@ -38,7 +38,7 @@ export function errorsOf(windows: readonly Window[], paths: readonly number[][],
   return { mase: Number.isNaN(mase) ? mae : mase, mae, rmse }
 }
 
-export const whyNotFirst = 'The lead of the first model may be luck, so a more reliable one is chosen.'
+export const whyNotFirst = 'The first model is not chosen if its lead may be luck, or if you named other estimators.'
 
 const headlines = { better: 'Better than', similar: 'About as good as', worse: 'Worse than' }
 

@@ -32,7 +32,12 @@ async function readHistory(model: Forecaster, file: string, flags: ReadingFlags,
   }
   const given = present({ decimal, missingValues: missingValues && [[...missingValues]] })
   model.onNote = (text) => output.note(shownText(text))
-  return { ...(await readUserFile(file, { target, task: 'values', ...asInTraining, ...given }, output)), targetName: model.setup.target }
+  const rows = await readUserFile(file, { target, task: 'values', ...asInTraining, ...given }, output).catch((error: unknown) => {
+    if (error instanceof Error && /unknown column|no rows/.test(error.message))
+      error.message += shownText(`; the file must have known values of ${target}, because future times need no file`)
+    throw error
+  })
+  return { ...rows, targetName: model.setup.target }
 }
 
 /** Continues the series, after the newer rows of a file if there is one. */
