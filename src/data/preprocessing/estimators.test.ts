@@ -243,7 +243,7 @@ test('transform parses numbers in the format of the training file, also after sa
     expect(read('1.200', '41,2%')).toEqual(read(1200, 41.2))
     expect(read('1200.5', '8.5')).toEqual(read(1200.5, 8.5))
   }
-  expect(() => scaler.transform([{ umsatz: 1, Quote: 2 }])).toThrow(
-    'lacks column Umsatz — expected Umsatz, Quote, got umsatz, Quote (rename umsatz to Umsatz)',
+  expect(() => scaler.transform([{ Umsaz: 1, Quote: 2 }])).toThrow(
+    'lacks column Umsatz — expected Umsatz, Quote, got Umsaz, Quote (rename Umsaz to Umsatz)',
   )
 })

@@ -266,8 +266,9 @@ describe('dates and times in a different format than in training', () => {
     const file = join(folder, `dates-${known}.csv.onnx`)
     expect((await tutti('predict', file, put('sure.csv', 'at\n15.05.2009\n05/16/2009\n'))).stdout).toBe('14379\n14380\n')
     expect([...(await model.predict([{ at: '15.05.2009' }])).values]).toEqual([14_379])
-    expect((await tutti('predict', file, put('unsure.csv', 'at\n15.05.2009\n03.04.2009\n'))).stderr).toMatch(
-      /line 3: column 0 \(at\) cannot be read — expected a date such as 2024-12-31, got '03\.04\.2009' \(fix the line\)\n$/,
+    expect((await tutti('predict', file, put('told.csv', 'at\n15.05.2009\n03.04.2009\n'))).stdout).toBe('14379\n14337\n')
+    expect((await tutti('predict', file, put('unsure.csv', 'at\n2009-05-15\n03.04.2009\n'))).stderr).toMatch(
+      /line 3: column 0 \(at\) cannot be read — expected a date such as 2024-12-31, got '03\.04\.2009' \(.*--dates.*\)\n$/,
     )
   })
 
