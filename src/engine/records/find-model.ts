@@ -48,7 +48,8 @@ export function findModelFile(who: string, from: string, names: readonly string[
 /** Says why a folder has no model, and what to do. */
 function adviceFor(dir: string): string {
   const has = (file: string): boolean => existsSync(join(dir, file))
-  if (has('model.safetensors')) return 'it holds an estimator: tutti fit --save model.onnx writes one as ONNX, except with --embed'
+  if (has('model.safetensors'))
+    return 'it holds an estimator: tutti fit --save model.onnx writes one as ONNX, except with --embed or --horizon'
   if (has('best.onnx')) return `the run has failed, but its best model is there: use ${join(dir, 'best.onnx')}`
   if (has('results.json')) return 'it holds a comparison, which keeps no models; train the best system with tutti run'
   if (has('fit.json')) return `resume an unfinished fit with tutti fit --resume ${dir}`

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { warn } from '../../../data/metrics/warn.ts'
 import { blocks } from '../../../data/rows/blocks.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { partFiles } from '../../../data/files/part-files.ts'
@@ -115,7 +116,18 @@ async function withTarget(path: string, options: RowOptions, width: number): Pro
   const all = { target: 'none', ...options }
   const found = widthOf(await readFile(path, { ...all, rows: 1 }))
   if (found < width && options.ignore?.length) return withTarget(path, { ...options, ignore: [] }, width)
+  if (found === width && options.target === undefined && options.ignore?.length && (await keepsFeature(path, options, width))) {
+    warn(`${basename(path)}: the kept column counts as a feature, and the last column as the target (if it is an id, add --target none)`)
+    return { ...options, ignore: [] }
+  }
   return found === width + 1 ? options : all
+}
+
+/** Whether the columns before the last one fit the model, and include the kept one. Released versions read every such file in this way. */
+async function keepsFeature(path: string, { ignore = [], ...options }: RowOptions, width: number): Promise<boolean> {
+  const first = await readFile(path, { ...options, target: 'none', rows: 1 })
+  const keepsLast = ignore.some((column) => column === width || column === first.featureNames?.[width])
+  return widthOf(first) === width + 1 && !keepsLast && !first.categories?.slice(0, width).some(Boolean)
 }
 
 /** Reads separated text with missing values, or with numbers that float32 would round. */
