@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
 /** A file below a folder of `TUTTI_DATA`, and where to get it. */
-interface Source {
+export interface Source {
   readonly file: string
   readonly origin: string
 }
@@ -21,9 +21,9 @@ const inFolder =
   (folder: string, owner: string) =>
   (path: string): Source => ({ file: `${folder}/${path}`, origin: `${path} of ${owner}` })
 const pycaret = inFolder('pycaret-datasets', 'the GitHub repository pycaret/datasets')
-const dat8 = inFolder('DAT8', 'the GitHub repository justmarkham/DAT8')
-const fiveThirtyEight = inFolder('fivethirtyeight-data', 'the GitHub repository fivethirtyeight/data')
-const vega = inFolder('vega-datasets', 'the npm package vega-datasets')
+export const dat8 = inFolder('DAT8', 'the GitHub repository justmarkham/DAT8')
+export const fiveThirtyEight = inFolder('fivethirtyeight-data', 'the GitHub repository fivethirtyeight/data')
+export const vega = inFolder('vega-datasets', 'the npm package vega-datasets')
 const gzipped = (name: string, path: string, repository: string): Source => ({
   file: `real-tables/${name}.csv.gz`,
   origin: `the table in ${path} of the GitHub repository ${repository}, compressed with gzip`,
