@@ -1,6 +1,15 @@
-// The blocks of docs/measured.md about streams, agents and files.
-import { bothSides, comparison, number, range, sourceOf, table } from './format.mjs'
+// The blocks of docs/measured.md about time series, streams, agents and files.
+import { bothSides, comparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
 import { fromNote, only, results, select } from './results.mjs'
+
+export function forecast() {
+  const lines = select(results.forecast, /seasonal naive$/).map((naive) => {
+    const [ets, covered] = ['MAE', '% covered'].map((unit) => only(results.forecast, new RegExp(`^${naive.case}; ${unit}; AutoETS`)))
+    return [naive.case, number(naive.ours), ratio(naive), ratio(ets), `${percent(covered.ours / 100)} / ${percent(covered.peer / 100)}`]
+  })
+  const head = ['Series', 'MAE', 'Against seasonal naive', 'Against AutoETS', 'Inside the 80 % interval, tutti / AutoETS']
+  return [sourceOf(results.forecast).caption, table(head, lines)]
+}
 
 export function streams() {
   const rows = select(results.streams, /; rows a/).map((row) => ({ ...row, unit: 'rows/s', peerName: 'river' }))
