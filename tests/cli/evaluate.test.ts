@@ -43,11 +43,16 @@ describe('a classifier', () => {
     expect(readFileSync(at('tree/report.html'), 'utf8')).toMatch(/clearly better.*What drives big.*Scores.*Dropped.*Not tried.*Options/s)
   })
 
+  it.each(['report.html', 'importance.svg'])('has no bar for a dropped column in %s', (name) => {
+    expect(readFileSync(at(`tree/${name}`), 'utf8').match(/>(id|size)<\/text>/g)).toEqual(['>size</text>'])
+  })
+
   it('is scored with other spellings, new classes, missing targets and weights', async () => {
     const later = file('later.csv', 'big,w,size', 'TRUE,1,15', '0,2,3', 'false,3,19', 'maybe,4,1', ',,5', 'NA,1,5')
     const warnings = [{ code: 'new-class' }, { code: 'few-rows' }]
     expect(await evaluate(at('tree'), later)).toMatchObject({ rows: 4, skippedRows: 2, accuracy: 0.5, warnings })
     expect(await evaluate(at('tree'), later, '--weight', 'w')).toMatchObject({ accuracy: near(0.3) })
+    expect((await tutti('evaluate', at('tree'), later, '--weight', 'w', '--out', at('scores'))).stdout).toContain('sums of weights')
   })
 
   it('keeps the report of its fit, and warns of the training file', async () => {
@@ -67,6 +72,11 @@ describe('a classifier', () => {
   ])('refuses %j', async (text, message) => {
     expect((await tutti('evaluate', at('tree'), file('bad.csv', text), '--weight', 'w')).stderr).toContain(message)
   })
+})
+
+it('does not describe unique names by two of them', slow, async () => {
+  const table = file('names.csv', 'name,y', ...rows((size, row) => `${size > 9 ? 'Lady' : 'Sir'} Ann Lee${row},${size > 9}`))
+  expect((await fitTo('names', 'decision-tree', table))['drivers']).toEqual([{ column: 'name' }])
 })
 
 it('scores a regressor on files of several forms', slow, async () => {

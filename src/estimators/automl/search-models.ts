@@ -51,7 +51,7 @@ import { availableCores, machineMemory } from '../../base/memory/machine.ts'
 export interface SearchOptions {
   /** The time for the search and the final fits, in minutes (default: 1, or no limit if `trials` is given). */
   readonly minutes?: number | undefined
-  /** The maximum number of combinations of an estimator and options (default: 100, or no limit if `minutes` is given). */
+  /** The number of models to try, but at least the default of each estimator (default: 100, or no limit if `minutes` is given). */
   readonly trials?: number | undefined
   /** The ids of the estimators to compare (default: boosting, forests, a network, a kernel machine, a linear model and neighbours). */
   readonly estimators?: readonly string[] | undefined

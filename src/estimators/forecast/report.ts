@@ -4,7 +4,7 @@ import { capital, formatNumber, formatShare } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
 import { htmlPage } from '../../base/text/page.ts'
 import { stepText, textAt } from '../../data/series/timeline.ts'
-import { plot, rangeOf } from '../charts/plot.ts'
+import { type Axis, plot, rangeOf } from '../charts/plot.ts'
 import { stackCharts } from '../charts/stack-charts.ts'
 import { shortened } from '../charts/svg.ts'
 import { facts, figure, figures, table, verdictBox, withFlags } from '../trust/report/parts.ts'
@@ -26,8 +26,24 @@ export interface Continued {
 
 const mostCharts = 12
 
+/** The ticks count back from the last forecast. A date with a time is too wide for them, so only the label has it in full. */
+function timeAxis(first: number, last: number, { timeline, time }: Setup): Axis {
+  const kept = timeline.step < 60 ? '$2$3' : '$1 $2'
+  const labelAt = (value: number): string => textAt(timeline, value).replace(/^\d+-(.+)T(\d\d:\d\d)(.*)/, kept)
+  const end = textAt(timeline, last)
+  const gap = Math.ceil((last - first) / (labelAt(last).length > 11 ? 2 : 3))
+  const values = [3, 2, 1, 0].map((gaps) => last - gaps * gap).filter((value) => value >= first)
+  return {
+    label: labelAt(last) === end ? shortened(time) : `${shortened(time, 14)}, until ${end.replace('T', ' ')}`,
+    // The margin leaves room for the label of the last tick.
+    range: [first, last + 0.12 * (last - first)],
+    ticks: values.map((value) => ({ value, label: labelAt(value) })),
+  }
+}
+
 /** One chart for each of the largest series. */
-function chartsOf(all: readonly Continued[], { timeline, target, time, seasons }: Setup, level: number): string[] {
+function chartsOf(all: readonly Continued[], setup: Setup, level: number): string[] {
+  const { target, seasons } = setup
   const sized = all.map((each) => ({ ...each, size: meanOver(each.bands.length, (at) => Math.abs(each.bands[at].forecast)) }))
   const largest = sized.sort((a, b) => b.size - a.size).slice(0, mostCharts)
   return largest.map(({ series: { key, start, values }, origin, bands }) => {
@@ -35,10 +51,9 @@ function chartsOf(all: readonly Continued[], { timeline, target, time, seasons }
     const known = values.subarray(first - start, last - start + 1)
     const line = (part: keyof Band): number[] => [values[origin - start], ...bands.map((band) => band[part])]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
-    const ticks = [first, Math.round(first + 0.75 * (last - first))].map((value) => ({ value, label: textAt(timeline, value) }))
     return plot({
       title: shortened(key.join(', ') || target),
-      x: { label: shortened(time), range: [first, last], ticks },
+      x: timeAxis(first, last, setup),
       y: { label: shortened(target), range: rangeOf(known, ...band) },
       series: [
         { name: 'True values', x: known.map((_, at) => first + at), y: known },

@@ -1,7 +1,7 @@
 import { counted, formatNumber, formatShare } from '../../base/text/format.ts'
 import { textAt } from '../../data/series/timeline.ts'
 import { bandsOf, type Calibration, usualLevel } from './intervals.ts'
-import { seasonalNaive } from './members.ts'
+import { methods, seasonalNaive } from './members.ts'
 import { type Frame, meanOver, usualChange } from './past.ts'
 import type { Window } from './windows.ts'
 
@@ -42,7 +42,12 @@ export const whyNotFirst = 'The first model is not chosen if its lead may be luc
 
 const headlines = { better: 'Better than', similar: 'About as good as', worse: 'Worse than' }
 
-/** Compares forecasts with the seasonal naive ones, and checks their intervals. */
+function compared(own: number, other: number): { code: keyof typeof headlines; gain: number } {
+  const gain = 1 - own / other || 0
+  return { code: Math.abs(gain) < 0.03 ? 'similar' : gain > 0 ? 'better' : 'worse', gain }
+}
+
+/** Compares forecasts with the seasonal naive ones and with the last value, and checks their intervals. */
 export function judge(
   windows: readonly Window[],
   paths: readonly number[][],
@@ -56,18 +61,25 @@ export function judge(
   const first = windows.reduce((least, { origin }) => Math.min(least, origin + 1), Number.POSITIVE_INFINITY)
   const last = windows.reduce((most, { origin, truth }) => Math.max(most, origin + truth.length), first)
   const tested = { windows: windows.length, from: textAt(frame.timeline, first), to: textAt(frame.timeline, last) }
-  const gain = 1 - own[metric] / baselineScores[metric] || 0
-  const code = Math.abs(gain) < 0.03 ? 'similar' : gain > 0 ? 'better' : 'worse'
+  // For a series without a real season, such as a price, the last value is harder to beat.
+  const flat = windows.map((window) => methods['last value'](window, frame))
+  const flatScores = errorsOf(windows, flat, frame)
+  const isFlatBetter = flatScores[metric] < baselineScores[metric]
+  const seasonal = compared(own[metric], baselineScores[metric])
+  const { code, gain } = isFlatBetter ? compared(own[metric], flatScores[metric]) : seasonal
+  const but = code === seasonal.code ? '' : `, but ${headlines[code].toLowerCase()} repeating the last value`
+  const headline = `${headlines[seasonal.code]} the seasonal naive forecast${but}.`
   const repeated = frame.seasons.length > 0 ? `the last ${frame.seasons[0]} values` : 'the last value'
   const sentences = [
     `In ${counted(windows.length, 'window')} from ${tested.from} to ${tested.to}, the forecasts were off by ${formatNumber(own.mae)} on average.`,
     `Repeating ${repeated} was off by ${formatNumber(baselineScores.mae)}.`,
+    isFlatBetter && `Repeating the last value was off by ${formatNumber(flatScores.mae)}.`,
     code !== 'similar' &&
       Number.isFinite(gain) &&
-      `The model's ${metric.toUpperCase()} is ${formatShare(Math.abs(gain))} ${gain > 0 ? 'lower' : 'higher'}.`,
+      `The model's ${metric.toUpperCase()} is ${formatShare(Math.abs(gain))} ${gain > 0 ? 'lower' : 'higher'}${isFlatBetter ? ' than that of the last value' : ''}.`,
     `The ${formatShare(usualLevel)} intervals contained ${formatShare(coverage)} of the true values${coverage < usualLevel - 0.1 ? ', so they were too narrow' : ''}.`,
     last - first < 2 * frame.horizon && 'The test covers at most two horizons, so these scores are uncertain.',
   ]
-  const verdict = { code, headline: `${headlines[code]} the seasonal naive forecast.`, text: sentences.filter(Boolean).join(' ') } as const
+  const verdict = { code, headline, text: sentences.filter(Boolean).join(' ') } as const
   return { testScores: { ...own, coverage }, baselineScores, tested, verdict }
 }

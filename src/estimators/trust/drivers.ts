@@ -1,5 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
-import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
+import { columnKinds, presentIn } from '../../data/preprocessing/column-kinds.ts'
+import { namesInFile, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { calendarCurve } from '../explain/calendar-curve.ts'
 import { quantityText, rangeOf, shapeText, strongestCurve } from '../explain/effect-text.ts'
 import type { Explainable } from '../explain/model-outputs.ts'
@@ -37,11 +38,20 @@ export async function driversOf(
   return top.map(({ column }, at) => ({ column: namesInFile(rows)(column), effect: effectOf(curves[at]) }))
 }
 
+/** Whether a column has free text or nearly unique names. A few of its values then say nothing about the others. */
+function hasArbitraryValues(table: Table, at: number): boolean {
+  if (!table.columns[at].words) return false
+  const codes = presentIn(table, at)
+  return new Set(codes).size > codes.length / 2 || columnKinds(table)[at].kind === 'text'
+}
+
 async function curveOf(model: Explainable, rows: Dataset, column: string): Promise<Dependence | undefined> {
-  const { columns } = tableOf(rows)
+  const table = tableOf(rows)
+  const { columns } = table
   const at = columns.findIndex(({ name }) => name === column)
   // A header may have a name twice.
   if (at < 0 || (rows.featureNames?.lastIndexOf(column) ?? at) !== at) return undefined
+  if (hasArbitraryValues(table, at)) return undefined
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
   return columns[at].date
     ? await calendarCurve(model, evenSample(rows, 1000), at)

@@ -64,7 +64,10 @@ export function fewRowsWarnings(scores: Scores, fix = 'add rows, or hold out mor
   const [low, high] = interval
   if (rows >= fewRows.ifWide || (rows >= fewRows.always && !(high - low > widestInterval))) return []
   const { name, shown } = mainMetrics[scores.task]
-  const range = high > low ? `: the true ${name} is probably between ${shown(low)} and ${shown(high)} (95 % interval)` : ''
+  const range =
+    high > low && shown(high) !== shown(low)
+      ? `: the true ${name} is probably between ${shown(low)} and ${shown(high)} (95 % interval)`
+      : ''
   const message = `The score is based on only ${counted(rows, 'row')}${range}. For a more certain score, ${fix}.`
   return [{ code: 'few-rows', message }]
 }

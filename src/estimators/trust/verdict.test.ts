@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { word } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { meanAbsoluteError, r2Score } from '../../data/metrics/regression.ts'
-import { scoreGapWarnings } from './fit-warnings.ts'
+import { fewRowsWarnings, scoreGapWarnings } from './fit-warnings.ts'
 import { classTally, valueTally } from './tally.ts'
 import { verdictOf } from './verdict.ts'
 
@@ -43,6 +43,24 @@ it.each<[string, (right: number, row: number) => number]>([
   const [r2, error] = [r2Score, meanAbsoluteError].map((metric) => expect.closeTo(metric(truth, values, { sampleWeight }), 10) as number)
   expect(tally.scores()).toMatchObject({ r2, meanAbsoluteError: error })
   expect(verdictOf(tally.scores(), { truth, values, classes: [] }, []).code).toBe(code)
+})
+
+function regressed(usual: number, predict: (right: number) => number) {
+  const tally = valueTally(0.5, usual)
+  for (const row of upTo(80)) tally.add(predict(row / 79), row / 79, 1)
+  return tally.scores()
+}
+
+it('a model whose R² may be 0 is not clearly better', () => {
+  const scores = regressed(0.9, () => 0.51)
+  const { code, headline } = verdictOf(scores, { truth: [], values: new Float64Array(), classes: [] }, [])
+  expect([code, headline]).toEqual(['slightly-better', 'The model is better than the baseline, but perhaps only slightly.'])
+})
+
+it('a warning leaves out an interval whose ends look equal', () => {
+  const messageAt = (error: number) => fewRowsWarnings(regressed(0.5, (right) => right + error))[0]!.message
+  expect(messageAt(0.001)).toContain('only 80 rows. For')
+  expect(messageAt(0.1)).toContain('probably between 0.8')
 })
 
 it.each([

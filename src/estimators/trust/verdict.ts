@@ -41,7 +41,11 @@ export function verdictOf(scores: Scores, sample: PredictedSample, warnings: rea
   const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
   // This is about the 97.5 % quantile of Student's distribution.
   const clear = 1.96 + 3 / rows
-  if (lead > clear) return verdict(own > (1 - slightGain) * baseline ? 'slightly-better' : 'better', doubt)
+  const isSlight = own > (1 - slightGain) * baseline
+  // R² compares with the mean of the scored rows, so its interval can reach 0 although the lead is clear.
+  if (lead > clear && !isSlight && scores.task === 'values' && scores.interval[0] <= 0)
+    return { ...verdict('slightly-better', doubt), headline: 'The model is better than the baseline, but perhaps only slightly.' }
+  if (lead > clear) return verdict(isSlight ? 'slightly-better' : 'better', doubt)
   // If one class is rare, even a useful model seldom beats the accuracy of the baseline.
   const ranking = scores.task === 'classes' ? rankingOf(scores, sample) : undefined
   if (ranking && ranking.lead > clear + 0.5)

@@ -10,9 +10,9 @@ import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
 import { memoryNotes, type RunEvent, unsavedText } from '../../run/options/events.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
 import type { SearchPlan } from '../automl/search-models.ts'
-import { importances as importanceChart } from '../charts/importances.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { confusionChart } from '../trust/report/classes.ts'
+import { importanceChart } from '../trust/report/findings.ts'
 import { reportPage } from '../trust/report/page.ts'
 import { describeRows } from './describe-rows.ts'
 import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
@@ -128,10 +128,9 @@ export class FitFolder {
   async describe(fit: Omit<Fitted, 'model' | 'modelRows' | 'files'>): Promise<void> {
     const nameOf = namesInFile(fit.parts.all)
     const importances = fit.importances.map(({ column, importance }) => ({ column: nameOf(column), importance }))
-    const [names, values] = [importances.map(({ column }) => column), Float64Array.from(importances, ({ importance }) => importance)]
     const pictures = [
       fit.scores?.task === 'classes' && this.#write('confusion.svg', confusionChart(fit.scores)),
-      names.length > 0 && this.#write('importance.svg', importanceChart(names, values)),
+      importances.length > 0 && this.#write('importance.svg', importanceChart(importances)),
     ]
     this.#files.pictures.push(...pictures.filter((path) => typeof path === 'string'))
     try {

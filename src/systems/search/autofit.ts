@@ -55,7 +55,7 @@ export const automlAutofit = defineRoleSystem({
     trials: option.integer({
       default: 20,
       min: 0,
-      doc: 'maximum number of combinations of an estimator and options; with 0, there is none',
+      doc: 'number of models to try, but at least the default of each estimator; 0 sets no limit',
     }),
     members: option.integer({ default: 7, min: 1, doc: 'maximum number of models in the ensemble' }),
     heldOutFolds: option.integer({

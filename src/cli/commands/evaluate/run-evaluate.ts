@@ -45,7 +45,7 @@ async function run(from: string, file: string, command: Command, { output }: Com
   const origin = `The model ${basename(from)} was scored on ${counted(rows, 'row')} of ${basename(file)}${weighted}.${skipped}`
   const page = findingsPage(findings, { command: 'evaluate', title: `Predicting ${target} in ${basename(file)}`, target, origin })
   replaceFile(report, new TextEncoder().encode(page))
-  const { text, facts } = scoreSection(scores, output.json)
+  const { text, facts } = scoreSection(scores, output.json, findings.sample?.weights !== undefined)
   output.result({ model: opened.name, task, target, weight, rows, skippedRows, ...facts, ...others, report }, () =>
     [shownText(origin), text, verdictText(findings), `report    ${report}`].join('\n\n'),
   )

@@ -26,7 +26,7 @@ export interface Section {
 export function printFit(fit: Fitted, dir: string, output: Output): void {
   const { task, parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns } = fit
   const { model, onnx, leaderboard, pictures, report: page } = fit.files!
-  const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json) : clusterSection(fit)
+  const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json, fit.parts.weights !== undefined) : clusterSection(fit)
   const privacy = readSummary(dir)?.privacy
   const isScored = fit.model === fit.scored
   const origin = `${isScored ? 'the one that was scored, on' : 'fitted again, on all'} ${formatCount(modelRows)} rows`
@@ -72,7 +72,7 @@ function heading({ name, task, parts: { rule, train, test, all, weights }, secon
 const mostMatrixClasses = 7500
 
 /** The scores of a classifier or a regressor. */
-export function scoreSection(scores: Scores, isJson: boolean): Section {
+export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolean): Section {
   if (scores.task === 'values') {
     const { r2, rootMeanSquaredError, meanAbsoluteError } = scores
     return {
@@ -90,7 +90,8 @@ export function scoreSection(scores: Scores, isJson: boolean): Section {
   const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
   // Sums of weights would be printed with all their digits.
   const text = report(...given).replaceAll(/ +(\d+\.\d{4,})$/gm, (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`)
-  return { text: text.trimEnd(), facts: { accuracy: accuracyScore(...given), classes, confusion } }
+  const unit = isWeighted ? '\n\nThe support and the other counts are sums of weights, not numbers of rows.' : ''
+  return { text: text.trimEnd() + unit, facts: { accuracy: accuracyScore(...given), classes, confusion } }
 }
 
 /** The most clusters that are printed. Noise is always printed. */

@@ -59,7 +59,11 @@ export const addFit: AddCommand = (program, context) => {
   addSeriesFlags(addOptions(command, shared))
     .optionsGroup('Search:')
     .option('--minutes <n>', 'time for the search and the final fits (default: 1, or no limit with --trials)', argument(parseMinutes))
-    .option('--trials <n>', 'maximum number of models to try (default: 100, or no limit with --minutes)', argument(parseCount))
+    .option(
+      '--trials <n>',
+      'number of models to try, but at least the default of each estimator (default: 100, or no limit with --minutes)',
+      argument(parseCount),
+    )
     .option(
       '--metric <name>',
       'ranks the models: log-loss (default), accuracy, balanced-accuracy, f1, roc-auc or average-precision; for values: rmse (default), mae or r2',

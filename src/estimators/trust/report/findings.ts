@@ -1,7 +1,7 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
 import { htmlPage } from '../../../base/text/page.ts'
-import { importances as importanceChart } from '../../charts/importances.ts'
+import { type ImportanceOptions, importances as barChart } from '../../charts/importances.ts'
 import { narrow } from '../../charts/svg.ts'
 import type { Importance } from '../../explain/permutation-importance.ts'
 import type { Driver } from '../drivers.ts'
@@ -52,14 +52,18 @@ ${end}
   return htmlPage({ title: shownText(title), style, body })
 }
 
+/** Draws the columns that improve the score. An unused column has the importance 0, and a negative one is usually noise. */
+export function importanceChart(all: readonly Importance[], options?: ImportanceOptions): string {
+  const useful = all.filter(({ importance }) => importance > 0 && Number.isFinite(importance))
+  const [names, values] = [useful.map(({ column }) => column), useful.map(({ importance }) => importance)]
+  return barChart(names, values, useful.length > 0 ? options : { title: 'No single column improves the score' })
+}
+
 function driverSection({ importances, drivers = [], verdict }: Findings): Markup {
   if (drivers.length === 0) return html`<p class="soft">No single column clearly improves the predictions.</p>`
-  const chart = importanceChart(
-    importances.map(({ column }) => column),
-    importances.map(({ importance }) => (Number.isFinite(importance) ? importance : 0)),
-    { width: narrow, most: 15 },
-  )
-  const caption = 'Each bar shows how much the score drops if the column is shuffled; similar columns can hide each other.'
+  const chart = importanceChart(importances, { width: narrow, most: 15 })
+  const caption =
+    'Each bar shows how much the score drops if the column is shuffled; similar columns can hide each other. Columns without a drop are left out.'
   return html`<p class="soft">The most important column comes first. The effects describe the model, and need not be causes.</p>
 ${facts(drivers.map(({ column, effect = 'No direction is known.' }) => [column, effect]))}
 ${verdict?.code !== 'ranks-better' && figures([figure(chart, caption)])}`
