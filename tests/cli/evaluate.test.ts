@@ -79,6 +79,13 @@ it('does not describe unique names by two of them', slow, async () => {
   expect((await fitTo('names', 'decision-tree', table))['drivers']).toEqual([{ column: 'name' }])
 })
 
+it('notes negative predictions of counts, and weights that only the fit had', slow, async () => {
+  const table = file('counts.csv', 'x,w,y', ...rows((x, row) => `${x},${1 + (row % 3)},${x ** 3 + row}`))
+  const { stderr } = await tutti('fit', table, '--estimator', 'ridge', '--weight', 'w', '--out', at('counts'))
+  expect(stderr).toContain('some predictions are negative')
+  expect((await tutti('evaluate', at('counts'), table, '--out', at('scores'))).stderr).toContain('(add --weight w)')
+})
+
 it('scores a regressor on files of several forms', slow, async () => {
   await fitTo('line', 'linear-regression', file('line.csv', 'x,y', ...rows((x) => `${x},${x / 2}`)), '--save', at('line.onnx'))
   const files = [

@@ -103,7 +103,7 @@ describe('forecasts', slow, () => {
     await expect.poll(() => existsSync(out), { timeout: 30_000 }).toBe(true)
     command.child.kill('SIGINT')
     expect(await command.ended).toBe(130)
-    expect(command.stderr()).toContain('tutti: interrupted')
+    expect(command.stderr()).toContain('tutti: interrupted\n')
     expect(existsSync(join(out, 'model.safetensors'))).toBe(false)
   })
 })

@@ -1,4 +1,5 @@
 /** Compares models on rolling windows. */
+import { throwIfAborted } from '../../base/abort.ts'
 import { DataError } from '../../base/errors.ts'
 import { joinWords } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -52,7 +53,13 @@ export class Contest {
     const { x, y } = this.#rowsUpTo(cutoff)
     const chosen = chooseEstimator(name, { rows: y.length } as Dataset, { ...learners[name], ...set }, how.seed)
     if (chosen.task !== 'values') throw new DataError(`forecast: ${name} predicts no values — expected a regressor, such as ridge`)
-    return { name, learner: (await chosen.estimator.fit(x, y, how)) as Learner }
+    try {
+      return { name, learner: (await chosen.estimator.fit(x, y, how)) as Learner }
+    } catch (error) {
+      // The error of an interrupted regressor describes only its own steps.
+      throwIfAborted(how.signal)
+      throw error
+    }
   }
 
   /** Forecasts the windows of each fold with a model that was fitted before them. */

@@ -28,8 +28,10 @@ const mostCharts = 12
 
 /** The ticks count back from the last forecast. A date with a time is too wide for them, so only the label has it in full. */
 function timeAxis(first: number, last: number, { timeline, time }: Setup): Axis {
-  const kept = timeline.step < 60 ? '$2$3' : '$1 $2'
-  const labelAt = (value: number): string => textAt(timeline, value).replace(/^\d+-(.+)T(\d\d:\d\d)(.*)/, kept)
+  const kept =
+    timeline.unit === 'month' || timeline.step >= 86_400 ? '$<year>-$<day>' : timeline.step < 60 ? '$<clock>$<rest>' : '$<day> $<clock>'
+  const labelAt = (value: number): string =>
+    textAt(timeline, value).replace(/^(?<year>\d+)-(?<day>.+)T(?<clock>\d\d:\d\d)(?<rest>.*)/, kept)
   const end = textAt(timeline, last)
   const gap = Math.ceil((last - first) / (labelAt(last).length > 11 ? 2 : 3))
   const values = [3, 2, 1, 0].map((gaps) => last - gaps * gap).filter((value) => value >= first)

@@ -34,6 +34,8 @@ export interface Profile {
   readonly isNamed: boolean
   /** The name, the number of rows and the target column of the table. Profiles of version 0.3.0 lack them. */
   readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
+  /** The column that weighted the rows. */
+  readonly weight?: string | undefined
   readonly columns: readonly ColumnProfile[]
 }
 

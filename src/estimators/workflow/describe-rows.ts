@@ -7,8 +7,9 @@ import { saveBackground } from '../explain/background.ts'
 import { profileOf, saveProfile } from '../trust/profile.ts'
 
 /** Saves the facts about the training rows that explanations and warnings compare new rows with. @param note - Receives failed writes */
-export function describeRows(dir: string, rows: Dataset, note: (text: string) => void): void {
-  for (const error of [writeFailure(() => saveProfile(dir, profileOf(rows))), writeFailure(() => saveBackground(dir, rows))])
+export function describeRows(dir: string, rows: Dataset, note: (text: string) => void, weight?: string): void {
+  const profile = { ...profileOf(rows), weight }
+  for (const error of [writeFailure(() => saveProfile(dir, profile)), writeFailure(() => saveBackground(dir, rows))])
     if (error) note(error.message)
 }
 

@@ -144,7 +144,7 @@ export class FitFolder {
   finish({ model, scored, modelRows, parts, encoder, search, failure }: Omit<Fitted, 'files'>): FitFiles {
     // The rest of the record describes the fit that was scored.
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }) }))
-    describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text))
+    describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
     if (search) this.#files.onnx = this.#saveOnnx(model)
     // The checkpoint of a search holds the predictions of every trial.
     if (failure === undefined) for (const name of [fitStateFile, refitFolder, ...(search ? ['checkpoint'] : [])]) this.#remove(name)

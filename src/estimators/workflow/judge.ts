@@ -47,6 +47,7 @@ export async function judge(
   const warnings = await fitWarnings(scored, known, scores, search)
   if (!folder || !scores) return { scores, warnings, importances: [] }
   const sample = await predictSample(scored, rows, weights)
+  if (task === 'values' && !search && hasWrongSigns(sample.values, known.all)) listener.onNote(wrongSigns)
   const verdict = known.test ? verdictOf(scores, sample, warnings) : untested('Score it on new rows with tutti evaluate.')
   const unranked = { scores, sample, verdict, columns, warnings, importances: [] }
   if (!columns) return unranked
@@ -68,6 +69,14 @@ export async function judge(
   const ranksOnly = scores.task === 'classes' && verdict.code === 'ranks-better'
   const ranked = ranksOnly ? await rankBy(async (x) => rankingOf(scores, await predictSample(scored, x, sampled)).area) : importances
   return { ...unranked, importances, drivers: await driversOf(scored, rows, ranked, verdict) }
+}
+
+const wrongSigns =
+  'some predictions are negative, but no target is (for counts, leave out --estimator, or use hist-gradient-boosting with --set loss=poisson)'
+
+/** Whether predictions are below 0 by more than a rounding error, although a sample of the targets has no negative value. */
+function hasWrongSigns(predicted: Float64Array, rows: Dataset): boolean {
+  return Math.min(...predicted) < -1e-3 * Math.max(0, ...predicted) && evenSample(rows, 5000).target!.values.every((value) => value >= 0)
 }
 
 const labelledWeights = (rows: Dataset, weights: Float64Array): Float64Array =>

@@ -9,6 +9,7 @@ import { findModelToUse } from '../../../engine/records/find-model.ts'
 import { openForecaster } from '../../../estimators/open-saved.ts'
 import { readProfile } from '../../../estimators/trust/profile.ts'
 import { findingsPage } from '../../../estimators/trust/report/findings.ts'
+import { shellWord } from '../../../estimators/trust/warning.ts'
 import { defaultRunFolder } from '../../../run/launch/run-job.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import type { CommandContext } from '../../terminal/context.ts'
@@ -33,8 +34,11 @@ async function run(from: string, file: string, command: Command, { output }: Com
   const forecaster = await openForecaster('evaluate', source)
   if (forecaster) return (await import('../forecast/use-forecaster.ts')).evaluateForecast(forecaster, file, report, command, output)
   await using opened = await openEvaluated(source)
-  const targetName = opened.targetName ?? readProfile(source)?.table?.target
+  const profile = readProfile(source)
+  const targetName = opened.targetName ?? profile?.table?.target
   const truth = await readTruth(file, { ...opened, targetName }, flags, (text) => output.note(shownText(text)))
+  if (typeof profile?.weight === 'string' && flags.weight === undefined)
+    output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
   requireWritable(report)
   const findings = await judgeFile(file, truth, { source, opened, flags, output })
   const { scores, sample: _, ...others } = findings
