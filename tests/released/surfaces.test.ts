@@ -29,7 +29,8 @@ it('every value that is new since the last release is taught by a page or an exa
     readdirSync(new URL(name, root), { recursive: true, encoding: 'utf8' }).map((file) => `${name}/${file}`),
   )
   const texts = ['README.md', ...pages.filter((file) => /\.(md|ts)$/.test(file))].map((file) => readFileSync(new URL(file, root), 'utf8'))
-  const words = new Set(texts.join(' ').split(/\W+/))
+  // An id such as lstm/demand counts as a word, too.
+  const words = new Set([/\W+/, /[^\w/-]+/].flatMap((gap) => texts.join(' ').split(gap)))
   const added = [...present].filter((line) => line.startsWith('values: ') && !released.has(line))
   expect(added.filter((line) => !words.has(line.split(' ').at(-1)!))).toEqual([])
 })

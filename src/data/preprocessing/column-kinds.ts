@@ -9,7 +9,7 @@ export type ColumnKind = 'number' | 'code' | 'date' | 'category' | 'many categor
 export interface JudgedColumn {
   readonly name: string
   readonly kind: ColumnKind
-  /** Present if automatic preprocessing drops the column. It continues the sentence "The column is not used, because …". */
+  /** Present if automatic preprocessing drops the column. A report prints it after the word `because`. */
   readonly reason?: string
 }
 
