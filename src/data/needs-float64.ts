@@ -3,7 +3,7 @@ import { storedValues } from './disk/blocks.ts'
 import { isSparse, widthOf } from './sparse.ts'
 
 /** Above this value, float32 cannot represent every integer, so distinct timestamps and keys would become equal. */
-const firstBlurred = 2 ** 24
+export const firstBlurred = 2 ** 24
 
 /** The largest rounding error that does not matter to a model, as a fraction of the range of its column. */
 const tolerated = 2 ** -16

@@ -34,6 +34,9 @@ export function isRowId(
   return words !== undefined || isIdName(name) || (most - least < 2 * judged && !areYears)
 }
 
+/** Whether a column name suggests that its integers name something, such as `store_id`. */
+export const isCodeName = (name: string): boolean => /(^|[_\s.-])(id|key|code|sku)$/i.test(name) || /[a-z](I[dD]|Code)$/.test(name)
+
 /** Whether a column name suggests an id: `id`, `customer_id` and `customerId` do, but `paid` does not. */
 export function isIdName(name: string): boolean {
   return /^(index|row|number|unnamed.*)$|(^|[_\s.-])(id|key|uuid|guid|no|nr)$/i.test(name) || /[a-z]I[dD]$/.test(name)

@@ -46,10 +46,20 @@ export function daysOf(text: string, order: DateOrder): number {
 export function daysInColumn(text: string, order: DateOrder): number {
   const days = daysOf(text, order)
   if (!Number.isNaN(days) || order !== 'year' || shortYear.test(text)) return days
+  if (digitDate.test(text)) return daysOfDigits(text)
   const [dayFirst, monthFirst] = [daysOf(text, 'day'), daysOf(text, 'month')]
   if (Number.isNaN(dayFirst)) return monthFirst
   return Number.isNaN(monthFirst) || dayFirst === monthFirst ? dayFirst : Number.NaN
 }
+
+const digitDate = /^((?:19|20)\d\d)(\d\d)(\d\d)(?:\.0)?$/
+
+/** The days of a date such as `20240131`, or NaN. */
+export const daysOfDigits = (text: string): number =>
+  digitDate.test(text) ? daysOf(text.replace(digitDate, '$1-$2-$3'), 'year') : Number.NaN
+
+/** The days of a number in a column of dates. It is a date such as 20240131, or it counts days already. */
+export const daysOfNumber = (value: number): number => (value > 19e6 && value < 21e6 ? daysOfDigits(String(value)) : value)
 
 /** Examples of valid texts for each order, for error messages. */
 export const dateExamples: Readonly<Record<DateOrder, string>> = {

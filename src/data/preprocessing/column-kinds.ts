@@ -1,5 +1,5 @@
 /** Judges what the columns of a table contain. The judgement never uses the target. */
-import { fewRows, isIdName, isRowId } from '../row-id.ts'
+import { fewRows, isCodeName, isIdName, isRowId } from '../row-id.ts'
 import type { Table } from './table.ts'
 
 /** A `code` is an integer that names something, such as a postcode. `many categories` includes unique names and titles. */
@@ -57,7 +57,6 @@ export function isUniqueId({ rows, columns, read }: Table, at: number): boolean 
 
 const isPostcodeName = (name: string): boolean =>
   /(^|[^a-z])(zip|plz|cep|fips)([^a-z]|$)|(zip|post|pin).?code|postal|postleitzahl/i.test(name)
-const isCodeName = (name: string): boolean => /(^|[_\s.-])(id|key|code|sku)$/i.test(name) || /[a-z](I[dD]|Code)$/.test(name)
 
 function kindOfNumbers(table: Table, at: number): ColumnKind {
   const { name, declared } = table.columns[at]

@@ -3,6 +3,7 @@
  * directly, because finding their own columns and categories first would take longer than the prediction.
  */
 import { kinds } from '../../base/option-checks.ts'
+import { daysOfNumber } from '../dates/date-text.ts'
 import { remembered } from './remembered.ts'
 import { type ColumnInfo, matchColumns, missingTexts, numbersIn, type Table, type TableRows, tableOf } from './table.ts'
 
@@ -61,7 +62,8 @@ function readerOf(column: ColumnInfo): CellReader {
   const codes = new Map<unknown, number>([null, undefined, '', Number.NaN].map((missing) => [missing, Number.NaN]))
   if (!column.words) {
     const gaps = numbersIn(column.missing)
-    return (cell) => (typeof cell !== 'number' ? codes.get(cell) : gaps.includes(cell) ? Number.NaN : cell)
+    return (cell) =>
+      typeof cell !== 'number' ? codes.get(cell) : gaps.includes(cell) ? Number.NaN : column.date ? daysOfNumber(cell) : cell
   }
   // Cells are compared in their normal form, so other spellings need the conversion.
   const add = (text: string, code: number): unknown => text !== '' && text === text.normalize() && codes.set(text, code)

@@ -2,7 +2,7 @@
 import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
-import { dateExamples, type DateOrder, daysInColumn, daysOfDate, orderIn } from '../dates/date-text.ts'
+import { dateExamples, type DateOrder, daysInColumn, daysOfDate, daysOfNumber, orderIn } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
@@ -13,6 +13,7 @@ import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
+import { warningOfRounding, withZeros } from './lost-digits.ts'
 import { remembered } from './remembered.ts'
 import { blockOf, type RowBlock } from './row-block.ts'
 
@@ -236,10 +237,11 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   }
   const readers = like.columns.map((column, at) => {
     const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
-    return {
-      ...column,
-      ...(column.words ? asWords(own, column.words, missingOf(column)) : { translate: asNumbers(table.name, own, column) }),
-    }
+    const { translate, ...rest } = column.words
+      ? asWords(own, column.words, missingOf(column))
+      : { translate: asNumbers(table.name, own, column) }
+    const mayBeRounded = translate && table.dtype === 'float32' && !own.words && (column.words ?? column.date)
+    return { ...column, ...rest, translate: mayBeRounded ? warningOfRounding(column.name, translate) : translate }
   })
   const isSame = places.length === table.columns.length && readers.every(({ translate }, at) => !translate && places[at] === at)
   return {
@@ -295,15 +297,17 @@ function asWords(
   // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
   const isKnown = (word: string): boolean => known.length > 0 && (numbers.has(word) || missing.includes(word))
   const numberOf = (word: string): number => {
-    const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim())
+    const spelling =
+      findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim()) ?? withZeros(word, known).find(isKnown)
     if (spelling !== undefined) return numbers.get(spelling) ?? others.get(spelling)!
     others.set(word, words.push(word) - 1)
     return words.length - 1
   }
   if (!own.words) {
     // A new file may have only numbers in a text column: `01` was read as 1, 0.1 as the nearest float32, and a date as days.
-    const byValue = new Map(known.map((word) => [Math.fround(meaningOf(word, own)), word]))
-    const wordOf = (value: number): string => (has(String(value)) ? undefined : byValue.get(Math.fround(value))) ?? String(value)
+    const keyOf = (value: number): number => (Number.isInteger(value) ? value : Math.fround(value))
+    const byValue = new Map(known.map((word) => [keyOf(meaningOf(word, own)), word]))
+    const wordOf = (value: number): string => (has(String(value)) ? undefined : byValue.get(keyOf(value))) ?? String(value)
     return { words, translate: (value) => numberOf(wordOf(value)) }
   }
   const translated = own.words.map(numberOf)
@@ -333,6 +337,7 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   if (!words) {
     // Only markers that the reader of these rows did not know can still appear as numbers.
     const gaps = numbersIn(column.missing?.filter((text) => !own.missing?.includes(text)))
+    if (column.date && !own.date) return (value) => (gaps.includes(value) ? Number.NaN : daysOfNumber(value))
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
   const isMissing = (word: string): boolean => missing.includes(word) || missing.includes(word.trim())

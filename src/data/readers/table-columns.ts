@@ -10,6 +10,7 @@ import { truthOf } from '../spellings.ts'
 import { areMostlyDates, dateColumn, hasTime } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
+import { longIntegers } from './long-integers.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns, StrayRule } from './detected.ts'
 import { areCodes, areLevels, currencyOf, manyStrays, strayRule } from './mixed-column.ts'
@@ -55,7 +56,7 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   readonly strays: ReadonlyMap<number, StrayRule>
   /** The sign of each column that was detected as amounts of one currency. */
   readonly currencies?: ReadonlyMap<number, string>
-  /** Replaces the default dtype, because float32 would round times to three minutes. */
+  /** Replaces the default dtype, because float32 would round times to three minutes, or merge long integers. */
   readonly dtype?: 'float64'
   readonly assumed: readonly Assumption[]
 }
@@ -231,6 +232,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const isFull = options.detect === 'full'
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
   const categories = [...(options.categories ?? [])]
+  const long = columns.map((texts, column) => (isFull ? longIntegers(texts, names?.[column]) : undefined))
   const roles = columns.map((texts, column): ColumnRole => {
     const present = texts.filter((text) => !missing.has(text))
     if (column === label) {
@@ -258,7 +260,18 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     // The given categories also apply if this file has only those that look like numbers.
     if (categories.shift()) return 'categorical'
     const isMixed = options.mixed?.includes(column)
-    if (isMixed && !areMostlyDates(present)) return present.length > 0 ? asCodes(column, 'texts in later rows') : 'categorical'
+    const guess = told || words.has(column) || numeric.has(column) || isClosed ? undefined : long[column]
+    if (guess === 'codes') return asCodes(column, `long codes such as ${present[0]}`)
+    if (guess === 'dates' && !isMixed && !present.some(isWord)) {
+      const text = `${nameOf(column)} has dates such as ${present[0]}: they are read as days since 1970-01-01; numeric: [${named(names, column)}] reads numbers`
+      assumed.push({ kind: 'dates', column, text })
+      dates.set(column, 'year')
+      // A later field that is no date, such as 99999999, makes the reader start again and keep the numbers.
+      strays.set(column, 'text')
+      return 'numeric'
+    }
+    if (isMixed && long[column] !== 'dates' && !areMostlyDates(present))
+      return present.length > 0 ? asCodes(column, 'texts in later rows') : 'categorical'
     if (order) {
       if (isFull) asNumbers(column, present, present.filter(isWord))
       dates.set(column, order)
@@ -300,7 +313,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
         return asCodes(column, `numbers and codes such as ${excerpt(others[0])}`)
       const padded = present.find((text) => /^0\d+$/.test(text))
       if (padded !== undefined) {
-        if (hasCodes && isFull) return asCodes(column, `codes with leading zeros, such as ${padded}`)
+        if (hasCodes && (isFull || area === 'stream')) return asCodes(column, `codes with leading zeros, such as ${padded}`)
         const text = `${nameOf(column)} has numbers with leading zeros, such as ${padded}: the zeros are dropped; categorical: [${named(names, column)}] keeps them`
         assumed.push({ kind: 'numbers', column, text })
       }
@@ -313,12 +326,13 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     noteUnits(column, present)
     return 'categorical'
   })
-  // This does not depend on `dates` and `categories`, so that a worker that gets them chooses the same dtype.
+  // A worker that gets the options `dates` and `categories` must choose the same dtype.
   const isFeature = (column: number): boolean => column !== label && roles[column] !== 'ignored' && !words.has(column)
-  const hasTimes = isFull && columns.some((texts, column) => isFeature(column) && texts.some(hasTime))
+  const isLong = (column: number): boolean => long[column] !== undefined && roles[column] === 'numeric' && !dates.has(column)
+  const isExact = isFull && columns.some((texts, column) => isFeature(column) && (isLong(column) || texts.some(hasTime)))
   const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
   const types = { roles, amounts, percents, currencies, flags, dates, perhapsDates, strays }
-  return { area, path, names, point, ...types, ...(hasTimes && { dtype: 'float64' }), assumed }
+  return { area, path, names, point, ...types, ...(isExact && { dtype: 'float64' }), assumed }
 }
 
 /** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */

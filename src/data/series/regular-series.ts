@@ -4,8 +4,9 @@ import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { type Column, tableOf } from '../preprocessing/table.ts'
+import { zonesNote } from '../readers/date-column.ts'
 import { findTimeline, gapsOf, middleOf } from './find-timeline.ts'
-import { namedColumn, targetValues, timeColumn } from './series-columns.ts'
+import { exactColumn, targetValues, timeColumn } from './series-columns.ts'
 import { positionOf, stepText, timeAt, type Timeline } from './timeline.ts'
 
 /** The columns that make series of a table. */
@@ -44,7 +45,7 @@ const maxStepsPerRow = 50
 export function regularSeries(dataset: Dataset, options: SeriesOptions & { readonly timeline?: Timeline | undefined }): RegularSeries {
   const table = tableOf(dataset)
   const [time, targets] = [timeColumn(table, options.time), targetValues(dataset)]
-  const by = [options.by ?? []].flat().map((name) => namedColumn(table, 'by', name))
+  const by = [options.by ?? []].flat().map((name) => exactColumn(table, 'by', name))
   const notes: string[] = []
   const note = (rows: readonly number[], text: (count: string) => string): void => {
     if (rows.length > 0) notes.push(`${text(counted(rows.length, 'row'))}, for example at ${cellText(time, rows[0])}`)
@@ -54,7 +55,9 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions & { reado
   known.sort((a, b) => time.values[a] - time.values[b])
   const groups = groupRows(known, by)
   const times = groups.map((rows) => withoutStrays([...new Set(rows.map((row) => time.values[row]))]))
-  const timeline = timelineFor(time, times, options.timeline)
+  const isUtc = dataset.assumed?.some(({ text }) => text.includes(`(${time.name})`) && text.includes(zonesNote))
+  if (isUtc) notes.push(`the times of ${time.name} count in UTC; to keep local days and hours, remove the time zones from the file`)
+  const timeline = { ...timelineFor(time, times, options.timeline), ...(isUtc && { isUtc }) }
   const positions = time.values.map((each) => positionOf(timeline, each))
   for (const [i, rows] of groups.entries())
     for (const row of rows) if (time.values[row] < times[i][0] || time.values[row] > times[i].at(-1)!) positions[row] = Number.NaN

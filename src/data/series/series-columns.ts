@@ -2,7 +2,8 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { brief, faultText, listed } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../dataset.ts'
-import { daysInColumn, daysOf } from '../dates/date-text.ts'
+import { daysInColumn, daysOfDigits } from '../dates/date-text.ts'
+import { firstBlurred, hasBlurred } from '../needs-float64.ts'
 import { columnPlaces } from '../preprocessing/column-places.ts'
 import { type Column, isNumber, type Table } from '../preprocessing/table.ts'
 
@@ -14,9 +15,19 @@ export function namedColumn(table: Table, option: string, name: string): Column 
   throw new ConfigError(`${option}: unknown column '${brief(name)}'${didYouMean(name, names) || ` — expected one of ${listed(names)}`}`)
 }
 
+/** Reads a column whose values must keep all digits. @throws {DataError} if the dtype is too narrow for them */
+export function exactColumn(table: Table, option: string, name: string): Column {
+  const column = namedColumn(table, option, name)
+  const isNarrow = table.dtype === 'float32' && !hasBlurred(column.values)
+  const largest = isNarrow ? firstBlurred : option === 'by' ? Number.MAX_SAFE_INTEGER : Number.POSITIVE_INFINITY
+  if (!column.values.some((value) => Math.abs(value) > largest)) return column
+  const fix = isNarrow ? "dtype: 'float64'" : `categorical: ['${brief(column.name)}']`
+  throw new DataError(`${option}: ${table.dtype} rounds the long integers of column ${brief(name)} (read the rows with ${fix})`)
+}
+
 /** Reads a column of times. Quarters such as `2024-Q1`, and numbers such as 20240131 or 202401, become dates. */
 export function timeColumn(table: Table, name: string): Column {
-  const column = namedColumn(table, 'time', name)
+  const column = exactColumn(table, 'time', name)
   const { words, date, values } = column
   if (words) {
     const days = words.map((word) => daysInColumn(word.replace(/^(\d{4})[- ]?Q([1-4])$/i, firstDayOfQuarter), 'year'))
@@ -26,16 +37,13 @@ export function timeColumn(table: Table, name: string): Column {
     throw new DataError(faultText(`time: column ${name} has text`, 'numbers or dates such as 2024-12-31', `'${brief(words[wrong])}'`, fix))
   }
   if (date) return table.dtype === 'float32' && date !== 'time' ? { ...column, values: unrounded(column) } : column
-  const areDates = column.declared !== 'numeric' && values.every((value) => Number.isNaN(value) || !Number.isNaN(daysOfDigits(value)))
-  return areDates ? { name, date: 'year', values: values.map(daysOfDigits) } : column
+  const areDates = column.declared !== 'numeric' && values.every((value) => Number.isNaN(value) || !Number.isNaN(daysOfPeriod(value)))
+  return areDates ? { name, date: 'year', values: values.map(daysOfPeriod) } : column
 }
 
 const firstDayOfQuarter = (_: string, year: string, quarter: string): string => `${year}-${3 * Number(quarter) - 2}-1`
 
-function daysOfDigits(value: number): number {
-  const match = /^((?:19|20)\d\d)(\d\d)(\d\d)?$/.exec(String(value))
-  return match ? daysOf(`${match[1]}-${match[2]}-${match[3] ?? 1}`, 'year') : Number.NaN
-}
+const daysOfPeriod = (value: number): number => daysOfDigits(value < 1e6 ? `${value}01` : String(value))
 
 /** float32 moves a date by more than a minute, so only multiples of five minutes can be restored. */
 function unrounded({ name, values }: Column): Float64Array {

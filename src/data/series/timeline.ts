@@ -16,6 +16,8 @@ export interface Timeline {
   readonly open?: { readonly steps: readonly number[]; readonly perDay: number }
   /** Whether the times have no date, such as `08:15`. */
   readonly isTime?: boolean
+  /** Whether the times had a time zone. Their texts then end with `Z`. */
+  readonly isUtc?: boolean
 }
 
 /** The remainder of a division, which is never negative. */
@@ -49,8 +51,9 @@ export function textAt(timeline: Timeline, position: number): string {
   const time = timeAt(timeline, position)
   if (unit === 'number') return String(time)
   const text = textOfDays(time, isTime)
-  if (unit === 'second' && step % daySeconds !== 0 && !text.includes(':')) return `${text}T00:00:00`
-  return text.replace(/(\.000)?Z$/, '')
+  const zone = timeline.isUtc ? 'Z' : ''
+  if (unit === 'second' && step % daySeconds !== 0 && !text.includes(':')) return `${text}T00:00:00${zone}`
+  return text.replace(/(\.000)?Z$/, zone)
 }
 
 const unitLengths = {

@@ -116,7 +116,8 @@ export async function fitForecast(
   }
   const tested = averaged(tests)
   const columnOf = (name: string) => namedColumn(tableOf(table), 'by', name)
-  const reading = { time, by, duplicates, dates: columnOf(time).date, textKeys: by.filter((name) => columnOf(name).words) }
+  const textKeys = by.map(columnOf).flatMap(({ name, words }) => (words ? [name] : []))
+  const reading = { time, by, duplicates, dates: columnOf(time).date, textKeys }
   const setup = { ...frame, ...calibrate(earlier, paths, frame), target: table.targetName ?? 'target', metric, ...reading }
   const model = new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, series)
   const notes = [...ofRows.map((note) => note.replace(/^averaged .*/, `$& (${forDuplicates})`)), ...notesOf(table, series, setup, steps)]
@@ -140,7 +141,8 @@ function notesOf(table: Dataset, all: readonly Series[], { time, by, timeline, s
   const end = all.map(endOf).reduce((a, b) => Math.max(a, b))
   const names = (has: (series: Series) => boolean): string => listed(all.filter(has).map(({ key }) => key.join(' ')))
   const [ended, short] = [names((series) => endOf(series) < end), names(({ values }) => values.length < 2 * (seasons[0] ?? 4))]
-  const unused = listed(table.featureNames?.filter((name) => name !== time && !by.includes(name)) ?? [])
+  const used = [time, ...by].map((name) => namedColumn(tableOf(table), 'by', name).name)
+  const unused = listed(table.featureNames?.filter((name) => !used.includes(name)) ?? [])
   return [
     unused && `these columns are not used, because their future values are unknown: ${unused}`,
     ended && `these series end before ${textAt(timeline, end)}, so their forecasts start earlier: ${ended}`,

@@ -36,7 +36,7 @@ export async function fitSeries(command: Command, { output, interrupts }: Comman
   if (!overwrite && existsSync(files.model))
     throw new ConfigError(`fit: ${out} contains a model — expected a new folder (choose another --out, or overwrite it with --force)`)
   const settings = settingsOf(flags, shared) as RunSettings
-  const table = await readUserFile(flags.data, { ...settings, task: 'values' }, output)
+  const table = await readUserFile(flags.data, { dtype: 'float64', ...settings, task: 'values' }, output)
   await noteAssumptions(table, 'values', output)
 
   using stop = interrupts().listen()

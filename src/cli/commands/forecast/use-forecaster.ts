@@ -27,6 +27,7 @@ async function readHistory(model: Forecaster, file: string, flags: ReadingFlags,
   const { target = model.setup.target, decimal, missingValues } = flags
   const { options } = await findReader(file)
   const asInTraining = {
+    dtype: 'float64' as const,
     ...('dates' in options && (dates === 'day' || dates === 'month') && { dates }),
     ...('categorical' in options && textKeys.length > 0 && { categorical: [[...textKeys]] }),
   }

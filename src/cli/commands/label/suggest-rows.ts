@@ -101,15 +101,18 @@ function textOf({ name, rows: all }: Dataset, labelled: number, rows: readonly S
 }
 
 function writeRows(file: TableFile, rows: readonly Suggestion[], original: FileRows | undefined): Promise<void> {
+  const isSheet = rows[0]?.sheetRow !== undefined
   const own: Column[] = [
     { name: original?.hasLines ? 'line' : 'row', type: 'integer' },
     { name: 'guess', type: 'text' },
     { name: 'certainty', type: 'number' },
+    ...(isSheet ? [{ name: 'Excel row', type: 'integer' } as const] : []),
   ]
-  const cellsOf = ({ line, row, guess, certainty }: Suggestion): Row => [
+  const cellsOf = ({ line, row, sheetRow, guess, certainty }: Suggestion): Row => [
     line ?? row,
     guess,
     certainty?.toFixed(4),
+    ...(isSheet ? [sheetRow] : []),
     ...(original?.rows.get(row - 1)?.cells ?? []),
   ]
   return file.write([...own, ...(original?.columns ?? [])], rows.map(cellsOf))
