@@ -135,7 +135,8 @@ function kindText({ kind, holds, words }: ColumnFacts): string {
 }
 
 function valuesText({ period, range, words, frequent = [] }: ColumnFacts, rows: number): string | undefined {
-  const plain = (value: number): string => String(Number(value.toPrecision(6)))
+  const plain = (value: number): string =>
+    String(Math.abs(value) >= 1e6 && Math.abs(value) < 2 ** 53 ? Math.round(value) : Number(value.toPrecision(6)))
   if (period) return period.join(' … ')
   if (range) return `${plain(range[0])} … ${plain(range[2])}, mean ${plain(range[1])}`
   if (words === undefined) return undefined

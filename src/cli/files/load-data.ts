@@ -64,6 +64,8 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly unlabelled?: 'drop' | 'keep'
   /** Whether tutti 0.3.0 or older started this run. Its checkpoint needs the same numbers, so `detect` stays `basic`. */
   readonly isLegacy?: boolean
+  /** Whether the model may rely on the number and the order of the columns, so that `detect` stays `basic`. */
+  readonly fixesColumns?: boolean
   /** For a pretrained model: how its images are resized. */
   readonly image?: ImageResize | undefined
 }
@@ -73,8 +75,8 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   const { findReader, readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
-  const { image, sheet, headerRow, encoding, isLegacy } = settings
-  const { detect = 'detect' in known && id !== 'numpy' && !isLegacy ? 'full' : undefined } = settings
+  const { image, sheet, headerRow, encoding, isLegacy, fixesColumns } = settings
+  const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
     ...present({ target, rows }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),

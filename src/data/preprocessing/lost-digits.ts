@@ -4,15 +4,17 @@ import { warn } from '../metrics/warn.ts'
 import { firstBlurred } from '../needs-float64.ts'
 import { remembered } from './remembered.ts'
 
-/** The lengths of the categories that have leading zeros. */
-const paddedLengths = remembered((words: readonly string[]) => [
-  ...new Set(words.filter((word) => /^0\d+$/.test(word)).map(({ length }) => length)),
-])
+/** The lengths of the categories that have only digits. Empty if none has a leading zero. */
+const codeLengths = remembered((words: readonly string[]): number[] =>
+  words.some((word) => /^0\d+$/.test(word)) ? [...new Set(words.filter((word) => /^\d+$/.test(word)).map(({ length }) => length))] : [],
+)
 
-/** The codes that a text may have been before it lost its leading zeros, such as `02134` for `2134`. */
-export function withZeros(text: string, known: readonly string[]): string[] {
+/** Turns `2134` into `02134`, if that code is known or if all known codes have five digits. Other texts stay as they are. */
+export function withZeros(text: string, known: readonly string[], isKnown: (word: string) => boolean): string {
   const digits = /^(\d+)(\.0)?$/.exec(text)?.[1]
-  return digits === undefined ? [] : [digits, ...paddedLengths(known).map((length) => digits.padStart(length, '0'))]
+  if (digits === undefined) return text
+  const padded = codeLengths(known).map((length) => digits.padStart(length, '0'))
+  return [text, digits, ...padded].find(isKnown) ?? (padded.length === 1 ? padded[0] : text)
 }
 
 /** Wraps the conversion of a float32 column to codes or dates, so that it warns once about long integers. */

@@ -296,9 +296,9 @@ function asWords(
   const has = (word: string): boolean => numbers.has(word) || others.has(word)
   // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
   const isKnown = (word: string): boolean => known.length > 0 && (numbers.has(word) || missing.includes(word))
-  const numberOf = (word: string): number => {
-    const spelling =
-      findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim()) ?? withZeros(word, known).find(isKnown)
+  const numberOf = (given: string): number => {
+    const word = withZeros(given, known, isKnown)
+    const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim())
     if (spelling !== undefined) return numbers.get(spelling) ?? others.get(spelling)!
     others.set(word, words.push(word) - 1)
     return words.length - 1

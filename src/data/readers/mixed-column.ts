@@ -1,8 +1,9 @@
 /** Decides how to read a column that has mostly numbers, and some texts. Such a text is called a stray. */
+import { excerpt, type FileFault } from '../files/file-fault.ts'
 import { fewRows } from '../row-id.ts'
 import { truthOf } from '../spellings.ts'
 import type { StrayRule } from './detected.ts'
-import { isAmount, numberOf } from './number-text.ts'
+import { type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { TableOptions } from './table-options.ts'
 import { unitOf } from './units.ts'
 
@@ -38,6 +39,27 @@ export function strayRule(values: number, strays: readonly string[], { detect, m
   if (detect === 'full' && values >= fewRows) return 'missing'
   const isMeant = (text: string): boolean => isMarker(text) || strays.indexOf(text) < strays.lastIndexOf(text)
   return strays.some(isMeant) ? 'missing' : undefined
+}
+
+/** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */
+export function doubt(
+  texts: readonly string[],
+  point: DecimalPoint,
+  column: string,
+  otherwise: string,
+): Pick<FileFault, 'expected' | 'got' | 'mend'> | undefined {
+  const other = point === '.' ? ',' : '.'
+  const amounts = texts.filter(isAmount)
+  if (amounts.length * 2 > texts.length)
+    return { expected: 'plain numbers', got: excerpt(amounts[0]), mend: `numeric: [${column}] reads the numbers in them, ${otherwise}` }
+  const others = texts.filter((text) => Number.isNaN(numberOf(text, point)) && !Number.isNaN(numberOf(text, other)))
+  if (others.length * 2 > texts.length)
+    return {
+      expected: `numbers such as 1${point}5`,
+      got: excerpt(others[0]),
+      mend: `decimal: '${other}' reads them as numbers, ${otherwise}`,
+    }
+  return undefined
 }
 
 /** The currency sign of some texts, if they have exactly one and no percent sign. */

@@ -13,7 +13,7 @@ import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { longIntegers } from './long-integers.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns, StrayRule } from './detected.ts'
-import { areCodes, areLevels, currencyOf, manyStrays, strayRule } from './mixed-column.ts'
+import { areCodes, areLevels, currencyOf, doubt, manyStrays, strayRule } from './mixed-column.ts'
 
 /** The texts that mark a missing value, unless `missingValues` is set. */
 export const missingWords: readonly string[] = [
@@ -333,27 +333,6 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
   const types = { roles, amounts, percents, currencies, flags, dates, perhapsDates, strays }
   return { area, path, names, point, ...types, ...(isExact && { dtype: 'float64' }), assumed }
-}
-
-/** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */
-function doubt(
-  texts: readonly string[],
-  point: DecimalPoint,
-  column: string,
-  otherwise: string,
-): Pick<FileFault, 'expected' | 'got' | 'mend'> | undefined {
-  const other = point === '.' ? ',' : '.'
-  const amounts = texts.filter(isAmount)
-  if (amounts.length * 2 > texts.length)
-    return { expected: 'plain numbers', got: excerpt(amounts[0]), mend: `numeric: [${column}] reads the numbers in them, ${otherwise}` }
-  const others = texts.filter((text) => Number.isNaN(numberOf(text, point)) && !Number.isNaN(numberOf(text, other)))
-  if (others.length * 2 > texts.length)
-    return {
-      expected: `numbers such as 1${point}5`,
-      got: excerpt(others[0]),
-      mend: `decimal: '${other}' reads them as numbers, ${otherwise}`,
-    }
-  return undefined
 }
 
 /** The columns whose type the options set. */

@@ -18,6 +18,9 @@ import { showLoading, checkEarly, type RoomCheck, noteAssumptions, readUserFile 
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 
+/** The options of estimators that can list columns, in the spellings of `--set`. */
+const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
+
 /** Loads the dataset of `tutti fit`, and the encoder of `--embed`. It prints how the columns are used. */
 export async function loadForFit(
   from: string,
@@ -30,12 +33,13 @@ export async function loadForFit(
   const check: RoomCheck = (sample, factor) => requireRoom(sample, factor, options)
   const listed = await loadListed(from, settings, output, check)
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
+  const fixesColumns = Object.entries(options.set ?? {}).some(([name, value]) => columnOptions.test(name) && typeof value === 'object')
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
     listed ??
     (await readUserFile(
       from,
-      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, isLegacy: isLegacyFit(resume) },
+      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, fixesColumns, isLegacy: isLegacyFit(resume) },
       output,
       check,
     ))

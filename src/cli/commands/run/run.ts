@@ -230,7 +230,8 @@ async function loadTable(settings: RunSettings, system: AnySystem | undefined, o
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
   const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
   const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
-  const read = await readUserFile(path, { ...settings, unlabelled }, output, async (sample, factor) => {
+  const fixesColumns = typeof options.model !== 'string'
+  const read = await readUserFile(path, { ...settings, unlabelled, fixesColumns }, output, async (sample, factor) => {
     const { workload, data } = tableWorkload(await withTestRows(sample, settings), options)
     return check(workload, data, factor)
   })
