@@ -36,7 +36,7 @@ describe('postcodes', slow, () => {
   })
 
   it('identify series, under a name in any letter case', async () => {
-    const series = ['--time', 'X', '--by', 'ZIP', '--horizon', '1', '--estimator', 'ridge']
+    const series = ['--time', 'X', '--by', 'ZIP', '--horizon', '1', '--trials', '1']
     expect(await notes('fit', ...reading, ...series, '--out', at('series'))).not.toContain('not used')
   })
 

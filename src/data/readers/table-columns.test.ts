@@ -65,7 +65,9 @@ describe.each(formats)('dates in %s', (format) => {
     const dataset = await read(format, 'when kind y', rows(...dates), { target: 'y' })
     expect([...dataset.features.values]).toEqual([day('2024-01-31'), 0, Number.NaN, 1, 19_754.25, 0, 19_754.25, 1])
     expect(dataset).toMatchObject({ categories: [null, ['a', 'b']], dates: ['year', null], missingValues: 1 })
-    expect(notes(dataset, 'dates')).toEqual(['column 0 (when) has dates: they are read as days since 1970-01-01'])
+    expect(notes(dataset, 'dates')).toEqual([
+      'column 0 (when) has dates: they are read as days since 1970-01-01, after their time zones are converted to UTC',
+    ])
     expect(notes(dataset, 'precision')).toEqual([
       "column 0 (when) has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds",
     ])

@@ -25,7 +25,7 @@ describe('regular series', () => {
   it.each<[string, Times, number[], string]>([
     ['day', upTo(59).map(day), [7, 364], '2024-02-29'],
     ['day', [20231230, 20231231, 20240101], [7, 364], '2024-01-02'],
-    ['day', ['2024-03-30T12:00+01:00', '2024-03-31T12:00+02:00', '2024-04-01T12:00+02:00'], [7, 364], '2024-04-02T10:00:00'],
+    ['day', ['2024-03-30T12:00+01:00', '2024-03-31T12:00+02:00', '2024-04-01T12:00+02:00'], [7, 364], '2024-04-02T10:00:00Z'],
     ['business day', businessDays(21).map(day), [5], '2024-01-22'],
     ['business day', every(7, 4).flatMap((i) => [i, i + 2, i + 4].map(day)), [3], '2024-01-29'],
     ['business day', upTo(26).flatMap((i) => (i % 7 === 5 ? [] : day(i))), [6], '2024-01-28'],
@@ -33,7 +33,7 @@ describe('regular series', () => {
     ['hour', businessDays(14).flatMap((date) => upTo(24).map((i) => hour(24 * date + i))), [24, 120], '2024-01-15T00:00:00'],
     ['hour', upTo(48).map(hour), [24, 168], '2024-01-03T00:00:00'],
     ['hour', openHours.map(hour), [8, 40], '2024-01-22T09:00:00'],
-    ['hour', ['2024-10-27T01:00+02:00', '2024-10-27T02:00+02:00', '2024-10-27T02:00+01:00'], [24, 168], '2024-10-27T02:00:00'],
+    ['hour', ['2024-10-27T01:00+02:00', '2024-10-27T02:00+02:00', '2024-10-27T02:00+01:00'], [24, 168], '2024-10-27T02:00:00Z'],
     ['15 minutes', every(15, 9).map(minute), [96, 672], '2024-01-01T02:15:00'],
     ['week', every(7, 5).map(day), [52], '2024-02-05'],
     ['4 weeks', every(28, 4).map(day), [13], '2024-04-22'],
@@ -47,7 +47,11 @@ describe('regular series', () => {
     ['step', [0.1, 0.2, 0.3, 0.4], [], '0.5'],
   ])('continues steps of a %s (%#)', (step, times, seasons, next) => {
     const { timeline, series, notes } = seriesOf(times)
-    expect([stepText(timeline), seasonsOf(timeline), notes]).toEqual([step, seasons, []])
+    expect([stepText(timeline), seasonsOf(timeline), notes]).toEqual([
+      step,
+      seasons,
+      next.endsWith('Z') ? [expect.stringContaining('UTC')] : [],
+    ])
     expect([...series[0].values]).toEqual(times.map((_, i) => i + 0.5))
     expect(textAt(timeline, series[0].start + times.length)).toBe(next)
     for (const position of [-101, -1, 3, 500]) expect(positionOf(timeline, timeAt(timeline, position))).toBe(position)
