@@ -1,4 +1,4 @@
-/** The commands on a table with postcodes such as 01001. */
+/** The commands on a table with postcodes such as 01001, or with long codes. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -18,6 +18,13 @@ async function notes(...args: string[]): Promise<string> {
   expect(exitCode, stderr).toBe(0)
   return stdout + stderr
 }
+
+it('predict keeps long codes and dates of digits in a typed file', slow, async () => {
+  const rows = Array.from({ length: 60 }, (_, i) => ({ store_id: 100000001 + (i % 2), date: 20240101 + (i % 29), y: 'ab'[i % 2] }))
+  writeFileSync(at('long.json'), JSON.stringify(rows))
+  await notes('fit', at('long.json'), '--estimator', 'logistic-regression', '--out', at('long'))
+  expect((await notes('predict', at('long'), at('long.json'))).match(/^[ab](?=,)/gm)).toEqual(rows.map(({ y }) => y))
+})
 
 describe('postcodes', slow, () => {
   it('stay numbers for a network with a fixed number of inputs', async () => {

@@ -2,8 +2,9 @@ import { basename } from 'node:path'
 import type { ModelTable } from '../../../nn/inference/model-rows.ts'
 import { blocks } from '../../../data/rows/blocks.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { dateExamples, type DateOrder, daysOf, orderIn } from '../../../data/dates/date-text.ts'
+import { dateExamples, type DateOrder, daysOf, daysOfNumber, orderIn } from '../../../data/dates/date-text.ts'
 import { cutRange } from '../../../data/disk/lazy-tensor.ts'
+import { firstBlurred } from '../../../data/needs-float64.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import type { FileFault } from '../../../data/files/file-fault.ts'
@@ -102,10 +103,12 @@ async function readWhole(
     const own = table.columns[at]
     if (!own || own.date || own.words) continue
     const hasLostZeros = dataset.assumed?.some(({ text }) => text.includes(`(${own.name}) has numbers with leading zeros`))
-    if (words && hasLostZeros && !own.declared) return asText([own.name])
-    if (!date) continue
     const ranges = [...cutRange({ start: 0, end: table.rows }, blockRows)]
-    if (ranges.every(({ start, end }) => table.read(at, start, end).every(Number.isNaN))) continue
+    const has = (fits: (value: number) => boolean): boolean => ranges.some(({ start, end }) => table.read(at, start, end).some(fits))
+    const areCodes = words && (hasLostZeros || has((value) => Math.abs(value) >= firstBlurred))
+    const areDigitDates = date && has((value) => !Object.is(daysOfNumber(value), value))
+    if ((areCodes || areDigitDates) && !own.declared) return asText([dataset.columnNumbers?.[at] ?? own.name])
+    if (!date || !has((value) => !Number.isNaN(value))) continue
     const what = `predict: column ${name} of ${basename(path)} does not fit`
     throw new DataError(faultText(what, `${dateExamples[date!]}, as in training`, 'numbers', 'save the column as dates'))
   }
