@@ -21,6 +21,13 @@ it('a pipeline cross-fits, and its regressor makes integers continuous', async (
   expect(model.score(rows.slice(300, 400), sales.slice(300, 400))).toBeGreaterThan(0.95)
 })
 
+it('automatic preprocessing gives a category with one row the same mean in training and in predictions', async () => {
+  const customers = Array.from({ length: 200 }, (_, row) => ({ customer: row < 140 ? `guest${row}` : `firm${row % 20}` }))
+  const spent = customers.map((_, row) => (row < 140 ? 20 : 500))
+  const model = await new Pipeline(['auto', new Ridge()]).fit(customers, spent)
+  for (const value of model.predict([...customers.slice(0, 140), { customer: 'guest999' }])) expect(Math.abs(value - 20)).toBeLessThan(10)
+})
+
 it('workers get cross-fitted rows from the disk, and cross-fit in their folds', slow, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
   onTestFinished(() => {

@@ -110,7 +110,8 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
-  const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder(), ...numbers], [at]]] : []
+  // A category with one row gets the overall mean in training, so it must get the same in predictions.
+  const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ ignoreRare: true }), ...numbers], [at]]] : []
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot

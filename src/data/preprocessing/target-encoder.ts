@@ -13,6 +13,8 @@ import { Transformer } from './transformer.ts'
 export interface TargetEncoderOptions extends CrossFitOptions {
   /** The weight of the overall mean in the mean of each category, in rows. `auto` estimates it from the variances (default: `auto`). */
   readonly smooth?: 'auto' | number
+  /** Whether a category whose rows are all in one fold gets the overall mean in `transform` too (default: false). */
+  readonly ignoreRare?: boolean
 }
 
 /** For each output column, `encodings` has the value of each category, and then the overall mean. */
@@ -38,9 +40,10 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
       // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
       const outputs = endingsOf(target).map((_, at) => {
         const y = outputOf(target, at)
-        return upTo(numFolds + 1).map((fold) =>
-          shrunkMeans(momentsOf(y, target, fold, places, width + 1), momentsOf(y, target, fold), options),
-        )
+        const moments = upTo(numFolds + 1).map((fold) => momentsOf(y, target, fold, places, width + 1))
+        if (options.ignoreRare)
+          for (const place of upTo(width)) if (moments.some(({ counts }) => counts[place] === 0)) moments[numFolds].counts[place] = 0
+        return moments.map((own, fold) => shrunkMeans(own, momentsOf(y, target, fold), options))
       })
       return {
         fact: { ...categories, type, classes, encodings: outputs.map((ofFolds) => Array.from(ofFolds[numFolds])) },
@@ -89,7 +92,7 @@ const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (valu
  */
 export class TargetEncoder extends Transformer {
   constructor(options: TargetEncoderOptions = {}) {
-    super([{ rule: targetEncoding, options }], { smooth, ...crossFitOptions })
+    super([{ rule: targetEncoding, options }], { smooth, ignoreRare: kinds.flag, ...crossFitOptions })
     if (options.shuffle === false && typeof (options.seed ?? options.randomState) === 'number')
       warn('TargetEncoder: seed has no effect without shuffle (pass shuffle: true)')
   }
