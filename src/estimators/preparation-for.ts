@@ -18,7 +18,7 @@ export function inputOf(estimator: AnyEstimator): ModelInput {
   return takeSparse.includes(name) ? 'sparse' : name === 'MultinomialNB' ? 'sparse shares' : estimator.takes
 }
 
-interface Circumstances {
+interface Circumstances extends Pick<AutomaticTarget, 'unseen'> {
   readonly embedded?: Embedded | undefined
   /** The target, unless the rows contain it. */
   readonly y?: unknown
@@ -32,15 +32,11 @@ interface Circumstances {
 export function preparationFor(
   estimator: AnyEstimator,
   rows: TableRows,
-  { embedded, y, resume, hasMoreSteps }: Circumstances = {},
+  { embedded, y, resume, hasMoreSteps, unseen }: Circumstances = {},
 ): ColumnTransformer {
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
-  return automaticPreparation(
-    rows,
-    hasMoreSteps ? estimator.takes : inputOf(estimator),
-    embedded,
-    targetFor(estimator, rows, y as FitTarget | undefined),
-  )
+  const target = targetFor(estimator, rows, y as FitTarget | undefined)
+  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, target && { ...target, unseen })
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ColumnTransformer, crossValScore, data, Pipeline, Ridge, StandardScaler, StringEncoder, TargetEncoder } from '../../dist/index.js'
+import { autofit } from '../../dist/index.js'
 import { u } from '../../src/base/rng.ts'
 import { slow } from '../slow.ts'
 
@@ -43,4 +44,25 @@ it('workers get cross-fitted rows from the disk, and cross-fit in their folds', 
   const model = await pipeline.clone().fit(await read(), how)
   expect([...model.estimator_.coef_]).toEqual([...expected.estimator_.coef_].map((value) => expect.closeTo(value, 3)))
   expect(Math.min(...(await crossValScore(pipeline, await read(), { cv: 2, ...how })))).toBeGreaterThan(0.95)
+})
+
+it.for([
+  { split: 'by:patient', estimator: 'ridge' },
+  { split: 'last:20%', estimator: 'random-forest' },
+  { split: 'by:patient', estimators: ['ridge'], trials: 1 },
+])('a model does not rely on names that are new in the held-out rows: %j', slow, async (options) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const lines = Array.from({ length: 960 }, (_, row) => {
+    const patient = Math.floor(row / 8)
+    const dose = 10 * u(1, 3, patient, 0) + 0.1 * u(1, 4, row, 0)
+    return `${patient},${rows[patient].guest},${dose},${dose + 3 * u(1, 5, patient, 0)}`
+  })
+  const path = join(folder, 'visits.csv')
+  writeFileSync(path, ['patient,name,dose,effect', ...lines].join('\n'))
+  const best = await autofit(await data.readCsv(path, { target: 'effect' }), { ...options, workers: 1 })
+  expect(best.testScores).toMatchObject({ r2: expect.toSatisfy((r2: number) => r2 > 0.8) })
+  expect(best.warnings.filter(({ code }) => code === 'groups' || code === 'score-gap')).toEqual([])
+  // The refitted model follows the dose too.
+  expect((await best.model.predict([{ patient: 120, name: 'guest 1', dose: 9 }]))[0]).toBeGreaterThan(9.5)
 })

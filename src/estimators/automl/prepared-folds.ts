@@ -4,7 +4,7 @@ import type { CrossFits } from '../../data/preprocessing/learn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { emptyArray } from '../../data/disk/lazy-tensor.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
+import { automaticPreparation, type Embedded, type ModelInput, ownTarget } from '../../data/preprocessing/automatic.ts'
 import { type ColumnSteps, ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import { MinMaxScaler } from '../../data/preprocessing/min-max-scaler.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
@@ -46,8 +46,9 @@ export class PreparedFolds {
 
   #prepare(name: string, raw: FoldRows, input: ModelInput): Cached {
     const started = performance.now()
-    const { embedded, embeddings = [] } = this.#settings
-    const automatic = automaticPreparation(raw.train, input, embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] })
+    const { embedded, embeddings = [], unseen } = this.#settings
+    const allEmbedded = embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] }
+    const automatic = automaticPreparation(raw.train, input, allEmbedded, ownTarget(raw.train, unseen))
     const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
     const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
     const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic

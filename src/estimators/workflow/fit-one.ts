@@ -10,6 +10,7 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
+import { unseenColumns } from '../model-selection/unseen-columns.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
 import { unrecorded } from '../unrecorded.ts'
@@ -18,16 +19,20 @@ import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './wor
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
 export async function fitOne(
-  { parts: { train, all, weights }, refits, folder, listener }: Workflow,
+  { parts, refits, folder, listener }: Workflow,
   { id, estimator }: { readonly id: string; readonly estimator: AnyEstimator },
   { set: _, workers = 1, ...others }: AutofitOptions,
   embedded?: Embedded,
 ): Promise<Candidate> {
+  const { train, all, weights } = parts
   const how = { ...others, workers }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
+  const unseen = unseenColumns(parts)
   const preparation =
-    embedded || resumesLegacyPreparation(how.resume) ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
+    embedded || unseen.length > 0 || resumesLegacyPreparation(how.resume)
+      ? preparationFor(estimator, train, { embedded, unseen, resume: how.resume })
+      : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })

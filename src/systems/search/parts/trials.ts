@@ -16,6 +16,8 @@ export interface FoldPreparation {
   readonly embedded?: Embedded | undefined
   /** The positions of the columns that contain the embeddings. */
   readonly embeddings?: readonly number[]
+  /** The positions of the columns whose values will mostly be new in the rows to predict. */
+  readonly unseen?: readonly number[] | undefined
 }
 
 /** The settings that all trials of a search share. They are part of its input. */
