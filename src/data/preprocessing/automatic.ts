@@ -110,9 +110,9 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
-  // A category with one row gets the overall mean in training, so it must get the same in predictions.
+  // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
   const means: ColumnSteps[] =
-    usesTarget && !target.unseen?.includes(at) ? [[`target means ${at}`, [new TargetEncoder({ ignoreRare: true }), ...numbers], [at]]] : []
+    usesTarget && !target.unseen?.includes(at) ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot

@@ -13,16 +13,18 @@ import { Transformer } from './transformer.ts'
 export interface TargetEncoderOptions extends CrossFitOptions {
   /** The weight of the overall mean in the mean of each category, in rows. `auto` estimates it from the variances (default: `auto`). */
   readonly smooth?: 'auto' | number
-  /** Whether a category whose rows are all in one fold gets the overall mean in `transform` too (default: false). */
-  readonly ignoreRare?: boolean
+  /** Whether new categories, and those whose rows are all in one fold, share one mean (default: false). */
+  readonly poolRare?: boolean
 }
 
-/** For each output column, `encodings` has the value of each category, and then the overall mean. */
+/** For each output column, `encodings` has the value of each category, and then that of new ones. */
 interface Encodings extends Categories, Pick<FoldedTarget, 'type' | 'classes'> {
   readonly encodings: readonly (readonly number[])[]
 }
 
 const mostClasses = 1000
+/** If the rare categories have fewer rows in total, they get the overall mean. */
+const fewestPooled = 10
 
 const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
   kind: 'TargetEncoder',
@@ -37,13 +39,18 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
     return (column) => {
       const categories = learnWhole(encoding, column, {})
       const { places, width } = encoding.places!(column, categories, {})
+      const pooled = options.poolRare ? pooledPlaces(places, width, target) : undefined
+      const groups = pooled ? places.map((place) => pooled[place]) : places
+      const isSmallPool = pooled && groups.filter((group, row) => group === width && folds[row] < numFolds).length < fewestPooled
       // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
       const outputs = endingsOf(target).map((_, at) => {
         const y = outputOf(target, at)
-        const moments = upTo(numFolds + 1).map((fold) => momentsOf(y, target, fold, places, width + 1))
-        if (options.ignoreRare)
-          for (const place of upTo(width)) if (moments.some(({ counts }) => counts[place] === 0)) moments[numFolds].counts[place] = 0
-        return moments.map((own, fold) => shrunkMeans(own, momentsOf(y, target, fold), options))
+        return upTo(numFolds + 1).map((fold) => {
+          const moments = momentsOf(y, target, fold, groups, width + 1)
+          if (isSmallPool) moments.counts[width] = 0
+          const means = shrunkMeans(moments, momentsOf(y, target, fold), options)
+          return pooled ? means.map((_, place) => means[pooled[place]]) : means
+        })
       })
       return {
         fact: { ...categories, type, classes, encodings: outputs.map((ofFolds) => Array.from(ofFolds[numFolds])) },
@@ -71,6 +78,16 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
   },
 }
 
+/** The place of each category, or `width` if no other fold can tell its mean. New categories have that place too. */
+function pooledPlaces(places: Int32Array, width: number, { folds, numFolds }: FoldedTarget): Int32Array {
+  const [pooled, firstFolds] = [new Int32Array(width + 1).fill(width), new Uint8Array(width).fill(numFolds)]
+  places.forEach((place, row) => {
+    if (firstFolds[place] === numFolds) firstFolds[place] = folds[row]
+    else if (folds[row] < numFolds && folds[row] !== firstFolds[place]) pooled[place] = place
+  })
+  return pooled
+}
+
 /** Moves the mean of each category towards the overall mean. A category without rows gets the overall mean. */
 function shrunkMeans({ counts, means, squares }: Moments, all: Moments, { smooth = 'auto' }: TargetEncoderOptions): Float64Array {
   const [mean, variance] = [all.means[0], all.squares[0] / all.counts[0]]
@@ -92,7 +109,7 @@ const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (valu
  */
 export class TargetEncoder extends Transformer {
   constructor(options: TargetEncoderOptions = {}) {
-    super([{ rule: targetEncoding, options }], { smooth, ignoreRare: kinds.flag, ...crossFitOptions })
+    super([{ rule: targetEncoding, options }], { smooth, poolRare: kinds.flag, ...crossFitOptions })
     if (options.shuffle === false && typeof (options.seed ?? options.randomState) === 'number')
       warn('TargetEncoder: seed has no effect without shuffle (pass shuffle: true)')
   }
@@ -107,7 +124,7 @@ export class TargetEncoder extends Transformer {
     return this.facts<Encodings>().flatMap(({ encodings }) => encodings.map((means) => means.slice(0, -1)))
   }
 
-  /** The mean of the target, which encodes unknown categories. A multiclass target has one for each class. */
+  /** The mean of the target, or of the pooled rows. It encodes unknown categories. A multiclass target has one for each class. */
   get targetMean_(): number | readonly number[] {
     const means = this.facts<Encodings>()[0].encodings.map((each) => each.at(-1)!)
     return this.targetType_ === 'multiclass' ? means : means[0]

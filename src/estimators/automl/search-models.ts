@@ -22,6 +22,7 @@ import type { Fold } from '../model-selection/folds.ts'
 import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
 import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
+import { unseenColumns } from '../model-selection/unseen-columns.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
@@ -112,6 +113,8 @@ const testStream = 33
 export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive'> {
   /** Present if the workers preprocess the folds. The plans of earlier versions lack it, and those for rows that are no table. */
   readonly cacheBytes?: number
+  /** The result of {@link unseenColumns}. */
+  readonly unseen?: readonly number[]
   /** The class to score unless the options name one (default: the second). */
   readonly positive?: string | undefined
 }
@@ -140,7 +143,8 @@ export function planSearch(
   const fixesColumns = Object.values(fixed).some((own) =>
     [own['categoricalFeatures'] ?? [], own['monotonicCst'] ?? []].some((list) => Array.isArray(list) && list.length > 0),
   )
-  const table = isTable(parts.train) && !fixesColumns && { ...preparedSize(parts.train, embedded), cacheBytes }
+  const table = isTable(parts.train) &&
+    !fixesColumns && { ...preparedSize(parts.train, embedded), cacheBytes, unseen: unseenColumns(parts) }
   return { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
 }
 
@@ -229,13 +233,13 @@ export async function searchModels(
 /** The rows for the workers. Those of a table stay raw. */
 export function searchedRows(
   data: Dataset,
-  { cacheBytes, derived }: SearchPlan,
+  { cacheBytes, derived, unseen }: SearchPlan,
   embedded?: Embedded,
 ): Encoding & Pick<SearchRequest, 'preparation'> {
   if (cacheBytes === undefined) return encodeTable(data, embedded)
   // Without a source, the rows are sent, so other hosts need no copy of the file.
   const rows = changeDataset(embedded ? withEmbeddings(data, embedded) : data, { source: undefined })
-  const preparation = { cacheBytes, embedded, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  const preparation = { cacheBytes, embedded, ...present({ unseen }), embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
   return { encoder: undefined, rows, columns: { numbers: [], codes: [], fewCodes: [], unscaled: [], derived }, preparation }
 }
 

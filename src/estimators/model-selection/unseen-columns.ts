@@ -5,19 +5,21 @@ import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import type { HeldOut } from './hold-out.ts'
 
-/**
- * The positions of the columns whose values repeat among the training rows, but are mostly new in other groups or at later times. An example
- * is the name of a patient. The target is not read.
- */
-export function unseenColumns({ rule, train, test }: Omit<HeldOut, 'folds'>): number[] {
-  if (rule.kind === 'random' || !test || !isTable(train)) return []
-  return columnKinds(tableOf(train)).flatMap(({ kind }, at) => {
-    if (!['category', 'code', 'many categories', 'text'].includes(kind)) return []
-    const known = countValues(train, at)
-    const repeated = shareOf(known, (value) => known.get(value)! > 1)
-    const recurring = shareOf(countValues(test, at), (value) => known.has(value))
-    return recurring < repeated / 2 ? [at] : []
-  })
+type Parts = Omit<HeldOut, 'folds'>
+
+/** The positions of the columns of categories or text for which {@link isUnseen} holds. */
+export function unseenColumns(parts: Parts): number[] {
+  if (parts.rule.kind === 'random' || !isTable(parts.train)) return []
+  const kinds = ['category', 'code', 'many categories', 'text']
+  return columnKinds(tableOf(parts.train)).flatMap(({ kind }, at) => (kinds.includes(kind) && isUnseen(parts, at) ? [at] : []))
+}
+
+/** Whether the values of a column repeat among the training rows, but are mostly new in other groups or at later times, as names are. */
+export function isUnseen({ rule, train, test }: Parts, at: number): boolean {
+  if (rule.kind === 'random' || !test) return false
+  const known = countValues(train, at)
+  const repeated = shareOf(known, (value) => known.get(value)! > 1)
+  return shareOf(countValues(test, at), (value) => known.has(value)) < repeated / 2
 }
 
 /** The number of rows with each value that is not missing. */

@@ -2,6 +2,7 @@ import type { Search } from '../charts/leaderboard.ts'
 import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
+import { isUnseen } from '../model-selection/unseen-columns.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
 import { counted, formatPercent } from '../../base/text/format.ts'
@@ -39,7 +40,10 @@ const mainMetrics = {
 export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>, known?: Scores, search?: Search): Promise<Warning[]> {
   const { rule, all, train, test } = parts
   const { columns, target } = sampleColumns(hasUnlabelled(all) ? labelledRows(all) : all)
-  const leaks = target ? leakWarnings(all, columns, target) : []
+  const found = target ? leakWarnings(all, columns, target) : []
+  // If the held-out rows already have new values in a column, memorising it does not raise the score.
+  const isHeldOut = ({ column }: Warning): boolean => columns.some(({ at, label }) => label === column && isUnseen(parts, at))
+  const leaks = found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))
   const noSignal = search ? noSignalWarnings(search) : []
   if (!test) return [...leaks, ...noSignal]
   const scores = known ?? (await scoreRows(model, test, train, parts.weights))
