@@ -47,6 +47,8 @@ it('stream', slow, async () => {
       ...casesOf({ system: 'st-vfdt', systemOptions: { eta0: 0.01 }, workers: 2 }),
       exact: { value: true, with: { source: rows.map((row) => ({ id: '=A1', ...row })), keep: ['id'] } },
       numeric: { value: ['x'], with: linesWith((row) => (row < 4 ? `$${row}` : `${row}`)) },
+      text: { value: ['colour'] },
+      headerRow: { value: 2, with: { source: ['p,q,r,s', ...lines] } },
       dates: { value: 'day', with: linesWith((row) => `0${row}/02/2024`) },
       decimal: { value: ',', with: linesWith((row) => `${row}.500`) },
       delimiter: { value: ';', rejected: 'no column to learn from' },
