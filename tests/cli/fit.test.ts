@@ -153,14 +153,14 @@ describe('tutti fit', () => {
     for (const [row, value] of (await values(onnx)).entries()) expect(value).toBeCloseTo(said[row]!, 3)
   })
 
-  it('distinguishes values that need float64, if asked to', slow, async () => {
+  it('distinguishes values that need float64, or advises it', slow, async () => {
     const times = join(folder, 'times.csv')
     const rest = table(['when', 'size'], (row) => [1_700_000_000 + 60 * (row % 3) + (row % 7), row % 3])
     writeFileSync(times, rest)
     const learn = ['fit', '--estimator', 'k-means', '--set', 'n-clusters=3', '--data', times, '--out']
-    const { json } = await withJson(...learn, join(folder, 'times'), '--dtype', 'float64')
+    const { json } = await withJson(...learn, join(folder, 'times'))
     expect((json as { clusters: { rows: number }[] }).clusters.map((cluster) => cluster.rows)).toEqual([100, 100, 100])
-    expect((await runCommand([...learn, join(folder, 'rounded')])).stderr).toContain('--dtype float64 keeps them')
+    expect((await runCommand([...learn, join(folder, 'rounded'), '--detect', 'basic'])).stderr).toContain('--dtype float64 keeps them')
   })
 
   it('overwrites the record of a fit that failed before it learned anything', slow, async () => {
