@@ -20,7 +20,7 @@ if peer == "flaml":
 
 
 def read(job):
-    table = pd.read_json(job["path"]) if job["path"].endswith(".json") else pd.read_csv(job["path"])
+    table = pd.read_json(job["path"]) if job["path"].endswith(".json") else pd.read_csv(job["path"], encoding_errors="replace")
     table = table.dropna(subset=job["target"]).drop(columns=job["ignore"])
     if len(table) != len(job["train"]) + len(job["test"]):
         raise ValueError(f"pandas and tutti read different rows of {job['path']}")

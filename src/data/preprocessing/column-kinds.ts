@@ -15,7 +15,7 @@ export interface JudgedColumn {
 
 /** A column with more different values than this has many categories. */
 const fewCategories = 50
-/** In a column of ids, at least this fraction of the rows have a value of their own. Frequent gaps would be information. */
+/** In a column of ids, at least this fraction of the rows have a unique value. Frequent gaps would be information. */
 const nearlyAll = 0.98
 /** The different values of free text have at least this many words on average. */
 const wordsOfText = 3
