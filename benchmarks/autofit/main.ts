@@ -1,5 +1,6 @@
 import { delimiter } from 'node:path'
 import type { BenchContext, BenchRow } from 'tutti/bench'
+import { timeFirstModels } from './first-model.ts'
 import { compareOnMixed } from './mixed.ts'
 import { mixedTables } from './mixed-tables.ts'
 import { cores, seenVersions } from './peers.ts'
@@ -17,10 +18,11 @@ const groups = new Map([
 /** Compares the held-out scores of `autofit` with those of other libraries. `--rounds` is the number of seeds. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const seeds = Array.from({ length: context.rounds ?? (context.quick ? 1 : 3) }, (_, at) => at + 1)
-  const defaults = context.quick ? ['sonar', 'housing', 'titanic'] : [...groups.keys()]
+  const defaults = context.quick ? ['sonar', 'housing', 'titanic'] : [...groups.keys(), 'first']
   const ids = (process.env['TUTTI_BENCH_TABLES']?.split(delimiter) ?? defaults).flatMap((id) => groups.get(id) ?? id)
-  const plain = ids.filter((id) => !mixedTables.has(id))
+  const plain = ids.filter((id) => !mixedTables.has(id) && id !== 'first')
   const mixed = ids.filter((id) => mixedTables.has(id))
   if (plain.length > 0) yield* compareOnPlain(context, plain, seeds)
   if (mixed.length > 0) yield* compareOnMixed(context, mixed, seeds)
+  if (ids.includes('first')) yield* timeFirstModels(context, seeds)
 }

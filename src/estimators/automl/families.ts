@@ -32,6 +32,8 @@ export interface TableShape extends ColumnLayout {
 export interface Family {
   /** The options to try first. The first entry is the family's default. */
   starts(shape: TableShape): readonly Candidate[]
+  /** Changes the default for the early model, which must be ready within seconds. */
+  readonly early?: Candidate
   /** The option `scaling` is not passed to the estimator. With `range`, its numbers are scaled to 0 … 1 instead of standardised. */
   space(shape: TableShape): Space
   /** Converts a point of the space to the options of the estimator (default: unchanged). */
@@ -76,6 +78,7 @@ export const families: Readonly<Record<string, Family>> = {
         starts.unshift({ learningRate: 0.12, maxIter: 50, maxLeafNodes: 8, minSamplesLeaf: leaf, l2Regularization: 2 })
       return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
+    early: { learningRate: 0.25, maxIter: 25, maxLeafNodes: 8 },
     space: ({ rows, isPositive }) => ({
       learningRate: logScale(0.02, 0.25),
       maxIter: logCount(60, 600),

@@ -21,7 +21,7 @@ const most = { rows: 4000, seconds: 2 } as const
 const instant = 0.5
 
 /**
- * Fits the first cheap estimator of a search with its starting options, and saves it. It never replaces a model, which may be better.
+ * Fits the first cheap estimator of a search with quick options, and saves it. It never replaces a model, which may be better.
  * @returns the path, if a model was saved
  */
 export async function saveEarlyModel(
@@ -44,7 +44,8 @@ export async function saveEarlyModel(
     const { columns, encoder, preparation } = searchedRows(sample, plan, embedded)
     const target = { classes: train.classes?.length ?? 0, targetStd: stdOf(sample.target!.values), isPositive: false }
     const shape = { ...columns, ...target, rows, width: plan.derived?.width ?? widthOf(train) }
-    const member = describeMember(id, (families[id] ?? untuned).starts(shape)[0], { shape, fixed, preparation }, how.seed ?? 1)
+    const family = families[id] ?? untuned
+    const member = describeMember(id, { ...family.starts(shape)[0], ...family.early }, { shape, fixed, preparation }, how.seed ?? 1)
     // Two classes with one score s get the logits −s and s, so the temperature 2 keeps their probabilities.
     const temperature = target.classes === 2 && 'decisionFunction' in modelFrom(member.model) ? 2 : 1
     const chosen = { members: [{ ...member, weight: 1, temperature }], temperature: 1 }
