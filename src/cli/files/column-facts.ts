@@ -109,6 +109,12 @@ export function leftOut(names: readonly string[], dataset: Dataset): string[] {
   return [`not used as ${reason} the rows: ${names.map(namesInFile(dataset)).join(', ')} (${flags} keeps such a column${ignore})`]
 }
 
+/** The note about the columns that the automatic preprocessing drops. @param embedded - The positions of those that become embeddings */
+export function droppedIds(dataset: Dataset, embedded: readonly number[] = []): string[] {
+  const names = columnKinds(tableOf(dataset)).flatMap(({ name, kind }, at) => (kind === 'id' && !embedded.includes(at) ? [name] : []))
+  return leftOut(names, dataset)
+}
+
 /** The note about classes that seem to mean the same, unless the reader has already made it. */
 export function classesAlike({ classes, assumed = [] }: Dataset): string[] {
   return alikeClasses(classes).filter((note) => !assumed.some(({ text }) => text === note))

@@ -100,21 +100,9 @@ export async function readUserFile(path: string, settings: FileSettings, output:
 /**
  * Prints what the reader assumed about the file.
  * @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns
- * @param embedded - The positions of the columns that become embeddings
  */
-export async function noteAssumptions(
-  read: Dataset,
-  task: RunSettings['task'],
-  output: Output,
-  preprocessed?: Dataset,
-  embedded: readonly number[] = [],
-): Promise<void> {
-  const { assumptions, classesAlike, leftOut, numbersAsClasses } = await import('./column-facts.ts')
-  const { idColumns } = await import('../../data/preprocessing/automatic.ts')
-  const { tableOf } = await import('../../data/preprocessing/table.ts')
+export async function noteAssumptions(read: Dataset, task: RunSettings['task'], output: Output, preprocessed?: Dataset): Promise<void> {
+  const { assumptions, classesAlike, droppedIds, numbersAsClasses } = await import('./column-facts.ts')
   for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read)]) output.note(text)
-  const table = preprocessed && tableOf(preprocessed)
-  const texts = table?.columns.filter((_, at) => embedded.includes(at)).map(({ name }) => name) ?? []
-  const ids = table ? idColumns(table).filter((name) => !texts.includes(name)) : []
-  for (const text of leftOut(ids, read)) output.note(text)
+  for (const text of preprocessed ? droppedIds(preprocessed) : []) output.note(text)
 }

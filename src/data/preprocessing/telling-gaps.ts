@@ -35,7 +35,7 @@ export function tellingGaps(table: Table, places: readonly number[], target: Aut
 }
 
 /** The target in the rows of `sampleOf`: its values, or for each of the first 20 classes whether a row has it. */
-function sampledOutputs(table: Table, { hasClasses, read }: AutomaticTarget): Float64Array[] {
+export function sampledOutputs(table: Table, { hasClasses, read }: AutomaticTarget): Float64Array[] {
   const rows = sampleOf({ ...table, read: (_, start, end) => new Float64Array(end - start).map((_, i) => start + i) }, 0)
   const y = read()
   if (!hasClasses) return [rows.map((row) => Number(y[row]))]

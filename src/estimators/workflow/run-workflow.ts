@@ -10,6 +10,7 @@ import { fitBest } from './fit-best.ts'
 import { FitFolder } from './fit-folder.ts'
 import { fitOne } from './fit-one.ts'
 import { judge } from './judge.ts'
+import { withTellingIds } from './telling-ids.ts'
 import type { Candidate, Fitted, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
 
 /**
@@ -24,15 +25,17 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   const task = one?.task ?? (table.classes ? 'classes' : 'values')
   if (task === 'nothing' && split !== undefined)
     throw new ConfigError(`split: ${id} predicts no target, so no rows are held out (leave out the option)`)
-  const parts = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
+  const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
   const dir = out ?? resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
+  const isLegacy = folder?.isLegacy === true
+  const parts = isLegacy || task === 'nothing' ? heldOut : withTellingIds(heldOut, (text) => listener.onNote(text))
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener }
 
-  const isLegacy = folder?.isLegacy === true
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
   const embedded = chosen && { ...chosen, isLegacy }
+  listener.onColumns?.(parts.all, embedded?.columns)
   const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
   if (encoder) {
     await listener.onStage?.({ name: 'embed' })

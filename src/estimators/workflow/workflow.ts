@@ -1,4 +1,5 @@
 /** The types that `autofit` and `tutti fit` share with `runWorkflow`. */
+import type { Dataset } from '../../data/dataset.ts'
 import type { Origin } from '../../nn/onnx/metadata.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Found, SearchOptions } from '../automl/search-models.ts'
@@ -39,6 +40,8 @@ export type Stage =
 
 /** Receives the events of the workflow. Those of the workers go to the options `onEvent` and `onProgress`. */
 export interface WorkflowListener {
+  /** The kinds of the columns of these rows are settled. @param embedded - The positions of those that become embeddings */
+  onColumns?(rows: Dataset, embedded?: readonly number[]): void
   onStage?(stage: Stage): void | Promise<void>
   /** The progress of a stage that runs on this machine. */
   onWork?(progress: { readonly done: number; readonly total: number }): void

@@ -45,7 +45,7 @@ export async function loadForFit(
     ))
   const embedded = embeddedOf(data, options.embed, options.embedColumns, '--embed-columns')
   if (!listed) {
-    await noteAssumptions(data, settings.task, output, isTable(data) ? data : undefined, embedded?.columns)
+    await noteAssumptions(data, settings.task, output)
     if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   }
   if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)

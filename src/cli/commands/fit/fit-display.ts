@@ -1,8 +1,11 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import { AbortError } from '../../../base/errors.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import { isTable } from '../../../data/is-table.ts'
 import { limitsOf, type SearchProgress, searchWorkers } from '../../../estimators/automl/search-models.ts'
 import type { Stage, WorkflowListener, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { type RunEvent, unsavedText } from '../../../run/options/events.ts'
+import { droppedIds } from '../../files/column-facts.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { formatCount, formatMetric } from '../../../base/text/format.ts'
@@ -35,6 +38,10 @@ export class FitDisplay implements WorkflowListener, Disposable {
     this.#stop = stop
     this.#options = options
     this.#facts = facts
+  }
+
+  onColumns(rows: Dataset, embedded?: readonly number[]): void {
+    for (const text of isTable(rows) ? droppedIds(rows, embedded) : []) this.onNote(text)
   }
 
   async onStage(stage: Stage): Promise<void> {
