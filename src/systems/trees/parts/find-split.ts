@@ -4,7 +4,8 @@
  */
 import { missingBin, numBins, type Pair, type SplitLimits, type TreeKernels } from '../../../base/kernels/trees.ts'
 import { type BinEnds, between } from './bins.ts'
-import { bestOf, bestSplit, noSplit, type Split } from './best-split.ts'
+import { bestSplit, noSplit, type Split } from './best-split.ts'
+import { categorySplit } from './category-split.ts'
 import type { Values } from './value-kind.ts'
 
 /** The range of steps that the monotonic constraints above a leaf allow. */
@@ -88,29 +89,33 @@ export function findSplit(
     return found === noSplit ? found : { gain, feature: owner(start + feature), bin, missingLeft, gradient, hessian }
   }
   const ofColumn = (sums: Int32Array, column: number): Int32Array => sums.subarray(2 * numBins * column, 2 * numBins * (column + 1))
-  const found: Split[] = []
+  let best = noSplit
+  const consider = (split: Split): void => {
+    if (split.gain > best.gain) best = split
+  }
   for (let column = 0; column < alone; column++) {
     const ownCounts = counts && ofColumn(counts, column)
     const feature = owner(column)
-    if (categories.has(feature)) found.push(categorySplit(ofColumn(histogram, column), used[column], feature, leaf, limits, ownCounts))
+    if (categories.has(feature))
+      consider(categorySplit(ofColumn(histogram, column), used[column], feature, leaf, limits, best.gain, ownCounts))
     else if (monotonic || counts)
-      found.push(orderedSplit(ofColumn(histogram, column), feature, leaf, limits, monotonic?.[feature], ownCounts))
+      consider(orderedSplit(ofColumn(histogram, column), feature, leaf, limits, monotonic?.[feature], ownCounts))
     else {
       const start = column
       while (column + 1 < alone && !categories.has(owner(column + 1))) column++
-      found.push(among(start, column + 1))
+      consider(among(start, column + 1))
     }
   }
-  if (alone < used.length && !counts) found.push(flagSplit(kernels, histogram, { used, alone, owners }, leaf, limits))
+  if (alone < used.length && !counts) consider(flagSplit(kernels, histogram, { used, alone, owners }, leaf, limits))
   for (let column = alone; counts && column < used.length; column++)
     for (let slot = column * numBins + 1; slot < column * numBins + used[column]; slot++) {
       const rows = counts[2 * slot]
       const right = pairIn(histogram, slot)
       if (Math.min(rows, leaf.count - rows) < limits.minRows || right.hessian < limits.leastHessian) continue
       const split = splitByFlag(right, owners[slot], leaf, limits.l2)
-      if (split.hessian >= limits.leastHessian) found.push(split)
+      if (split.hessian >= limits.leastHessian) consider(split)
     }
-  return bestOf(found)
+  return best
 }
 
 /**
@@ -162,56 +167,6 @@ const pairIn = (histogram: Int32Array, bin: number): Pair => ({
   hessian: histogram[2 * bin],
   gradient: histogram[2 * bin + 1],
 })
-
-/** Minimum number of rows of a category that goes left. Also added to each category's hessian, for smoothing. */
-const leastSupport = 10
-
-/**
- * Sorts the categories by mean gradient and searches cuts from both ends to the middle. Rare categories go right.
- * @see Fisher, On grouping for maximum homogeneity, JASA 53, 1958
- */
-function categorySplit(
-  histogram: Int32Array,
-  used: number,
-  feature: number,
-  leaf: SearchedLeaf,
-  { l2, leastHessian, hessianUnit, minRows }: SearchLimits,
-  counts?: Int32Array,
-): Split {
-  const rows = leaf.count / leaf.hessian
-  const smooth = leastSupport * hessianUnit
-  const some: (Pair & { readonly bin: number; readonly mean: number })[] = []
-  for (let bin = 0; bin <= missingBin; bin = bin + 1 === used ? missingBin : bin + 1) {
-    const [hessian, gradient] = [histogram[2 * bin], histogram[2 * bin + 1]]
-    if (hessian * rows >= leastSupport) some.push({ bin, hessian, gradient, mean: gradient / (hessian + smooth) })
-  }
-  some.sort((a, b) => a.mean - b.mean)
-  let best = noSplit
-  let chosen = some
-  for (const [order, most] of [
-    [some, Math.floor((some.length + 1) / 2)],
-    [some.toReversed(), Math.floor((some.length + 1) / 2) - 1],
-  ] as const) {
-    let left: Pair = { gradient: 0, hessian: 0 }
-    let rowsLeft = 0
-    for (let i = 0; i < most && some.length > 1; i++) {
-      const { gradient, hessian, bin } = order[i]
-      left = { gradient: left.gradient + gradient, hessian: left.hessian + hessian }
-      rowsLeft += counts?.[2 * bin] ?? 0
-      const right = without(leaf, left)
-      if (left.hessian < leastHessian || (counts && rowsLeft < minRows)) continue
-      if (right.hessian < leastHessian || right.hessian <= 0 || (counts && leaf.count - rowsLeft < minRows)) break
-      const gain = share(left, l2) + share(right, l2) - share(leaf, l2)
-      if (gain <= best.gain) continue
-      best = { gain, feature, bin: 0, missingLeft: false, ...left }
-      chosen = order.slice(0, i + 1)
-    }
-  }
-  if (best === noSplit) return best
-  const set = new Int32Array(8)
-  for (const { bin } of chosen) set[bin >> 5] = set[bin >> 5] | (1 << (bin & 31))
-  return { ...best, missingLeft: chosen.some(({ bin }) => bin === missingBin), set }
-}
 
 /**
  * The kernel's search, with constraints. With a `direction`, steps are clamped to the leaf's bounds and must be monotonic. With `counts`,
