@@ -64,8 +64,14 @@ describe('StringEncoder', () => {
 
   it('hides the target of each training row', () => {
     const encoder = new StringEncoder({ nComponents: 0 })
-    expect(accuracy(encoder.fitTransform(postcodes, coins), coins)).toBeLessThan(0.6)
-    expect(accuracy(encoder.transform(postcodes), coins)).toBeGreaterThan(0.9)
+    const y = postcodes.map((code, row) => (row % 2 ? coins[row] : Number(code[0]) % 2))
+    expect(accuracy(encoder.fitTransform(postcodes, y), y)).toBeLessThan(0.8)
+    expect(accuracy(encoder.transform(postcodes), y)).toBeGreaterThan(0.9)
+  })
+
+  it('gives the score 0 if the texts say nothing about the target', () => {
+    const encoder = new StringEncoder({ nComponents: 0 })
+    expect([encoder.fitTransform(postcodes, coins), encoder.transform(postcodes)].flatMap(valuesOf)).toEqual(Array(600).fill(0))
   })
 
   it('puts similar texts near each other without a target', () => {

@@ -11,6 +11,8 @@ const [ridgePasses, powerIterations] = [3, 2]
 const mostSampled = 4096
 /** The penalty of the ridge model, for texts whose mean squared length is 1. */
 const penalty = 1
+/** From this number of rows on, a correlation must be this many standard errors above 0. */
+const [fewestJudged, leastErrors] = [30, 2]
 
 function addText({ starts, grams, scales }: Grams, text: number, times: number, rarity: Float64Array, weights: Float64Array): void {
   const factor = times * scales[text]
@@ -60,8 +62,16 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
       for (let row = 0; row < y.length; row++) if (folds[row] === fold) scores[row] = project(rows, texts[row], own)
     }
     for (let row = 0; row < y.length; row++) if (folds[row] === numFolds) scores[row] = project(rows, texts[row], weights)
-    return { weights, scores }
+    // A model would give noise a weight of any sign, and that weight would multiply the much larger scores of the training texts.
+    return isNoise(scores, standard, target) ? { weights: weights.fill(0), scores: scores.fill(0) } : { weights, scores }
   }
+}
+
+/** Whether the correlation of the scores with the standardised target may be chance. */
+function isNoise(scores: Float32Array, standard: Float64Array, target: FoldedTarget): boolean {
+  const { counts, squares } = momentsOf(new Float64Array(scores), target, target.numFolds)
+  const product = scores.reduce((sum, score, row) => (target.folds[row] < target.numFolds ? sum + score * standard[row] : sum), 0)
+  return counts[0] >= fewestJudged && product < leastErrors * Math.sqrt(squares[0])
 }
 
 /** Approximates the first singular vectors by power iteration. Vectors beyond the rank of the texts are zero. */
