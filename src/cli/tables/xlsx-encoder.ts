@@ -1,4 +1,7 @@
-/** @see ECMA-376, Office Open XML File Formats, part 1, chapter 18 */
+/**
+ * The library write-excel-file 4.1 does not suit: it keeps all rows in memory, and writes an invalid cell for the text `constructor`.
+ * @see ECMA-376, Office Open XML File Formats, part 1, chapter 18
+ */
 import { Zip, ZipDeflate } from 'fflate'
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
