@@ -44,13 +44,13 @@ export function classNumber(name: string, classes: NonNullable<Answers['classes'
   throw new ConfigError(faultText('--probability-of: unknown class', `one of ${listed(names)}`, `'${name}'`, 'check the spelling'))
 }
 
-/** A prediction as a row of a table. `probabilityOf` keeps all digits, because rounding would tie the best rows. */
+/** A prediction as a row of a table. With `probabilityOf`, probabilities keep all digits, because rounding would tie the best rows. */
 export function answerCells(answer: Answer, kept: Row = Object.values(answer.kept ?? {})): Row {
   if (!('classes' in answer)) return kept.concat('values' in answer ? answer.values : answer.text)
   const cells = [...kept]
   for (const { class: name, probability } of answer.classes) {
     cells.push(name)
-    if (probability !== undefined) cells.push(Number(probability.toPrecision(6)))
+    if (probability !== undefined) cells.push(answer.probabilityOf === undefined ? Number(probability.toPrecision(6)) : probability)
   }
   if (answer.probabilityOf !== undefined) cells.push(answer.probabilityOf)
   return cells
