@@ -74,9 +74,11 @@ describe('a classifier', () => {
   })
 })
 
-it('does not describe unique names by two of them', slow, async () => {
+it('describes unique names by their telling words', slow, async () => {
   const table = file('names.csv', 'name,y', ...rows((size, row) => `${size > 9 ? 'Lady' : 'Sir'} Ann Lee${row},${size > 9}`))
-  expect((await fitTo('names', 'decision-tree', table))['drivers']).toEqual([{ column: 'name' }])
+  expect((await fitTo('names', 'decision-tree', table))['drivers']).toEqual([
+    { column: 'name', effect: "The probability of true is higher in rows with 'lady', and lower in rows with 'sir'." },
+  ])
 })
 
 it('notes negative predictions of counts, and weights that only the fit had', slow, async () => {

@@ -6,6 +6,7 @@ import { quantityText, rangeOf, shapeText, strongestCurve } from '../explain/eff
 import type { Explainable } from '../explain/model-outputs.ts'
 import { type Dependence, partialDependence } from '../explain/partial-dependence.ts'
 import type { Importance } from '../explain/permutation-importance.ts'
+import { tellingWords } from '../explain/telling-words.ts'
 import { evenSample } from './sample.ts'
 import type { Verdict } from './verdict.ts'
 
@@ -15,6 +16,9 @@ export interface Driver {
   /** How the prediction changes with the column, as a sentence. */
   readonly effect: string | undefined
 }
+
+/** A curve, or a sentence about the words of a text column. */
+type Effect = Dependence | string | undefined
 
 const mostDrivers = 5
 /** A driver has at least this fraction of the largest importance. */
@@ -29,13 +33,15 @@ export async function driversOf(
 ): Promise<Driver[]> {
   if (code === 'no-better' || code === 'worse') return []
   const top = ranked.slice(0, mostDrivers).filter(({ importance }) => importance > Math.max(1e-3, leastShare * ranked[0].importance))
-  const curves: (Dependence | undefined)[] = []
-  if (model) for (const { column } of top) curves.push(await curveOf(model, rows, column))
+  const effects: Effect[] = []
+  if (model) for (const { column } of top) effects.push(await effectOf(model, rows, column))
   // A column that matters only together with others has a nearly flat curve.
-  const flat = leastShare * Math.max(...curves.map((curve) => (curve ? rangeOf(curve) : 0)))
-  const effectOf = (curve?: Dependence) =>
-    curve && rangeOf(curve) > flat ? `The ${quantityText(curve.unit, curve.class)} ${shapeText(curve, true)}.` : undefined
-  return top.map(({ column }, at) => ({ column: namesInFile(rows)(column), effect: effectOf(curves[at]) }))
+  const flat = leastShare * Math.max(...effects.map((effect) => (typeof effect === 'object' ? rangeOf(effect) : 0)))
+  const textOf = (effect: Effect) => {
+    if (typeof effect !== 'object') return effect
+    return rangeOf(effect) > flat ? `The ${quantityText(effect.unit, effect.class)} ${shapeText(effect, true)}.` : undefined
+  }
+  return top.map(({ column }, at) => ({ column: namesInFile(rows)(column), effect: textOf(effects[at]) }))
 }
 
 /** Whether a column has free text or nearly unique names. A few of its values then say nothing about the others. */
@@ -45,13 +51,13 @@ function hasArbitraryValues(table: Table, at: number): boolean {
   return new Set(codes).size > codes.length / 2 || columnKinds(table)[at].kind === 'text'
 }
 
-async function curveOf(model: Explainable, rows: Dataset, column: string): Promise<Dependence | undefined> {
+async function effectOf(model: Explainable, rows: Dataset, column: string): Promise<Effect> {
   const table = tableOf(rows)
   const { columns } = table
   const at = columns.findIndex(({ name }) => name === column)
   // A header may have a name twice.
   if (at < 0 || (rows.featureNames?.lastIndexOf(column) ?? at) !== at) return undefined
-  if (hasArbitraryValues(table, at)) return undefined
+  if (hasArbitraryValues(table, at)) return await tellingWords(model, evenSample(rows, 1000), at)
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
   return columns[at].date
     ? await calendarCurve(model, evenSample(rows, 1000), at)
