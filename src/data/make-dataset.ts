@@ -1,5 +1,6 @@
 import type { Dataset, DatasetParts } from './dataset.ts'
 import { hashDataset } from './hash.ts'
+import { foldRuleOf, setFoldRule } from './rows/fold-rule.ts'
 
 /**
  * Makes a dataset that uses the given arrays. The hash is computed on first use, because it requires a pass over all bytes.
@@ -26,5 +27,6 @@ export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, 
   const own = { ...names, decimal, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
   // The declared types do not apply to new columns.
   const declared = 'featureNames' in changes && 'features' in changes ? undefined : dataset.declared
-  return makeDataset({ ...own, declared, ...changes }, knownHash)
+  const changed = makeDataset({ ...own, declared, ...changes }, knownHash)
+  return changed.rows === dataset.rows ? setFoldRule(changed, foldRuleOf(dataset)) : changed
 }

@@ -26,6 +26,7 @@ import { LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts
 import { preparationFor } from './preparation-for.ts'
 import { registerModels } from './registry.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
+import { foldRuleOf, setFoldRule } from '../data/rows/fold-rule.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -266,7 +267,7 @@ const listOfSteps: Kind = {
 /** Converts rows to a form that any first step accepts. A dataset's target stays separate, even if the reader chose it only by default. */
 function tableRows(x: RawRows): Dataset | TableRows {
   if (isDataset(x)) return x.assumed || x.test ? changeDataset(x, { assumed: undefined, test: undefined }) : x
-  return Array.isArray(x) && !ArrayBuffer.isView(x[0]) ? (x as TableRows) : rowsAsDataset(x as Rows)
+  return Array.isArray(x) && !ArrayBuffer.isView(x[0]) ? (x as TableRows) : setFoldRule(rowsAsDataset(x as Rows), foldRuleOf(x))
 }
 
 /** Integers may be classes or values, and only the last step knows which. */

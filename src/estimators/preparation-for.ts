@@ -18,7 +18,7 @@ export function inputOf(estimator: AnyEstimator): ModelInput {
   return takeSparse.includes(name) ? 'sparse' : name === 'MultinomialNB' ? 'sparse shares' : estimator.takes
 }
 
-interface Circumstances extends Pick<AutomaticTarget, 'unseen'> {
+interface Circumstances {
   readonly embedded?: Embedded | undefined
   /** The target, unless the rows contain it. */
   readonly y?: unknown
@@ -32,11 +32,11 @@ interface Circumstances extends Pick<AutomaticTarget, 'unseen'> {
 export function preparationFor(
   estimator: AnyEstimator,
   rows: TableRows,
-  { embedded, y, resume, hasMoreSteps, unseen }: Circumstances = {},
+  { embedded, y, resume, hasMoreSteps }: Circumstances = {},
 ): ColumnTransformer {
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
   const target = targetFor(estimator, rows, y as FitTarget | undefined)
-  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, target && { ...target, unseen })
+  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, target)
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */

@@ -279,7 +279,7 @@ export const entries: Readonly<Record<string, Entry>> = {
   ),
   SimpleImputer: entry('gaps', { strategy: 'mostFrequent', fillValue: given({ strategy: 'constant' }, 9) }),
   StandardScaler: entry('nothing', { withMean: false, withStd: false }),
-  StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1, groupByText: true }),
+  StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1 }),
   TargetEncoder: entry('names', { ...crossFitted, smooth: 9, poolRare: true }),
   TfidfVectorizer: entry('texts', { ...terms, sublinearTf: true, norm: 'l1', useIdf: false, smoothIdf: false }),
   TruncatedSVD: entry('wide', { nComponents: 1, algorithm: 'arpack', nIter: 1, nOversamples: 1, seed: 2 }),

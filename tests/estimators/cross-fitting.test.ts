@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ColumnTransformer, crossValScore, data, Pipeline, Ridge, StandardScaler, StringEncoder, TargetEncoder } from '../../dist/index.js'
-import { autofit } from '../../dist/index.js'
+import { autofit, crossValidate, GridSearchCV, GroupKFold, TimeSeriesSplit } from '../../dist/index.js'
 import { u } from '../../src/base/rng.ts'
 import { slow } from '../slow.ts'
 
@@ -51,6 +51,7 @@ it.for([
   { split: 'by:patient', estimator: 'ridge' },
   { split: 'last:20%', estimator: 'random-forest' },
   { split: 'by:patient', estimators: ['ridge'], trials: 1 },
+  { split: 'by:patient', estimator: 'random-forest', test: 0 },
 ])('a model does not rely on names that are new in the held-out rows: %j', slow, async (options) => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -62,8 +63,45 @@ it.for([
   const path = join(folder, 'visits.csv')
   writeFileSync(path, ['patient,name,dose,effect', ...lines].join('\n'))
   const best = await autofit(await data.readCsv(path, { target: 'effect' }), { ...options, workers: 1 })
-  expect(best.testScores).toMatchObject({ r2: expect.toSatisfy((r2: number) => r2 > 0.8) })
-  expect(best.warnings.filter(({ code }) => code === 'groups' || code === 'score-gap')).toEqual([])
+  if (options.test !== 0) expect(best.testScores).toMatchObject({ r2: expect.toSatisfy((r2: number) => r2 > 0.8) })
+  expect(best.warnings.filter(({ code }) => (code === 'groups' && options.test !== 0) || code === 'score-gap')).toEqual([])
   // The refitted model follows the dose too.
   expect((await best.model.predict([{ patient: 120, name: 'guest 1', dose: 9 }]))[0]).toBeGreaterThan(9.5)
 })
+
+it.for(['groups', 'time'])('the folds of an encoder follow the %s of a splitter, also on workers', slow, async (kind) => {
+  const groups = Array.from({ length: 600 }, (_, row) => Math.floor(row / 4))
+  const visits = groups.map((patient) => ({ name: rows[patient].guest, dose: 10 * u(1, 3, patient, 0) }))
+  const effects = visits.map(({ dose }, row) => dose + 3 * u(1, 5, groups[row], 0))
+  const means = new ColumnTransformer([['means', new TargetEncoder(), ['name']]], { remainder: 'passthrough' })
+  const estimator = new Pipeline([means, new Ridge()])
+  const [cv, how] = kind === 'time' ? [new TimeSeriesSplit({ nSplits: 2 }), {}] : [new GroupKFold({ nSplits: 2 }), { groups }]
+  const { testScore } = await crossValidate(estimator, visits, effects, { cv, ...how })
+  expect(Math.min(...testScore)).toBeGreaterThan(0.85)
+  const search = await new GridSearchCV({ estimator, paramGrid: { alpha: [1] }, cv }).fit(visits, effects, how)
+  expect(search.bestScore_).toBeCloseTo((testScore[0] + testScore[1]) / 2, 4)
+  expect(search.bestEstimator_.estimator_.coef_[0]).toBeCloseTo(0, 3)
+  // Without the splitter, the same rows get shuffled folds again.
+  expect((await estimator.fit(visits, effects)).estimator_.coef_[0]).toBeGreaterThan(0.5)
+})
+
+it.for([{ monotonicCst: [1, 0] }, { categoricalFeatures: [0] }])(
+  'a search with %j learns codes and words in its folds',
+  slow,
+  async (set) => {
+    const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    // Only the alphabetical order of the names tells the target, and a new name has no place in it.
+    const lines = rows.slice(0, 900).map(({ guest }, row) => {
+      const patient = Math.floor(row / 3)
+      return `${patient},${row % 3},n${1000 + patient},a call from ${guest},${patient}.5`
+    })
+    const path = join(folder, 'visits.csv')
+    writeFileSync(path, ['patient,visit,name,note,effect', ...lines].join('\n'))
+    const table = await data.readCsv(path, { target: 'effect', ignore: set.monotonicCst ? ['note'] : [] })
+    const estimators = ['hist-gradient-boosting', 'ridge']
+    const best = await autofit(table, { split: 'by:patient', set: { ...set, maxIter: 20 }, estimators, trials: 2, workers: 1 })
+    expect(best.skipped).toEqual([])
+    expect(Math.min(...best.leaderboard.map(({ score }) => score))).toBeGreaterThan(75)
+  },
+)

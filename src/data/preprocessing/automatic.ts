@@ -99,9 +99,9 @@ export function idColumns(table: Table): string[] {
 }
 
 /** The target of a dataset. Encoders cannot use one with several columns. */
-export function ownTarget(rows: TableRows, unseen?: readonly number[]): AutomaticTarget | null {
+export function ownTarget(rows: TableRows): AutomaticTarget | null {
   if (!isDataset(rows) || !rows.target || rowLength(rows.target) !== 1) return null
-  return { hasClasses: rows.classes !== undefined, unseen, read: () => targetOf('auto', rows, rows.rows, undefined) }
+  return { hasClasses: rows.classes !== undefined, read: () => targetOf('auto', rows, rows.rows, undefined) }
 }
 
 /** The steps for the values of a column that repeat. @param sharers - The number of columns that share {@link mostSparse} */
@@ -111,8 +111,7 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
   if (size > 0.9 * values.length) return []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
-  const means: ColumnSteps[] =
-    usesTarget && !target.unseen?.includes(at) ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
+  const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot
@@ -125,9 +124,8 @@ function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, 
 
 /** The step for the parts of the words in names and free text. */
 function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target }: Encodings): ColumnSteps {
-  const folds = target?.unseen?.includes(at) && { groupByText: true }
   // Standardising a nearly constant component would give new texts huge values. So components are left out, or keep their scale.
-  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 0, ...folds } : { maxScores: 0 })
+  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 0 } : { maxScores: 0 })
   return [`text ${at}`, target || takes.endsWith('shares') ? [encoder, ...numbers] : encoder, [at]]
 }
 

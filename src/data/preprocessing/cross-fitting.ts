@@ -6,7 +6,7 @@ import { DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { warn } from '../metrics/warn.ts'
-import { consecutiveFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
+import { consecutiveFolds, groupFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
 import { drawnOrder } from '../rows/order.ts'
 import type { GivenTarget } from './fit-target.ts'
 import type { Rule } from './rule.ts'
@@ -63,6 +63,8 @@ export interface FoldedTarget {
   readonly numFolds: number
   /** The fold of each row. An unlabelled row has `numFolds`. */
   readonly folds: Uint8Array
+  /** Whether the folds are groups or periods. Their mean targets then differ, and an encoding must not reveal that. */
+  readonly followsSplit: boolean
 }
 
 /** The stream of `KFold`, so that the same seed gives the same folds. */
@@ -89,9 +91,9 @@ export function foldedTarget(who: string, given: GivenTarget, options: CrossFitO
     warn(`${who}: the integers of the target count as ${classes.length} classes (set targetType to 'continuous' or 'multiclass')`)
 
   const inOrder = (numbers: Int32Array, j: number): Int32Array => (shuffle ? drawnOrder(seed, foldStream, j, numbers) : numbers)
-  const ofLabelled = hasClasses
-    ? stratifiedFolds([...byClass.values()], numFolds, inOrder)
-    : consecutiveFolds(rows.length, numFolds, inOrder)
+  const ofSplit = foldsOfSplit(given, rows, numFolds)
+  const ofLabelled =
+    ofSplit ?? (hasClasses ? stratifiedFolds([...byClass.values()], numFolds, inOrder) : consecutiveFolds(rows.length, numFolds, inOrder))
   const places = new Map(classes.map((label, place) => [label, place]))
   const [values, folds] = [new Float64Array(all.length).fill(Number.NaN), new Uint8Array(all.length).fill(numFolds)]
   rows.forEach((row, at) => {
@@ -100,7 +102,15 @@ export function foldedTarget(who: string, given: GivenTarget, options: CrossFitO
     folds[row] = ofLabelled[at]
   })
   const ofClasses = classes.length > 2 || targetType === 'multiclass' ? 'multiclass' : 'binary'
-  return { type: hasClasses ? ofClasses : 'continuous', classes: classes.map(named), values, numFolds, folds }
+  return { type: hasClasses ? ofClasses : 'continuous', classes: classes.map(named), values, numFolds, folds, followsSplit: !!ofSplit }
+}
+
+/** The folds of `rows`, if they are in order of time or have several groups. */
+function foldsOfSplit({ foldRule }: GivenTarget, rows: Int32Array, numFolds: number): Int32Array | undefined {
+  if (foldRule === 'time') return consecutiveFolds(rows.length, numFolds)
+  const groups = foldRule?.()
+  const byGroup = rowsBy(groups ? Array.from(rows, (row) => groups[row]) : [])
+  return byGroup.size > 1 ? groupFolds([...byGroup.values()], numFolds) : undefined
 }
 
 /** The ending of the name of each output column. Only a multiclass target has several. */

@@ -5,6 +5,7 @@ import { DataError, ShapeError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
 import type { TableRows } from './table.ts'
+import { type FoldRule, foldRuleOf } from '../rows/fold-rule.ts'
 
 /** The target for a transformer, with one number or text per row. */
 export type FitTarget = ArrayLike<number> | readonly string[]
@@ -19,6 +20,7 @@ export interface GivenTarget {
   readonly hasClasses: boolean | undefined
   /** The names of the classes, if the values are class numbers. */
   readonly classes: readonly string[] | undefined
+  readonly foldRule: FoldRule | undefined
   read(who: string): FitTarget
   labelledRows(who: string): Int32Array
 }
@@ -32,6 +34,7 @@ export function givenTarget(rows: TableRows, count: number, y: FitTarget | undef
     exists: dataset?.target ? rowLength(dataset.target) === 1 : Boolean(y),
     hasClasses: use ? use !== 'values' : dataset && classes !== undefined,
     classes,
+    foldRule: foldRuleOf(rows),
     read,
     labelledRows(who) {
       const values = read(who)

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
-import { kinds, oneOf } from '../../base/option-checks.ts'
+import { oneOf } from '../../base/option-checks.ts'
 import { permutation } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type CrossFitOptions, type CrossFitted, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
@@ -20,8 +20,6 @@ export interface StringEncoderOptions extends CrossFitOptions {
   readonly nComponents?: number
   /** Maximum number of columns that estimate the target, up to 300. With 0, the target is not used (default: 16). */
   readonly maxScores?: number
-  /** Whether equal texts share a fold, which suits predictions for new texts (default: false). */
-  readonly groupByText?: boolean
 }
 
 const kind = 'StringEncoder'
@@ -83,7 +81,7 @@ function fitColumn(column: Column, target: FoldedTarget | undefined, options: St
   const outputs: Projection['outputs'][number][] = []
   const training: ((row: number) => number)[] = []
   if (target) {
-    const fit = ridgeFitter(rows, rarity, places, options.groupByText ? foldedByText(target, places) : target, seed)
+    const fit = ridgeFitter(rows, rarity, places, target, seed)
     const isCapped = endingsOf(target).length > maxScores
     for (const [at, ending] of (isCapped ? upTo(maxScores) : endingsOf(target)).entries()) {
       const { weights, scores } = fit(isCapped ? randomHalf(target, at, seed) : outputOf(target, at))
@@ -98,14 +96,6 @@ function fitColumn(column: Column, target: FoldedTarget | undefined, options: St
     training.push((row) => ofTexts[places[row]])
   }
   return { fact: { analyzer, tokens: [...ids.keys()], hashes, outputs }, training }
-}
-
-/** Moves each labelled row to the fold of the first one with the same text. */
-function foldedByText(target: FoldedTarget, places: Int32Array): FoldedTarget {
-  const { folds, numFolds } = target
-  const ofTexts: number[] = []
-  for (const [row, fold] of folds.entries()) if (fold < numFolds) ofTexts[places[row]] ??= fold
-  return { ...target, folds: folds.map((fold, row) => (fold < numFolds ? ofTexts[places[row]] : fold)) }
 }
 
 /** Whether each row is in a random half of the classes. A few such scores tell many classes apart. */
@@ -132,6 +122,6 @@ function rounded(weights: Float64Array): number[] {
 export class StringEncoder extends Transformer {
   constructor(options: StringEncoderOptions = {}) {
     const known = { analyzer: oneOf('auto', 'char', 'word'), nComponents: integerIn(0, 300), maxScores: integerIn(0, 300) }
-    super([{ rule: stringEncoding, options }], { ...known, groupByText: kinds.flag, ...crossFitOptions })
+    super([{ rule: stringEncoding, options }], { ...known, ...crossFitOptions })
   }
 }

@@ -45,10 +45,14 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
       // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
       const outputs = endingsOf(target).map((_, at) => {
         const y = outputOf(target, at)
-        return upTo(numFolds + 1).map((fold) => {
-          const moments = momentsOf(y, target, fold, groups, width + 1)
+        const ofFolds = upTo(numFolds + 1).map((fold) => {
+          const [moments, all] = [momentsOf(y, target, fold, groups, width + 1), momentsOf(y, target, fold)]
           if (isSmallPool) moments.counts[width] = 0
-          const means = shrunkMeans(moments, momentsOf(y, target, fold), options)
+          return { means: shrunkMeans(moments, all, options), level: all.means[0] }
+        })
+        const whole = ofFolds[numFolds]
+        return ofFolds.map(({ means: own, level }) => {
+          const means = target.followsSplit ? own.map((mean) => mean - level + whole.level).fill(whole.means[width], width) : own
           return pooled ? means.map((_, place) => means[pooled[place]]) : means
         })
       })

@@ -13,6 +13,7 @@ import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
+import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -44,7 +45,7 @@ function warnOfFitOptions(who: string, given: readonly unknown[]): void {
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
 function withColumns(rows: TransformedRows, columns: Partial<DatasetParts> & Pick<Dataset, 'features'>): Dataset {
   const made = { normalize: { scale: 1, shift: 0 }, ...columns }
-  if (!isDataset(rows)) return makeDataset({ name: 'rows', ...made })
+  if (!isDataset(rows)) return setFoldRule(makeDataset({ name: 'rows', ...made }), foldRuleOf(rows))
   const raw = { categories: undefined, dates: undefined, amounts: undefined, missingTexts: undefined, decimal: undefined }
   return changeDataset(rows, { ...raw, missingValues: undefined, scaled: undefined, source: undefined, ...made })
 }

@@ -26,6 +26,18 @@ export function stratifiedFolds(byClass: readonly (readonly number[])[], count: 
   return folds
 }
 
+/** The fold of every row, for folds of whole groups. The largest group comes first, and each goes to the smallest fold. */
+export function groupFolds(byGroup: readonly (readonly number[])[], count: number): Int32Array {
+  const folds = new Int32Array(byGroup.reduce((sum, { length }) => sum + length, 0))
+  const sizes = Array<number>(count).fill(0)
+  for (const own of byGroup.toSorted((a, b) => b.length - a.length)) {
+    const fold = sizes.indexOf(Math.min(...sizes))
+    sizes[fold] += own.length
+    for (const row of own) folds[row] = fold
+  }
+  return folds
+}
+
 /** For each fold, the row numbers of all other folds and its own. */
 export function rowsOfFolds(folds: Int32Array, count: number): (readonly [train: Int32Array, test: Int32Array])[] {
   const order = folds.map((_, row) => row)

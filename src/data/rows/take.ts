@@ -6,6 +6,8 @@ import { RowSet } from '../disk/row-set.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { joinSparse, sparseFeatures, sparseOf, takeSparse } from '../sparse.ts'
+import { type FoldRule, foldRuleOf, setFoldRule } from './fold-rule.ts'
+import { upTo } from '../../base/up-to.ts'
 
 /**
  * Copies the first n rows, or the listed rows in the order of the list, which may repeat rows. The test rows are kept unchanged. A large
@@ -20,7 +22,11 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
       features: firstRows(dataset.features, end),
       target: dataset.target && firstRows(dataset.target, end),
     })
-    return changeDataset(first, { missingValues: countMissing(first), source: derived(dataset.source, 'take', { rows: end }) })
+    const rule = foldRuleOf(dataset, () => upTo(end))
+    return changeDataset(setFoldRule(first, rule), {
+      missingValues: countMissing(first),
+      source: derived(dataset.source, 'take', { rows: end }),
+    })
   }
   check(rows.length > 0, dataset, 'at least one row', 'none')
   for (let i = 0; i < rows.length; i++) {
@@ -29,18 +35,20 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
       check(false, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
   }
   const set = lazyOf(dataset.features) && rows.length > dataset.rows / 16 ? RowSet.from(rows, dataset.rows) : undefined
-  return set ? takeSet(dataset, set) : withRows(dataset, (tensor) => takeOf(tensor, rows))
+  const rule = foldRuleOf(dataset, () => rows)
+  return set ? takeSet(dataset, set) : withRows(dataset, rule, (tensor) => takeOf(tensor, rows))
 }
 
 /** {@link take} for a set of rows. Rows on the disk stay there. */
 export function takeSet(dataset: Dataset, rows: RowSet): Dataset {
-  return withRows(dataset, (tensor) => {
+  const rule = foldRuleOf(dataset, () => rows.numbers())
+  return withRows(dataset, rule, (tensor) => {
     const lazy = lazyOf(tensor)
     return lazy ? lazyTensor<typeof tensor>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
   })
 }
 
-function withRows(dataset: Dataset, pick: <T extends Tensor>(tensor: T) => T): Dataset {
+function withRows(dataset: Dataset, rule: FoldRule | undefined, pick: <T extends Tensor>(tensor: T) => T): Dataset {
   const some = changeDataset(dataset, {
     features: pick(dataset.features),
     target: dataset.target && pick(dataset.target),
@@ -48,7 +56,7 @@ function withRows(dataset: Dataset, pick: <T extends Tensor>(tensor: T) => T): D
     order: dataset.order?.kind === 'sequential' ? undefined : dataset.order,
     source: undefined,
   })
-  return changeDataset(some, { missingValues: countMissing(some) })
+  return changeDataset(setFoldRule(some, rule), { missingValues: countMissing(some) })
 }
 
 /** The source of the result of a deterministic operation. Undefined if the input has no source. */

@@ -15,5 +15,6 @@ export function describeMember(
   const estimator = estimatorFor(id, shape.classes > 0 ? 'classes' : 'values')!
   const options = { ...(families[id]?.options?.(candidate, shape) ?? candidate), ...fixed[id] }
   const model = memberRecipe(id, { ...('seed' in estimator.options && { seed }), ...options }, shape)
+  if (preparation?.fixed) return { id, options, model, input: 'codes and gaps' }
   return { id, options, model, input: preparation && (options['scaling'] === 'range' ? 'shares' : inputOf(estimator)) }
 }

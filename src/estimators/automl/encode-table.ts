@@ -26,8 +26,7 @@ const mostCategories = 255
 const mostWords = 4000
 
 /**
- * Turns a table into numbers: it drops ids, replaces categories with codes, and free text with TF-IDF weights or embeddings. This uses no target, so it
- * may see all folds.
+ * Turns a table into numbers: it drops ids, replaces categories with codes, and free text with TF-IDF weights or embeddings.
  */
 export function encodeTable(data: Dataset, embedded?: Embedded): Encoding {
   if (!isTable(data))

@@ -4,12 +4,13 @@ import type { CrossFits } from '../../data/preprocessing/learn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { emptyArray } from '../../data/disk/lazy-tensor.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { automaticPreparation, type Embedded, type ModelInput, ownTarget } from '../../data/preprocessing/automatic.ts'
+import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
 import { type ColumnSteps, ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import { MinMaxScaler } from '../../data/preprocessing/min-max-scaler.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
-import { sparseOf, widthOf } from '../../data/sparse.ts'
+import { sparseFeatures, sparseOf, widthOf } from '../../data/sparse.ts'
 import type { FoldPreparation } from '../../systems/search/parts/trials.ts'
+import { modelFrom } from '../recipe.ts'
 
 /** The rows of a trial, and the time that their preprocessing took. */
 export interface FoldRows {
@@ -46,14 +47,16 @@ export class PreparedFolds {
 
   #prepare(name: string, raw: FoldRows, input: ModelInput): Cached {
     const started = performance.now()
-    const { embedded, embeddings = [], unseen } = this.#settings
+    const { embedded, embeddings = [], fixed } = this.#settings
     const allEmbedded = embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] }
-    const automatic = automaticPreparation(raw.train, input, allEmbedded, ownTarget(raw.train, unseen))
+    const automatic = fixed ? modelFrom<ColumnTransformer>(fixed.encoder) : automaticPreparation(raw.train, input, allEmbedded)
     const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
     const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
     const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic
     const known: CrossFits = [...this.#cache.values()].find((other) => other.name === name)?.known ?? new Map()
-    const [train, test] = [preparation.fitSharing(raw.train, known), preparation.transform(raw.test)]
+    const [train, test] = [preparation.fitSharing(raw.train, known), preparation.transform(raw.test)].map((rows) =>
+      padded(rows, fixed?.width),
+    )
     let bytes = bytesOf(train) + bytesOf(test)
     for (const { facts, readers } of known.values()) bytes += serialize(facts).length + 8 * train.rows * readers.length
     return { name, train, test, known, bytes, seconds: (performance.now() - started) / 1000 }
@@ -61,6 +64,17 @@ export class PreparedFolds {
 }
 
 const isEmbedder = ([name]: ColumnSteps): boolean => name === 'embeddings'
+
+/** Appends columns of zeros, because a fold may have fewer words than all rows have. */
+function padded(data: Dataset, width = 0): Dataset {
+  const [{ rows, features }, own, sparse] = [data, widthOf(data), sparseOf(data.features)]
+  if (own >= width) return data
+  const featureNames = Array.from({ length: width }, (_, at) => data.featureNames?.[at] ?? `padding ${at}`)
+  if (sparse) return changeDataset(data, { featureNames, features: sparseFeatures(sparse, width, data.name) })
+  const values = emptyArray(features.dtype, rows * width)
+  for (let row = 0; row < rows; row++) values.set(features.values.subarray(row * own, (row + 1) * own), row * width)
+  return changeDataset(data, { featureNames, features: { dtype: features.dtype, shape: [rows, width], values } })
+}
 
 function bytesOf(data: Dataset): number {
   const sparse = sparseOf(data.features)

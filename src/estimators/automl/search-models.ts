@@ -16,13 +16,12 @@ import { isSparse, widthOf } from '../../data/sparse.ts'
 import { take } from '../../data/rows/take.ts'
 import { AbortError, ConfigError, DataError } from '../../base/errors.ts'
 import { requireTwoClasses } from '../classifier.ts'
-import { withOptions } from '../recipe.ts'
+import { recipeOf, withOptions } from '../recipe.ts'
 import { estimators as table } from '../table.ts'
 import type { Fold } from '../model-selection/folds.ts'
 import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
 import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
-import { unseenColumns } from '../model-selection/unseen-columns.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
@@ -89,7 +88,7 @@ export interface Found extends Omit<SearchOutcome, 'score'>, Search {
   /** The number of rows that the search used. */
   readonly rows: number
   readonly seconds: number
-  /** The first step of a search that an earlier version has started. */
+  /** The first step if the columns keep their positions, or if an earlier version has started the search. */
   readonly encoder: ColumnTransformer | undefined
   readonly run: FitRun
 }
@@ -113,8 +112,8 @@ const testStream = 33
 export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive'> {
   /** Present if the workers preprocess the folds. The plans of earlier versions lack it, and those for rows that are no table. */
   readonly cacheBytes?: number
-  /** The result of {@link unseenColumns}. */
-  readonly unseen?: readonly number[]
+  /** Whether options refer to the positions of the columns, so that all folds need the same ones. */
+  readonly fixesColumns?: boolean
   /** The class to score unless the options name one (default: the second). */
   readonly positive?: string | undefined
 }
@@ -139,12 +138,10 @@ export function planSearch(
   }
   const positive = positiveClass(parts.all, options.positive)
   const cacheBytes = Math.min(cache.bytes, (cache.share * (request.memoryBytes ?? machineMemory().freeBytes)) / searchWorkers(options))
-  // Such options refer to the positions of the columns, so all folds need the same ones.
   const fixesColumns = Object.values(fixed).some((own) =>
     [own['categoricalFeatures'] ?? [], own['monotonicCst'] ?? []].some((list) => Array.isArray(list) && list.length > 0),
   )
-  const table = isTable(parts.train) &&
-    !fixesColumns && { ...preparedSize(parts.train, embedded), cacheBytes, unseen: unseenColumns(parts) }
+  const table = isTable(parts.train) && { ...(fixesColumns ? { fixesColumns } : preparedSize(parts.train, embedded)), cacheBytes }
   return { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
 }
 
@@ -233,13 +230,18 @@ export async function searchModels(
 /** The rows for the workers. Those of a table stay raw. */
 export function searchedRows(
   data: Dataset,
-  { cacheBytes, derived, unseen }: SearchPlan,
+  { cacheBytes, derived, fixesColumns }: SearchPlan,
   embedded?: Embedded,
 ): Encoding & Pick<SearchRequest, 'preparation'> {
   if (cacheBytes === undefined) return encodeTable(data, embedded)
   // Without a source, the rows are sent, so other hosts need no copy of the file.
   const rows = changeDataset(embedded ? withEmbeddings(data, embedded) : data, { source: undefined })
-  const preparation = { cacheBytes, embedded, ...present({ unseen }), embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  const preparation = { cacheBytes, embedded, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  if (fixesColumns) {
+    const { encoder, columns, rows: encoded } = encodeTable(data, embedded)
+    const fixed = encoder && { encoder: recipeOf(encoder), width: widthOf(encoded) }
+    return { encoder, rows, columns, preparation: fixed && { ...preparation, fixed } }
+  }
   return { encoder: undefined, rows, columns: { numbers: [], codes: [], fewCodes: [], unscaled: [], derived }, preparation }
 }
 

@@ -63,7 +63,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
     shape: {
       ...columns,
       rows: Math.max(...folds.map(([train]) => train.length)),
-      width: columns.derived?.width ?? width,
+      width: columns.derived?.width ?? preparation?.fixed?.width ?? width,
       classes,
       targetStd: stdOf(data.targets),
       isPositive,

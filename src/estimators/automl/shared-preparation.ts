@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { automaticPreparation, type Embedded, type ModelInput, ownTarget } from '../../data/preprocessing/automatic.ts'
+import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
 import { type ColumnTransformer, transformerFrom } from '../../data/preprocessing/column-transformer.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
 import type { CrossFits } from '../../data/preprocessing/learn.ts'
@@ -13,14 +13,9 @@ export interface SharedPreparation {
 }
 
 /** Fits the automatic preprocessing once for each kind of input, and joins the results into one step. */
-export function sharedPreparation(
-  raw: Dataset,
-  inputs: readonly ModelInput[],
-  embedded: Embedded | undefined,
-  unseen?: readonly number[],
-): SharedPreparation {
+export function sharedPreparation(raw: Dataset, inputs: readonly ModelInput[], embedded: Embedded | undefined): SharedPreparation {
   const kinds = [...new Set(inputs)].sort()
-  const preparations = kinds.map((input) => automaticPreparation(raw, input, embedded, ownTarget(raw, unseen)))
+  const preparations = kinds.map((input) => automaticPreparation(raw, input, embedded))
   const known: CrossFits = new Map()
   const prepared = preparations.map((preparation, at) => {
     const rows = preparation.fitSharing(raw, known)

@@ -2,7 +2,7 @@ import { type Kind, kinds, requireKind } from '../../base/option-checks.ts'
 import { warn } from '../../data/metrics/warn.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { unseenClasses } from './fold-classes.ts'
-import { checkGroups, splittersIn } from './groups.ts'
+import { checkGroups, splitLike, splittersIn } from './groups.ts'
 import { countRows } from './rows.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { ConfigError, ShapeError } from '../../base/errors.ts'
@@ -62,7 +62,7 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
   const scorers = scorersOf(model, scoring)
   const folds = foldsOf('crossValidate', { model, x, y, scorers, how }, cv)
-  const scores = await scoreFolds({ model, x, y, folds, scorers, returnTrainScore, how, onFold })
+  const scores = await scoreFolds({ model, x: splitLike(x, cv, how.groups), y, folds, scorers, returnTrainScore, how, onFold })
   const columns = (of: (score: FoldScore) => Readonly<Record<string, number>>): Record<string, Float64Array> =>
     Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name])]))
   const testScores = columns((score) => score.testScores)

@@ -6,7 +6,7 @@
  *     GroupKFold       a a b b b c c d d      each group in only one fold
  */
 import { warn } from '../../data/metrics/warn.ts'
-import { consecutiveFolds, evenSizes, rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
+import { consecutiveFolds, groupFolds, rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
@@ -105,25 +105,11 @@ export class GroupKFold extends Folds {
     const { nSplits, shuffle } = this.options
     const byGroup = [...rowsBy(groups).entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, own]) => own)
     this.requireEnough(byGroup.length, 'groups')
+    // Among groups of equal size, the last comes first.
+    if (!shuffle) return groupFolds(byGroup.reverse(), nSplits)
+    const ofGroups = consecutiveFolds(byGroup.length, nSplits, (numbers) => this.inOrder(numbers))
     const folds = new Int32Array(rows)
-    const put = (own: readonly number[], fold: number): void => {
-      for (const row of own) folds[row] = fold
-    }
-    const numbers = Int32Array.from(byGroup, (_own, group) => group)
-    if (shuffle) {
-      const order = this.inOrder(numbers)
-      let at = 0
-      for (const [fold, size] of evenSizes(byGroup.length, nSplits).entries())
-        for (const end = at + size; at < end; at++) put(byGroup[order[at]], fold)
-      return folds
-    }
-    // The largest group comes first, and each group goes to the smallest fold. Among groups of equal size, the last comes first.
-    const sizes = Array<number>(nSplits).fill(0)
-    for (const own of byGroup.reverse().sort((a, b) => b.length - a.length)) {
-      const fold = sizes.indexOf(Math.min(...sizes))
-      sizes[fold] += own.length
-      put(own, fold)
-    }
+    for (const [group, own] of byGroup.entries()) for (const row of own) folds[row] = ofGroups[group]
     return folds
   }
 }

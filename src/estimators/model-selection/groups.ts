@@ -5,6 +5,9 @@ import type { FitOptions } from '../estimator.ts'
 import { isModel } from '../registry.ts'
 import { KFold, StratifiedKFold } from './folds.ts'
 import { TimeSeriesSplit } from './time-series-split.ts'
+import { isDataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { setFoldRule } from '../../data/rows/fold-rule.ts'
 
 /** Options of the `fit` of a model that divides its rows into folds, or that contains such a model. */
 export type GroupedFitOptions = FitOptions & {
@@ -28,11 +31,18 @@ export function splittersIn(model: unknown): Splitter[] {
 }
 
 /** A splitter of the user is assumed to read the groups. */
-const readsGroups = ({ cv }: Splitter): boolean =>
+const readsGroups = ({ cv }: Pick<Splitter, 'cv'>): boolean =>
   typeof cv === 'object' && ![KFold, StratifiedKFold, TimeSeriesSplit].some((Kind) => cv?.constructor === Kind)
 
 /** Whether the `fit` of a model needs the groups. */
 export const usesGroups = (model: object): boolean => splittersIn(model).some(readsGroups)
+
+/** Returns the rows with the groups or the time order of `cv`, for the folds of cross-fitted encoders. */
+export function splitLike<Rows extends object>(x: Rows, cv: unknown, groups: GroupedFitOptions['groups']): Rows {
+  const rule = cv instanceof TimeSeriesSplit ? 'time' : groups && readsGroups({ cv }) && (() => groups)
+  if (!rule) return x
+  return setFoldRule((isDataset(x) ? changeDataset(x, {}) : Array.isArray(x) ? x.slice() : { ...x }) as Rows, rule)
+}
 
 /** Warns about each splitter that ignores the groups. @throws {ConfigError} if the groups are used, but do not match the rows */
 export function checkGroups(who: string, groups: GroupedFitOptions['groups'], rows: number, splitters: readonly Splitter[]): void {

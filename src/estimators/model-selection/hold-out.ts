@@ -16,6 +16,7 @@ import { permutation } from '../../base/rng.ts'
 import { type Fold, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
 import { parseSplit, type SplitRule } from './split-rule.ts'
 import { TimeSeriesSplit } from './time-series-split.ts'
+import { setFoldRule } from '../../data/rows/fold-rule.ts'
 
 /** Options of {@link holdOut}. */
 export interface HoldOutOptions {
@@ -64,11 +65,15 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
   const testRows = Math.min(rows - 1, Math.max(1, Math.round(rule.share * rows)))
   if (rule.kind === 'by') {
     const column = placeOf(data, rule.column, 'split')
-    const all = withoutColumn(data, column)
-    const chosen = isWhole ? undefined : groupRows(data, column, testRows, seed)
-    const folds = (nSplits = 5): readonly Fold[] => {
+    const readGroups = (): Float64Array => {
       const groups = new Float64Array(data.rows)
       eachGroup(data, column, (group, row) => (groups[row] = group))
+      return groups
+    }
+    const all = setFoldRule(withoutColumn(data, column), readGroups)
+    const chosen = isWhole ? undefined : groupRows(data, column, testRows, seed)
+    const folds = (nSplits = 5): readonly Fold[] => {
+      const groups = readGroups()
       const own = chosen ? Float64Array.from(chosen.complement(data.rows).numbers(), (row) => groups[row]) : groups
       return new GroupKFold({ nSplits: atMost(nSplits, new Set(own).size) }).split(parts.train, undefined, own)
     }
@@ -76,13 +81,12 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
     return { rule, all, ...parts, folds }
   }
   if (rule.kind === 'last') {
-    const parts = isWhole
-      ? { train: data }
-      : partsOf(data, lastRows(data.rows, labelled ? data.rows - labelled[rows - testRows] : testRows))
+    const all = setFoldRule(changeDataset(data, {}), 'time')
+    const parts = isWhole ? { train: all } : partsOf(all, lastRows(data.rows, labelled ? data.rows - labelled[rows - testRows] : testRows))
     const { train } = parts
     return {
       rule,
-      all: data,
+      all,
       ...parts,
       folds: (nSplits = 5) => new TimeSeriesSplit({ nSplits: atMost(nSplits, train.rows - 1) }).split(train),
     }

@@ -2,6 +2,7 @@ import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { type Rows, rowsAsDataset } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
+import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 
 /** The number of rows, for any form of rows. */
 export function countRows(x: RawRows): number {
@@ -10,8 +11,8 @@ export function countRows(x: RawRows): number {
 
 /** Selects rows in the order of `numbers`. A list stays a list, and other forms become a dataset. */
 export function pickRows(x: RawRows, numbers: Int32Array): RawRows {
-  if (Array.isArray(x)) return pick(x, numbers)
-  return take(isDataset(x) ? x : rowsAsDataset(x as Rows), numbers)
+  const rule = foldRuleOf(x, () => numbers)
+  return setFoldRule(Array.isArray(x) ? pick(x, numbers) : take(isDataset(x) ? x : rowsAsDataset(x as Rows), numbers), rule)
 }
 
 /** Selects elements, and returns them in an array of the same type. */

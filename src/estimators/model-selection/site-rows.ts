@@ -6,12 +6,16 @@ import { countMissing } from '../../data/rows/take.ts'
 import type { RowNames } from '../../systems/search/parts/trials.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { upTo } from '../../base/up-to.ts'
+import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 
 /** The names of a dataset, as plain data for the `input` of a fit. */
-export function rowNamesOf({ name, targetName, classes, featureNames, categories, dates, amounts, declared }: Dataset): RowNames {
+export function rowNamesOf(data: Dataset): RowNames {
+  const { name, targetName, classes, featureNames, categories, dates, amounts, declared } = data
+  const rule = foldRuleOf(data)
+  const foldRule = typeof rule === 'function' ? rule() : rule
   const names = { name, targetName, classes, featureNames, categories, dates }
   // The fingerprint of a run contains the JSON of its input. It leaves out the newer fields, so that older checkpoints still match.
-  return Object.defineProperty({ ...names, amounts, declared }, 'toJSON', { value: () => names })
+  return Object.defineProperty({ ...names, amounts, declared, foldRule }, 'toJSON', { value: () => names })
 }
 
 /** The rows of a worker, without a copy: all rows for a system with `rows: 'all'`, and otherwise its own block. */
@@ -26,15 +30,17 @@ export function siteRows({ data, range, classes }: Site, names?: RowNames, which
     values: targets.subarray(start * targetWidth, end * targetWidth),
   }
   const placed = sparse && which === 'all' ? sparseFeatures(sparse, width, 'these rows') : (dense as Dataset['features'])
-  return makeDataset({
+  const { foldRule, ...named } = names ?? {}
+  const made = makeDataset({
     name: 'rows',
     classes: classes > 0 ? upTo(classes).map(String) : undefined,
-    ...names,
+    ...named,
     features: placed,
     target: target.values.length > 0 ? (target as Dataset['target']) : undefined,
     normalize: { scale, shift },
     missingValues: countMissing({ features: placed, missingValues: 1 }),
   })
+  return setFoldRule(made, typeof foldRule === 'object' ? () => Array.from(foldRule).slice(start, end) : foldRule)
 }
 
 function dtypeOf(values: ArrayBufferView): Dataset['features']['dtype'] {

@@ -52,9 +52,9 @@ function combined({ members, temperature }: Chosen, fitted: readonly Member[], h
   return fitted.length === 1 ? calibrated[0] : CalibratedClassifierCV.ofFitted(VotingClassifier.ofFitted(calibrated, weights), temperature)
 }
 
-function prepare({ chosen, encoder, embedded, plan }: Choice, raw: Dataset): SharedPreparation {
+function prepare({ chosen, encoder, embedded }: Choice, raw: Dataset): SharedPreparation {
   const inputs = chosen.members.flatMap(({ input }) => input ?? [])
-  if (inputs.length > 0) return sharedPreparation(raw, inputs, embedded, plan.unseen)
+  if (!encoder && inputs.length > 0) return sharedPreparation(raw, inputs, embedded)
   const first = encoder?.clone()
   const rows = first?.fitTransform(raw) ?? raw
   return { first, members: chosen.members.map(() => ({ rows })) }

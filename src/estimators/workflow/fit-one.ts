@@ -10,7 +10,6 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
-import { unseenColumns } from '../model-selection/unseen-columns.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
 import { unrecorded } from '../unrecorded.ts'
@@ -28,11 +27,8 @@ export async function fitOne(
   const how = { ...others, workers }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
-  const unseen = unseenColumns(parts)
   const preparation =
-    embedded || unseen.length > 0 || resumesLegacyPreparation(how.resume)
-      ? preparationFor(estimator, train, { embedded, unseen, resume: how.resume })
-      : 'auto'
+    embedded || resumesLegacyPreparation(how.resume) ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })

@@ -21,7 +21,7 @@ import type { SearchSystem } from '../../../systems/search/parts/define-search.t
 import type { Evaluation } from '../../../systems/search/parts/search.ts'
 import { findSystem } from '../../../systems/index.ts'
 import { cvKind, foldsOf, hasWeight } from '../cross-validate.ts'
-import { type GroupedFitOptions, optionsForRows } from '../groups.ts'
+import { type GroupedFitOptions, optionsForRows, splitLike } from '../groups.ts'
 import type { FoldMaker } from '../folds.ts'
 import { type AnyModel, rankingOf, type Scorer, type Scoring, scorersOf } from '../scoring.ts'
 import { columnOf, type CvResults, cvResultsOf } from './cv-results.ts'
@@ -133,7 +133,7 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     // The results of a first search stay available even if the last fit fails.
     this.#found ??= found
     if (this.options.refit !== false)
-      this.keep((await best.fit(x as never, y, optionsForRows(best, spread))) as Model, seenOf(labelled, this.task), run)
+      this.keep((await best.fit(job.x as never, y, optionsForRows(best, spread))) as Model, seenOf(labelled, this.task), run)
     this.#found = found
     return this
   }
@@ -243,9 +243,10 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
       spaces,
       resource,
       seed,
-      x,
+      x: splitLike(x, cv, how.groups),
       y,
       ...labelled,
+      data: splitLike(labelled.data, cv, how.groups),
       folds,
       ...scoring,
       how,

@@ -7,7 +7,7 @@ import { type Site, type Task, waitFor } from '../../../engine/roles/role.ts'
 /** The names of a dataset and its columns. Workers get them in the job, because the rows that they load are only numbers. */
 export type RowNames = Pick<Dataset, 'name'> & {
   readonly [Key in 'targetName' | 'classes' | 'featureNames' | 'categories' | 'dates' | 'amounts' | 'declared']?: Dataset[Key] | undefined
-}
+} & { readonly foldRule?: 'time' | ArrayLike<unknown> | undefined }
 
 /** How a worker preprocesses the folds for trials with an `input`. */
 export interface FoldPreparation {
@@ -16,8 +16,8 @@ export interface FoldPreparation {
   readonly embedded?: Embedded | undefined
   /** The positions of the columns that contain the embeddings. */
   readonly embeddings?: readonly number[]
-  /** The positions of the columns whose values will mostly be new in the rows to predict. */
-  readonly unseen?: readonly number[] | undefined
+  /** Replaces the automatic preprocessing if the columns must keep their positions. Its output is padded to `width` columns. */
+  readonly fixed?: { readonly encoder: Recipe; readonly width: number }
 }
 
 /** The settings that all trials of a search share. They are part of its input. */

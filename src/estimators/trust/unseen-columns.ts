@@ -1,21 +1,10 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
-import { isTable } from '../../data/is-table.ts'
-import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
-import type { HeldOut } from './hold-out.ts'
-
-type Parts = Omit<HeldOut, 'folds'>
-
-/** The positions of the columns of categories or text for which {@link isUnseen} holds. */
-export function unseenColumns(parts: Parts): number[] {
-  if (parts.rule.kind === 'random' || !isTable(parts.train)) return []
-  const kinds = ['category', 'code', 'many categories', 'text']
-  return columnKinds(tableOf(parts.train)).flatMap(({ kind }, at) => (kinds.includes(kind) && isUnseen(parts, at) ? [at] : []))
-}
+import type { HeldOut } from '../model-selection/hold-out.ts'
 
 /** Whether the values of a column repeat among the training rows, but are mostly new in other groups or at later times, as names are. */
-export function isUnseen({ rule, train, test }: Parts, at: number): boolean {
+export function isUnseen({ rule, train, test }: Omit<HeldOut, 'folds'>, at: number): boolean {
   if (rule.kind === 'random' || !test) return false
   const known = countValues(train, at)
   const repeated = shareOf(known, (value) => known.get(value)! > 1)

@@ -1,0 +1,22 @@
+/** A split by time or by groups marks its rows, so that cross-fitted encoders divide them alike. Copies and selections keep the mark. */
+
+/** Either the rows are in order of time, or a function loads the group of each row. */
+export type FoldRule = 'time' | (() => ArrayLike<unknown>)
+
+const rules = new WeakMap<object, FoldRule>()
+
+/** The rule of a dataset or a list of rows. @param selected - The row numbers, to get the rule of a selection */
+export function foldRuleOf(rows: object, selected?: () => ArrayLike<number>): FoldRule | undefined {
+  const rule = rules.get(rows)
+  if (typeof rule !== 'function' || !selected) return rule
+  return () => {
+    const groups = rule()
+    return Array.from(selected(), (row) => groups[row])
+  }
+}
+
+/** Marks and returns `rows`, which must not be the user's own object. */
+export function setFoldRule<Rows extends object>(rows: Rows, rule: FoldRule | undefined): Rows {
+  if (rule) rules.set(rows, rule)
+  return rows
+}
