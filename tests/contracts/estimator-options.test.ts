@@ -34,7 +34,10 @@ const inputs: Record<Input, { x: unknown[]; y?: unknown[]; fresh?: unknown[] }> 
     x: ['a', 'a', 'a', 'b', 'b', 'c', null].map((job, row) => ({ job, floor: row % 2 })),
     fresh: ['a', 'b', 'c', 'new', null].map((job) => ({ job, floor: 1 })),
   },
-  names: { x: Array.from({ length: 40 }, (_, row) => `shop ${row ? row % 7 : 7}`), y: Array.from({ length: 40 }, (_, row) => row % 3) },
+  names: {
+    x: Array.from({ length: 40 }, (_, row) => `shop ${row ? row % 7 : 7}`),
+    y: Array.from({ length: 40 }, (_, row) => (row < 30 ? row % 7 : row) % 3),
+  },
   texts: { x: ['The cat saw the cat', 'the dog ran', 'a Dog saw the bird'] },
 }
 
