@@ -16,4 +16,6 @@ export interface Assumption {
   readonly column?: number
   /** One line that describes the assumption and names the option that overrides it. */
   readonly text: string
+  /** For a column of dates: one of its texts, whose format forecasts copy. @internal */
+  readonly example?: string
 }

@@ -7,6 +7,8 @@ import type { TableOptions } from './table-options.ts'
 export interface DateColumn {
   readonly order?: DateOrder
   readonly days?: Float64Array
+  /** The text of the latest date. */
+  readonly latest?: string
   /** A note for the user about how the column is read. */
   readonly note: string
 }
@@ -19,9 +21,6 @@ export function areMostlyDates(texts: readonly string[]): boolean {
 
 /** Whether a text is a date with a time other than midnight. */
 export const hasTime = (text: string): boolean => text.includes(':') && Math.abs((daysOf(text, 'day') || daysOf(text, 'month')) % 1) > 0
-
-/** The part of a note that marks a column with time zones. */
-export const zonesNote = ', after their time zones are converted to UTC'
 
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */
 export function dateColumn(texts: readonly string[], options: TableOptions): DateColumn {
@@ -36,8 +35,9 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
     const order = isOther ? ` with the ${found.order} first, because the ${dates} cannot come first` : ''
     const isGuess = detect === 'full' && dates === undefined && found.order !== 'year' && !readDates(texts)
     const guess = isGuess ? `, and ${texts[0]} is ${textOfDays(found.days[0], false)}; dates: 'day' or 'month' sets the order` : ''
-    const zones = texts.some((text) => /:.*[+-](?!00:?00)\d\d/.test(text)) ? zonesNote : ''
-    return { ...found, note: `has dates${order}: they are read as days since 1970-01-01${zones}${guess}` }
+    const zones = texts.some((text) => /:.*[+-](?!00:?00)\d\d/.test(text)) ? ', after their time zones are converted to UTC' : ''
+    const latest = texts[found.days.indexOf(found.days.reduce((a, b) => Math.max(a, b)))]
+    return { ...found, latest, note: `has dates${order}: they are read as days since 1970-01-01${zones}${guess}` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
   const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))

@@ -58,7 +58,7 @@ it('series refuse rounded times and keys', async () => {
   expect(() => regularSeries(rows, { time: 'step', by: 'long' })).toThrow(/^by: .*dtype: 'float64'/)
 })
 
-it('series mark times that were converted to UTC', async () => {
+it('series keep the time zone', async () => {
   const { timeline, series } = regularSeries(await read('day', ['2024-01-02 00:00+01:00', '2024-01-03 00:00+01:00']), { time: 'day' })
-  expect(textAt(timeline, series[0].start)).toBe('2024-01-01T23:00:00Z')
+  expect(textAt(timeline, series[0].start)).toBe('2024-01-02 00:00+01:00')
 })

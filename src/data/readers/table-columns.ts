@@ -264,7 +264,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (guess === 'codes') return asCodes(column, `long codes such as ${present[0]}`)
     if (guess === 'dates' && !isMixed && !present.some(isWord)) {
       const text = `${nameOf(column)} has dates such as ${present[0]}: they are read as days since 1970-01-01; numeric: [${named(names, column)}] reads numbers`
-      assumed.push({ kind: 'dates', column, text })
+      assumed.push({ kind: 'dates', column, text, example: present[0] })
       dates.set(column, 'year')
       // A later field that is no date, such as 99999999, makes the reader start again and keep the numbers.
       strays.set(column, 'text')

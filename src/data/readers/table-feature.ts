@@ -97,7 +97,8 @@ export function factsOf(
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const areDates = perhapsDates.has(column) || (options.mixed?.includes(column) && areMostlyDates(texts))
   const found = areDates ? dateColumn(texts, options) : undefined
-  const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}` }] : []
+  const example = found?.latest && { example: found.latest }
+  const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}`, ...example }] : []
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
     const text = `${nameOfColumn(names, column)} has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds`
     notes.push({ kind: 'precision', column, text })

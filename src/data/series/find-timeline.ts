@@ -55,7 +55,8 @@ function originOf(counts: readonly number[], step: number): number {
 function monthsOf(times: readonly number[], usualSeconds: number, isEven: boolean): Timeline | undefined {
   const step = Math.round(usualSeconds / monthSeconds)
   if (step < 1 || Math.abs(usualSeconds - step * monthSeconds) > 3 * daySeconds) return undefined
-  const clock = middleOf(times.map((time) => modulo(time, 1)))
+  // A clock change may move most midnights to the day before, but not the latest one.
+  const clock = Number.isInteger(times.at(-1)) ? 0 : middleOf(times.map((time) => modulo(time, 1)))
   const dates = times.map((time) => Math.round(time - clock))
   const days = dates.map((date) => (datePart(date + 1, 'day') === 0 ? 31 : datePart(date, 'day') + 1))
   // Steps of exactly 28 or 30 days move through the month.

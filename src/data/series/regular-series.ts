@@ -4,9 +4,9 @@ import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { type Column, tableOf } from '../preprocessing/table.ts'
-import { zonesNote } from '../readers/date-column.ts'
 import { findTimeline, gapsOf, middleOf } from './find-timeline.ts'
 import { exactColumn, targetValues, timeColumn } from './series-columns.ts'
+import { formatOf } from './time-format.ts'
 import { positionOf, stepText, timeAt, type Timeline } from './timeline.ts'
 
 /** The columns that make series of a table. */
@@ -44,7 +44,10 @@ const maxStepsPerRow = 50
 /** Sorts the targets of a table into series with equal steps. New rows for a model need the `timeline` of that model. */
 export function regularSeries(dataset: Dataset, options: SeriesOptions & { readonly timeline?: Timeline | undefined }): RegularSeries {
   const table = tableOf(dataset)
-  const [time, targets] = [timeColumn(table, options.time), targetValues(dataset)]
+  const [given, targets] = [timeColumn(table, options.time), targetValues(dataset)]
+  const example = given.example ?? dataset.assumed?.find((each) => each.example && each.text.includes(`(${given.name})`))?.example
+  const format = options.timeline ? options.timeline.format : example && given.date && formatOf(example, given.date)
+  const time = format ? { ...given, values: given.values.map((days) => days + format.offset) } : given
   const by = [options.by ?? []].flat().map((name) => exactColumn(table, 'by', name))
   const notes: string[] = []
   const note = (rows: readonly number[], text: (count: string) => string): void => {
@@ -55,9 +58,7 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions & { reado
   known.sort((a, b) => time.values[a] - time.values[b])
   const groups = groupRows(known, by)
   const times = groups.map((rows) => withoutStrays([...new Set(rows.map((row) => time.values[row]))]))
-  const isUtc = dataset.assumed?.some(({ text }) => text.includes(`(${time.name})`) && text.includes(zonesNote))
-  if (isUtc) notes.push(`the times of ${time.name} count in UTC; to keep local days and hours, remove the time zones from the file`)
-  const timeline = { ...timelineFor(time, times, options.timeline), ...(isUtc && { isUtc }) }
+  const timeline = { ...timelineFor(time, times, options.timeline), ...(format && { format }) }
   const positions = time.values.map((each) => positionOf(timeline, each))
   for (const [i, rows] of groups.entries())
     for (const row of rows) if (time.values[row] < times[i][0] || time.values[row] > times[i].at(-1)!) positions[row] = Number.NaN

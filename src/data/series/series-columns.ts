@@ -2,10 +2,11 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { brief, faultText, listed } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../dataset.ts'
-import { daysInColumn, daysOfDigits } from '../dates/date-text.ts'
+import { daysOfDigits } from '../dates/date-text.ts'
 import { firstBlurred, hasBlurred } from '../needs-float64.ts'
 import { columnPlaces } from '../preprocessing/column-places.ts'
 import { type Column, isNumber, type Table } from '../preprocessing/table.ts'
+import { firstDayOf } from './time-format.ts'
 
 /** Reads the column that an option names. */
 export function namedColumn(table: Table, option: string, name: string): Column {
@@ -25,23 +26,28 @@ export function exactColumn(table: Table, option: string, name: string): Column 
   throw new DataError(`${option}: ${table.dtype} rounds the long integers of column ${brief(name)} (read the rows with ${fix})`)
 }
 
-/** Reads a column of times. Quarters such as `2024-Q1`, and numbers such as 20240131 or 202401, become dates. */
-export function timeColumn(table: Table, name: string): Column {
+/** Reads a column of times. Weeks, quarters and numbers such as 20240131 or 202401 become dates, with an `example` of their format. */
+export function timeColumn(table: Table, name: string): Column & { readonly example?: string } {
   const column = exactColumn(table, 'time', name)
   const { words, date, values } = column
   if (words) {
-    const days = words.map((word) => daysInColumn(word.replace(/^(\d{4})[- ]?Q([1-4])$/i, firstDayOfQuarter), 'year'))
+    const days = words.map(firstDayOf)
     const wrong = values.find((code) => Number.isNaN(days[code]))
-    if (wrong === undefined) return { name, date: 'year', values: values.map((code) => days[code]) }
+    if (wrong === undefined) return { name, date: 'year', values: values.map((code) => days[code]), example: words[0] }
     const fix = "correct it, or set the order with dates: 'day' or 'month'"
-    throw new DataError(faultText(`time: column ${name} has text`, 'numbers or dates such as 2024-12-31', `'${brief(words[wrong])}'`, fix))
+    throw new DataError(
+      faultText(
+        `time: column ${name} has text`,
+        'numbers or dates such as 2024-12-31, 2024-W05 or 2024-Q1',
+        `'${brief(words[wrong])}'`,
+        fix,
+      ),
+    )
   }
   if (date) return table.dtype === 'float32' && date !== 'time' ? { ...column, values: unrounded(column) } : column
   const areDates = column.declared !== 'numeric' && values.every((value) => Number.isNaN(value) || !Number.isNaN(daysOfPeriod(value)))
-  return areDates ? { name, date: 'year', values: values.map(daysOfPeriod) } : column
+  return areDates ? { name, date: 'year', values: values.map(daysOfPeriod), example: String(values.find(Number.isFinite)) } : column
 }
-
-const firstDayOfQuarter = (_: string, year: string, quarter: string): string => `${year}-${3 * Number(quarter) - 2}-1`
 
 const daysOfPeriod = (value: number): number => daysOfDigits(value < 1e6 ? `${value}01` : String(value))
 

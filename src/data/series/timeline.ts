@@ -1,5 +1,7 @@
 import { counted } from '../../base/text/format.ts'
+import { daysOf } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
+import { type TimeFormat, textLike } from './time-format.ts'
 
 export const daySeconds = 86_400
 
@@ -16,8 +18,8 @@ export interface Timeline {
   readonly open?: { readonly steps: readonly number[]; readonly perDay: number }
   /** Whether the times have no date, such as `08:15`. */
   readonly isTime?: boolean
-  /** Whether the times had a time zone. Their texts then end with `Z`. */
-  readonly isUtc?: boolean
+  /** The format of the times in the table. The timeline counts in its zone. */
+  readonly format?: TimeFormat | undefined
 }
 
 /** The remainder of a division, which is never negative. */
@@ -45,15 +47,18 @@ export function positionOf({ unit, origin, step, day = 1, open }: Timeline, time
   return place < 0 ? Number.NaN : Math.floor(steps / week) * open.steps.length + place
 }
 
-/** The time of a position as text. All positions have the same format. */
+/** The time of a position as text, in the format of the table if possible, and otherwise in ISO format. */
 export function textAt(timeline: Timeline, position: number): string {
-  const { unit, step, isTime = false } = timeline
-  const time = timeAt(timeline, position)
+  const { unit, step, isTime = false, format } = timeline
+  let time = timeAt(timeline, position)
   if (unit === 'number') return String(time)
-  const text = textOfDays(time, isTime)
-  const zone = timeline.isUtc ? 'Z' : ''
-  if (unit === 'second' && step % daySeconds !== 0 && !text.includes(':')) return `${text}T00:00:00${zone}`
-  return text.replace(/(\.000)?Z$/, zone)
+  const areDays = unit === 'month' || step % daySeconds === 0
+  // Steps of whole days keep the latest local time, even if most rows are from before a clock change.
+  const latest = areDays && format?.zone && daysOf(format.example, format.order)
+  if (latest) time = latest + Math.round(time - latest)
+  const iso = textOfDays(time, isTime).replace(/(\.000)?Z$/, '')
+  const own = format && (areDays || format.example.includes(':')) && textLike(format, time)
+  return (own || (iso.includes(':') || (areDays && !latest) ? iso : `${iso}T00:00:00`)) + (format?.zone ?? '')
 }
 
 const unitLengths = {

@@ -17,7 +17,7 @@ import { Contest, type Ranked } from './choose.ts'
 import { Forecaster, type Setup } from './forecaster.ts'
 import { calibrate, usualLevel } from './intervals.ts'
 import { averaged, type Member } from './members.ts'
-import { detectSeasons, endOf, meanOver, type Series } from './past.ts'
+import { detectSeasons, endOf, latestEnd, meanOver, type Series } from './past.ts'
 import { forecastImage, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge, metrics } from './scores.ts'
 import { rollingFolds } from './windows.ts'
@@ -138,7 +138,7 @@ export async function fitForecast(
 }
 
 function notesOf(table: Dataset, all: readonly Series[], { time, by, timeline, seasons, horizon }: Setup, steps: number): string[] {
-  const end = all.map(endOf).reduce((a, b) => Math.max(a, b))
+  const end = latestEnd(all)
   const names = (has: (series: Series) => boolean): string => listed(all.filter(has).map(({ key }) => key.join(' ')))
   const [ended, short] = [names((series) => endOf(series) < end), names(({ values }) => values.length < 2 * (seasons[0] ?? 4))]
   const used = [time, ...by].map((name) => namedColumn(tableOf(table), 'by', name).name)

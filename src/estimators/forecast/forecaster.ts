@@ -13,7 +13,7 @@ import { type ModelNotes, packModel, unpackModel } from '../nested-files.ts'
 import '../pipeline.ts'
 import { type Band, bandsOf, type Calibration, usualLevel } from './intervals.ts'
 import { averaged, forecastWith, type Learner, type Member } from './members.ts'
-import { endOf, type Frame, isKnown, type Past, pastOf, type Series } from './past.ts'
+import { endOf, type Frame, isKnown, latestEnd, type Past, pastOf, type Series } from './past.ts'
 import { type Continued, forecastImage, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { type Window, windowAt } from './windows.ts'
@@ -35,7 +35,7 @@ export interface Setup extends Frame, Calibration {
 export interface ForecastRow extends Band {
   /** The value of each column of `by`, if there are any. */
   readonly group?: Readonly<Record<string, string>>
-  /** A date in ISO format, or a number if the times are numbers. */
+  /** A date in the format of the table, or a number if the times are numbers. */
   readonly time: string | number
 }
 
@@ -109,7 +109,7 @@ export class Forecaster {
     requireKind('evaluate', 'rows', table, rows)
     const { horizon, timeline, metric } = this.setup
     const ends = new Map(this.#series.map((series) => [idOf(series), endOf(series)]))
-    const end = [...ends.values()].reduce((a, b) => Math.max(a, b))
+    const end = latestEnd(this.#series)
     const windows: Window[] = []
     for (const series of this.#extended(rows))
       for (let origin = ends.get(idOf(series)) ?? end; origin < endOf(series); origin += isKnown(series, origin) ? horizon : 1)

@@ -25,6 +25,8 @@ export interface Frame {
 /** The position of the last value. */
 export const endOf = ({ start, values }: Series): number => start + values.length - 1
 
+export const latestEnd = (all: readonly Series[]): number => all.map(endOf).reduce((a, b) => Math.max(a, b))
+
 /** Whether the series has a value at a position. */
 export const isKnown = ({ start, values }: Series, position: number): boolean => Number.isFinite(values[position - start])
 

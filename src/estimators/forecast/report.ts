@@ -27,7 +27,8 @@ export interface Continued {
 const mostCharts = 12
 
 /** The ticks count back from the last forecast. A date with a time is too wide for them, so only the label has it in full. */
-function timeAxis(first: number, last: number, { timeline, time }: Setup): Axis {
+function timeAxis(first: number, last: number, { timeline: own, time }: Setup): Axis {
+  const timeline = own.format?.example.includes(':') ? { ...own, format: undefined } : own
   const kept =
     timeline.unit === 'month' || timeline.step >= 86_400 ? '$<year>-$<day>' : timeline.step < 60 ? '$<clock>$<rest>' : '$<day> $<clock>'
   const labelAt = (value: number): string =>

@@ -12,6 +12,7 @@ import type { Forecaster } from '../../../estimators/forecast/forecaster.ts'
 import { usualLevel } from '../../../estimators/forecast/intervals.ts'
 import { forecastImage } from '../../../estimators/forecast/report.ts'
 import { readUserFile } from '../../files/load-data.ts'
+import { commonType, typeOfField } from '../../tables/cell-types.ts'
 import { type Column, distinctColumns } from '../../tables/columns.ts'
 import { openTableFile } from '../../tables/table-file.ts'
 import { csvEncoder } from '../../tables/text-encoders.ts'
@@ -57,10 +58,10 @@ export async function printForecast(
   const future = await model.continued({ history, horizon, level })
   if (chart !== undefined) replaceFile(chart, new TextEncoder().encode(forecastImage(future, model.setup, level)))
   const [predictions, { by, time, timeline }] = [model.rowsOf(future), model.setup]
-  const dateType = predictions.some((row) => String(row.time).includes(':')) ? 'timestamp' : 'date'
+  const dateType = predictions.map((row) => typeOfField(String(row.time), '.')).reduce(commonType)
   const columns = distinctColumns([
     ...by.map((name): Column => ({ name, type: 'text' })),
-    { name: time, type: timeline.unit === 'number' ? 'number' : timeline.isTime ? 'text' : dateType },
+    { name: time, type: timeline.unit === 'number' ? 'number' : dateType },
     ...['forecast', 'lower', 'upper'].map((name): Column => ({ name, type: 'number' })),
   ])
   const rounded = (value: number): number => Number(value.toPrecision(9))
