@@ -45,12 +45,15 @@ export function meanOver(count: number, term: (at: number) => number): number {
   return sum / known
 }
 
+/** Whether there are enough values to measure the change over one season. */
+export const hasSeason = (values: Float64Array, season: number): boolean => values.length > season + 3
+
 /** The mean absolute change over one season, within the last `count` steps. Without such a change, it is that over one step, or 0. */
 export function usualChange(values: Float64Array, season = 1, count = values.length): number {
   const last = values.length - 1
   const change = (lag: number): number =>
     meanOver(Math.min(count, values.length - lag), (ago) => Math.abs(values[last - ago] - values[last - ago - lag]))
-  return (values.length > season + 3 && change(season)) || change(1) || 0
+  return (hasSeason(values, season) && change(season)) || change(1) || 0
 }
 
 /** Finds a season of up to 60 steps in the autocorrelation of the changes, for times whose calendar suggests none. */
