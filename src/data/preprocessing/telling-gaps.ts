@@ -9,8 +9,6 @@ import type { Table, TableRows } from './table.ts'
 /** The target that automatic preprocessing may use. */
 export interface AutomaticTarget {
   readonly hasClasses: boolean
-  /** The positions of the columns whose values will mostly be new in the rows to predict. */
-  readonly unseen?: readonly number[] | undefined
   /** Loads one value per row. Tables of plain numbers never need it. */
   read(): FitTarget
 }
