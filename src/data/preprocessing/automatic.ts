@@ -28,8 +28,11 @@ import type { Transformer } from './transformer.ts'
  */
 export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 
-/** Linear models and naive Bayes do best with a sparse column for each word and category. Other models get few dense columns. */
-export type ModelInput = Taken | 'sparse' | 'sparse shares'
+/**
+ * Linear models and naive Bayes do best with a sparse column for each word and category. Other models get few dense columns. A search also
+ * tries trees on `lean codes`, where names and texts give only the means of the target, because trees overfit many weak columns.
+ */
+export type ModelInput = Taken | 'sparse' | 'sparse shares' | 'lean codes'
 
 /** The text columns that become embeddings, by their positions, and the name of the encoder. */
 export interface Embedded {
@@ -42,6 +45,7 @@ export interface Embedded {
 /** The facts about a model that decide how columns are encoded. */
 export interface Encodings {
   readonly isForTrees: boolean
+  readonly isLean: boolean
   readonly isWide: boolean
   /** The steps that fill and scale numbers. */
   readonly numbers: readonly Transformer[]
@@ -52,6 +56,8 @@ export interface Encodings {
 const mostClasses = 20
 /** The number of sparse columns that the words of all columns share. Their categories have as many. */
 const mostSparse = 20_000
+/** With fewer rows, a linear model of values overfits the columns of single words. */
+const fewestRowsForTerms = 2000
 /** The categories of one column for trees, and for other models without sparse input. */
 const [mostCodes, mostOneHot] = [250, 100]
 
@@ -68,13 +74,15 @@ export function automaticPreparation(
   const judged = columnKinds(table)
   const places = (...kinds: ColumnKind[]): number[] =>
     judged.flatMap(({ kind }, at) => (kinds.includes(kind) && !embedded?.columns.includes(at) ? [at] : []))
-  const isForTrees = takes === 'codes and gaps'
+  const isLean = takes === 'lean codes'
+  const isForTrees = isLean || takes === 'codes and gaps'
   const scaler = takes.endsWith('shares') ? new MinMaxScaler({ clip: true }) : new StandardScaler()
   const numbers = isForTrees ? [] : [new SimpleImputer(), scaler]
-  const encodings = { isForTrees, isWide: takes.startsWith('sparse'), numbers, target }
+  const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target }
   const numeric = places('number', 'code', 'date')
   const many = places('code', 'many categories', 'text')
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
+  const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
   const entries: ColumnSteps[] = [
     ['numbers', isForTrees ? 'passthrough' : numbers, numeric],
     ...dateSteps(table, encodings),
@@ -86,8 +94,8 @@ export function automaticPreparation(
       places('category'),
     ],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
-    ...places('many categories', 'text').map((at) => stringSteps(at, takes, encodings)),
-    ...(encodings.isWide ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
+    ...(isLean ? [] : places('many categories', 'text')).map((at) => stringSteps(at, takes, encodings)),
+    ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
     ...embeddingSteps(takes, embedded),
   ]
   return new ColumnTransformer(entries)
@@ -105,13 +113,19 @@ export function ownTarget(rows: TableRows): AutomaticTarget | null {
 }
 
 /** The steps for the values of a column that repeat. @param sharers - The number of columns that share {@link mostSparse} */
-function categorySteps(table: Table, at: number, { isForTrees, isWide, numbers, target }: Encodings, sharers: number): ColumnSteps[] {
+function categorySteps(
+  table: Table,
+  at: number,
+  { isForTrees, isLean, isWide, numbers, target }: Encodings,
+  sharers: number,
+): ColumnSteps[] {
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
   const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
+  if (isLean && usesTarget) return means
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot

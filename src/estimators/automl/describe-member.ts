@@ -8,7 +8,7 @@ import type { SearchSetup } from './search-setup.ts'
 /** Converts a point in the space of a family to a model, and the input that it needs. */
 export function describeMember(
   id: string,
-  candidate: Candidate,
+  { columns, ...candidate }: Candidate,
   { shape, fixed, preparation }: Pick<SearchSetup, 'shape' | 'fixed' | 'preparation'>,
   seed: number,
 ): Pick<Entry, 'id' | 'options' | 'model' | 'input'> {
@@ -16,5 +16,6 @@ export function describeMember(
   const options = { ...(families[id]?.options?.(candidate, shape) ?? candidate), ...fixed[id] }
   const model = memberRecipe(id, { ...('seed' in estimator.options && { seed }), ...options }, shape)
   if (preparation?.fixed) return { id, options, model, input: 'codes and gaps' }
+  if (columns === 'lean') return { id, options, model, input: 'lean codes' }
   return { id, options, model, input: preparation && (options['scaling'] === 'range' ? 'shares' : inputOf(estimator)) }
 }

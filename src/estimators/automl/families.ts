@@ -11,8 +11,17 @@ export interface ColumnLayout {
   readonly unscaled: readonly number[]
   /** For images and wide sparse rows: the variance of all values together, times the number of columns. */
   readonly variance?: number
-  /** For a raw table: the number of columns that trees get, and the sum of the variances of those that a kernel gets. */
-  readonly derived?: { readonly width: number; readonly variance: number } | undefined
+  /** Present for a raw table. */
+  readonly derived?: DerivedColumns | undefined
+}
+
+interface DerivedColumns {
+  /** The number of columns that trees get. */
+  readonly width: number
+  /** The sum of the variances of the columns that a kernel gets. */
+  readonly variance: number
+  /** Whether the table has both names or texts, and other columns. */
+  readonly mayBeLean?: boolean
 }
 
 /** The facts about a table that decide which options are worth trying. */
@@ -34,7 +43,10 @@ export interface Family {
   starts(shape: TableShape): readonly Candidate[]
   /** Changes the default for the early model, which must be ready within seconds. */
   readonly early?: Candidate
-  /** The option `scaling` is not passed to the estimator. With `range`, its numbers are scaled to 0 … 1 instead of standardised. */
+  /**
+   * Two options choose the preprocessing, and are not passed to the estimator. With `scaling: 'range'`, numbers are scaled to 0 … 1 instead
+   * of standardised. With `columns: 'lean'`, names and texts give only the means of the target.
+   */
   space(shape: TableShape): Space
   /** Converts a point of the space to the options of the estimator (default: unchanged). */
   options?(candidate: Candidate, shape: TableShape): Candidate
@@ -68,24 +80,27 @@ export const families: Readonly<Record<string, Family>> = {
   'hist-gradient-boosting': {
     starts: ({ rows, classes, derived, isPositive }) => {
       const leaf = Math.max(2, Math.min(20, Math.round(rows / 40)))
-      const starts = [
+      let starts: Candidate[] = [
         { learningRate: 0.1, maxIter: 100, maxLeafNodes: rows < 1000 ? 8 : 31, minSamplesLeaf: leaf, l2Regularization: 0.01 },
         { learningRate: 0.08, maxIter: 300, maxLeafNodes: rows < 1000 ? 4 : 10, minSamplesLeaf: Math.min(leaf, 5), l2Regularization: 1 },
         { learningRate: 0.08, maxIter: 160, maxLeafNodes: rows < 1000 ? 16 : 96, minSamplesLeaf: Math.min(leaf, 8), l2Regularization: 0.1 },
       ]
+      const lean = { ...starts[0], learningRate: 0.07, l2Regularization: 1, columns: 'lean' }
       // Each class has its own trees and its own encoded columns. With few rows for a class, large trees are slow and overfit.
       if (derived && classes > 2 && rows < 2000 * classes)
         starts.unshift({ learningRate: 0.12, maxIter: 50, maxLeafNodes: 8, minSamplesLeaf: leaf, l2Regularization: 2 })
+      if (derived?.mayBeLean) starts = starts.toSpliced(1, 0, lean).map((start) => ({ columns: 'all', ...start }))
       return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
     early: { learningRate: 0.25, maxIter: 25, maxLeafNodes: 8 },
-    space: ({ rows, isPositive }) => ({
+    space: ({ rows, isPositive, derived }) => ({
       learningRate: logScale(0.02, 0.25),
       maxIter: logCount(60, 600),
       maxLeafNodes: logCount(3, Math.min(192, rows / 12)),
       minSamplesLeaf: logCount(2, Math.min(100, rows / 10)),
       l2Regularization: logScale(0.01, 30),
       ...(isPositive && { loss: losses }),
+      ...(derived?.mayBeLean && { columns: ['all', 'lean'] }),
     }),
     options: (candidate, { fewCodes }) => ({
       ...candidate,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
+import { fromRecords } from '../../data/index.ts'
 import { PreparedFolds } from './prepared-folds.ts'
 
 it('prepares a fold once, and forgets the least recently used one if the memory is full', () => {
@@ -12,4 +13,11 @@ it('prepares a fold once, and forgets the least recently used one if the memory 
       return { train: rows, test: rows }
     })
   expect(prepared).toBe('abcb')
+})
+
+it('gives lean trees one column for many categories, and none for unique texts', () => {
+  const records = Array.from({ length: 240 }, (_, at) => ({ size: at % 7, shop: `shop ${at % 60}`, note: `this is note ${at}`, y: at / 9 }))
+  const rows = fromRecords(records, { target: 'y' })
+  const { train } = new PreparedFolds({ cacheBytes: 0 }).get('a', 'lean codes', () => ({ train: rows, test: rows }))
+  expect(train.featureNames).toEqual(['size', 'shop'])
 })

@@ -31,9 +31,10 @@ export function preparedSize(data: Dataset, embedded: Embedded | undefined): Pre
     const [codes, scaled, sparse] = all.map((rows) => ({ ...rowSize(rows), characters }))
     // A kernel does best if each column of categories counts as about five numbers.
     const variance = totalVariance(all[1]) + 4.5 * (all[0].declared ?? []).filter((type) => type === 'categorical').length
+    const mayBeLean = texts.length > 0 && forTrees.fitted.parts.some(({ columns }) => columns.some((at) => !texts.includes(at)))
     return {
-      derived: { width: codes.width, variance },
-      sizes: { 'codes and gaps': codes, codes, scaled, shares: scaled, sparse, 'sparse shares': sparse },
+      derived: { width: codes.width, variance, mayBeLean },
+      sizes: { 'codes and gaps': codes, 'lean codes': codes, codes, scaled, shares: scaled, sparse, 'sparse shares': sparse },
     }
   } catch (error) {
     // The sample may lack the few values of a column.

@@ -70,6 +70,7 @@ export function outcomeOf(
     return {
       name: kind === 'baseline' ? 'baseline' : name,
       options,
+      ...(entry.input === 'lean codes' && { isLean: true }),
       ...scoresOf(scores.predictionsOf(entry).values, scores, setup),
       fitSeconds: mean(results.map(({ fitSeconds }) => fitSeconds)),
       predictSeconds: results[0].predictSeconds!,

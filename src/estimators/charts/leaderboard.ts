@@ -7,6 +7,8 @@ import { colours, greys, image, narrow, shortened } from './svg.ts'
 export interface LeaderboardRow {
   readonly name: string
   readonly options: object
+  /** Present if names and texts gave this model only the means of the target. */
+  readonly isLean?: true
   /** The mean of the metric over the folds. */
   readonly score: number
   /** The standard deviation of the metric over the folds. */

@@ -23,7 +23,7 @@ export function columnUses({ source, assumed = [] }: Dataset, { train, rule, wei
     const { words } = table.columns[at]
     if (used?.has(at) !== false) return { column: nameOf(name), use: kind !== 'id' ? kind : words ? 'text' : 'number' }
     const flag = `${words ? '--categorical' : '--numeric'} ${shellWord(String(train.columnNumbers?.[at] ?? name))}`
-    return dropped(nameOf(name), kind === 'id' ? `${reason}; to use it, add ${flag}` : (reason ?? 'this model cannot use it'))
+    return dropped(nameOf(name), kind === 'id' ? `${reason}; to use it, add ${flag}` : (reason ?? 'this model does not use it'))
   })
   return [
     ...features,
