@@ -79,6 +79,22 @@ export function autofit() {
   return [sourceOf(results.autofit).caption, table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
 }
 
+export function mixed() {
+  const rows = results.autofitMixed
+  const score = (value) => value?.toFixed(3) ?? 'fails'
+  const lines = select(rows, /; skrub$/).map(({ case: id, unit, ours, peer }) => {
+    const flaml = only(rows, new RegExp(`^${id};.*FLAML$`))
+    const first = rows.find((row) => row.case === `first model for ${id}`)
+    return [id, unit, score(ours), score(peer), score(flaml.peer), first?.ours.toFixed(1) ?? '']
+  })
+  const mean = only(rows, /^all mixed/)
+  return [
+    sourceOf(rows).caption,
+    table(['Table', 'Score', 'tutti', 'skrub', 'FLAML', 'First model, s'], lines),
+    `The mean score is ${score(mean.ours)}, against ${score(mean.peer)} for the better baseline of each table.`,
+  ]
+}
+
 export function tables() {
   const mean = only(results.tables, /^mean of/)
   const each = results.tables.filter((row) => row !== mean)

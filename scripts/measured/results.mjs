@@ -26,6 +26,7 @@ export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
   allreduce: read('allreduce', 'epyc-avx512'),
   autofit: read('autofit', 'epyc-avx512'),
+  autofitMixed: read('autofit', 'mixed-epyc-avx2'),
   boosting: read('boosting', 'epyc-avx2'),
   busy: read('busy', 'epyc-avx2'),
   classical: newestOf('classical', 'epyc-avx512', 'skylake', 'epyc-avx2'),

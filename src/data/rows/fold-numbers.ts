@@ -53,7 +53,7 @@ function fill(folds: Int32Array, order: Int32Array, sizes: readonly number[]): v
 }
 
 /** Splits `whole` into `parts` nearly equal integers. The first ones get the remainder. */
-export const evenSizes = (whole: number, parts: number): number[] =>
+const evenSizes = (whole: number, parts: number): number[] =>
   Array.from({ length: parts }, (_, part) => Math.floor(whole / parts) + (part < whole % parts ? 1 : 0))
 
 /** Groups the row numbers by their label, in order of first appearance. */
