@@ -2,7 +2,7 @@ import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { isSparse, sparseOf } from '../../data/sparse.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
-import { type ColumnKind, columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { type ColumnKind, idColumns, columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { alikeClasses } from '../../data/readers/alike-classes.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
@@ -111,8 +111,7 @@ export function leftOut(names: readonly string[], dataset: Dataset): string[] {
 
 /** The note about the columns that the automatic preprocessing drops. @param embedded - The positions of those that become embeddings */
 export function droppedIds(dataset: Dataset, embedded: readonly number[] = []): string[] {
-  const names = columnKinds(tableOf(dataset)).flatMap(({ name, kind }, at) => (kind === 'id' && !embedded.includes(at) ? [name] : []))
-  return leftOut(names, dataset)
+  return leftOut(idColumns(tableOf(dataset), embedded), dataset)
 }
 
 /** The note about classes that seem to mean the same, unless the reader has already made it. */

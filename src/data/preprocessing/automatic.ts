@@ -101,11 +101,6 @@ export function automaticPreparation(
   return new ColumnTransformer(entries)
 }
 
-/** The names of the columns that {@link automaticPreparation} drops. */
-export function idColumns(table: Table): string[] {
-  return columnKinds(table).flatMap(({ name, kind }) => (kind === 'id' ? [name] : []))
-}
-
 /** The target of a dataset. Encoders cannot use one with several columns. */
 export function ownTarget(rows: TableRows): AutomaticTarget | null {
   if (!isDataset(rows) || !rows.target || rowLength(rows.target) !== 1) return null

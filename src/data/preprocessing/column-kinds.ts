@@ -31,6 +31,11 @@ export function columnKinds(table: Table): JudgedColumn[] {
   })
 }
 
+/** The names of the columns that automatic preprocessing drops. @param embedded - The positions of those that become embeddings */
+export function idColumns(table: Table, embedded: readonly number[] = []): string[] {
+  return columnKinds(table).flatMap(({ name, kind }, at) => (kind === 'id' && !embedded.includes(at) ? [name] : []))
+}
+
 /** The values of a column. A long table gives 64 runs of rows from its start to its end, because files are often sorted. */
 export function sampleOf({ rows, read }: Table, at: number): Float64Array {
   const [runs, runRows] = [64, 512]

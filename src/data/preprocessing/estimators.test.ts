@@ -5,7 +5,8 @@ import { tempFolder } from '../../../tests/temp-folder.ts'
 import golden from '../../../tests/golden/preparation.json' with { type: 'json' }
 import * as data from '../index.ts'
 import { sparseOf } from '../sparse.ts'
-import { automaticPreparation, idColumns, type Taken } from './automatic.ts'
+import { automaticPreparation, type Taken } from './automatic.ts'
+import { idColumns } from './column-kinds.ts'
 import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OneHotEncoder, SimpleImputer, StandardScaler } from './index.ts'
 import { tableOf } from './table.ts'
 

@@ -21,3 +21,13 @@ it('gives lean trees one column for many categories, and none for unique texts',
   const { train } = new PreparedFolds({ cacheBytes: 0 }).get('a', 'lean codes', () => ({ train: rows, test: rows }))
   expect(train.featureNames).toEqual(['size', 'shop'])
 })
+
+it.each([
+  [1999, false],
+  [2000, true],
+])('gives a linear model of values the columns of words for %i rows: %s', (length, hasWords) => {
+  const records = Array.from({ length }, (_, at) => ({ note: `this is note ${at}`, y: at / 9 }))
+  const rows = fromRecords(records, { target: 'y' })
+  const { train } = new PreparedFolds({ cacheBytes: 0 }).get('a', 'sparse', () => ({ train: rows, test: rows }))
+  expect(train.features.shape[1]! > 1000).toBe(hasWords)
+})

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { permutation, rng } from '../../base/rng.ts'
 import { fromRecords } from '../../data/index.ts'
-import { idColumns } from '../../data/preprocessing/automatic.ts'
+import { idColumns } from '../../data/preprocessing/column-kinds.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
 import { withTellingIds } from './telling-ids.ts'
