@@ -19,8 +19,8 @@ it.each([
   ['linear', { estimator: 'logistic-regression' }],
   ['ig', { estimator: 'mlp' }],
   ['shapley', { estimator: 'logistic-regression' }],
-  ['linear', { estimators: ['logistic-regression'], trials: 1 }],
-  ['treeshap', { estimators: ['hist-gradient-boosting'], trials: 1 }],
+  ['linear', { estimators: ['logistic-regression'], trials: 1, ensemble: false }],
+  ['treeshap', { estimators: ['hist-gradient-boosting'], trials: 1, ensemble: false }],
 ] as const)('%s adds up for %j', slow, async (method, options) => {
   const fitted = await autofit(table, { ...options, workers: 1, refit: false })
   const { rows, unit } = await fitted.explain(data.take(table, 3), { method, maxEvaluations: 500 })
