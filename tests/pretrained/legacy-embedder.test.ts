@@ -36,7 +36,7 @@ it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () =
   const [file, out] = [join(folder, 'reviews.csv'), join(folder, 'search')]
   writeFileSync(file, reviewsCsv(60))
   const rows = await data.readCsv(file)
-  // With a list of constraints, the search encodes its table once, as that release did.
+  // With a list of constraints, the search uses the preprocessing of that release.
   const options = {
     embedColumns: ['text'],
     estimators: ['hist-gradient-boosting'],

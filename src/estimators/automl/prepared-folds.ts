@@ -48,11 +48,9 @@ export class PreparedFolds {
   #prepare(name: string, raw: FoldRows, input: ModelInput): Cached {
     const started = performance.now()
     const { embedded, embeddings = [], fixed } = this.#settings
-    const allEmbedded = embedded && { ...embedded, columns: [...embedded.columns, ...embeddings] }
-    const automatic = fixed ? modelFrom<ColumnTransformer>(fixed.encoder) : automaticPreparation(raw.train, input, allEmbedded)
-    const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
-    const steps = automatic.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
-    const preparation = embedded ? new ColumnTransformer(steps, automatic.options) : automatic
+    const skipped = embedded && { model: 'computed', columns: [...embedded, ...embeddings] }
+    const automatic = fixed ? modelFrom<ColumnTransformer>(fixed.encoder) : automaticPreparation(raw.train, input, skipped)
+    const preparation = withoutEmbedder(automatic, embeddings, input)
     const known: CrossFits = [...this.#cache.values()].find((other) => other.name === name)?.known ?? new Map()
     const [train, test] = [preparation.fitSharing(raw.train, known), preparation.transform(raw.test)].map((rows) =>
       padded(rows, fixed?.width),
@@ -64,6 +62,14 @@ export class PreparedFolds {
 }
 
 const isEmbedder = ([name]: ColumnSteps): boolean => name === 'embeddings'
+
+/** Replaces the embedder with the columns that {@link withEmbeddings} has appended. */
+export function withoutEmbedder(preparation: ColumnTransformer, embeddings: readonly number[], input: ModelInput): ColumnTransformer {
+  if (embeddings.length === 0) return preparation
+  const computed: ColumnSteps = ['embeddings', input.endsWith('shares') ? new MinMaxScaler({ clip: true }) : 'passthrough', embeddings]
+  const steps = preparation.transformers.map((entry) => (isEmbedder(entry) ? computed : entry))
+  return new ColumnTransformer(steps, preparation.options)
+}
 
 /** Appends columns of zeros, because a fold may have fewer words than all rows have. */
 function padded(data: Dataset, width = 0): Dataset {

@@ -3,7 +3,7 @@ import { upTo } from '../../base/up-to.ts'
 import { isTable } from '../../data/is-table.ts'
 import { pick } from '../model-selection/rows.ts'
 import { isPositiveTarget } from './positive-target.ts'
-import { withEmbeddings } from './prepared-folds.ts'
+import { withEmbeddings, withoutEmbedder } from './prepared-folds.ts'
 import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
 import { present } from '../../base/present.ts'
@@ -236,10 +236,14 @@ export function searchedRows(
   if (cacheBytes === undefined) return encodeTable(data, embedded)
   // Without a source, the rows are sent, so other hosts need no copy of the file.
   const rows = changeDataset(embedded ? withEmbeddings(data, embedded) : data, { source: undefined })
-  const preparation = { cacheBytes, embedded, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  // The workers do not get the path of the encoder, so a search still resumes after that folder has moved.
+  const preparation = { cacheBytes, embedded: embedded?.columns, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
   if (fixesColumns) {
     const { encoder, columns, rows: encoded } = encodeTable(data, embedded)
-    const fixed = encoder && { encoder: recipeOf(encoder), width: widthOf(encoded) }
+    const fixed = encoder && {
+      encoder: recipeOf(withoutEmbedder(encoder, preparation.embeddings, 'codes and gaps')),
+      width: widthOf(encoded),
+    }
     return { encoder, rows, columns, preparation: fixed && { ...preparation, fixed } }
   }
   return { encoder: undefined, rows, columns: { numbers: [], codes: [], fewCodes: [], unscaled: [], derived }, preparation }

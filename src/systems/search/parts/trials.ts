@@ -1,5 +1,5 @@
 /** The task of every search: fit one model on the training rows of one fold, and score it on the other rows of that fold. */
-import type { Embedded, ModelInput } from '../../../data/preprocessing/automatic.ts'
+import type { ModelInput } from '../../../data/preprocessing/automatic.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { Recipe } from '../../shared/recipe.ts'
 import { type Site, type Task, waitFor } from '../../../engine/roles/role.ts'
@@ -13,7 +13,8 @@ export type RowNames = Pick<Dataset, 'name'> & {
 export interface FoldPreparation {
   /** The memory for the prepared folds of one worker. */
   readonly cacheBytes: number
-  readonly embedded?: Embedded | undefined
+  /** The positions of the text columns whose embeddings the driver has computed. */
+  readonly embedded?: readonly number[] | undefined
   /** The positions of the columns that contain the embeddings. */
   readonly embeddings?: readonly number[]
   /** Replaces the automatic preprocessing if the columns must keep their positions. Its output is padded to `width` columns. */
