@@ -65,6 +65,7 @@ const histogram = {
   ...boosting,
   ...stops,
   maxIter: 2,
+  maxFeatures: 0.25,
   categoricalFeatures: [0],
   monotonicCst: [0, -1, 0, 0],
   nIterNoChange: given({ ...stops, tol: 9 }, 1),

@@ -29,6 +29,7 @@ const alike = {
 const everyLeaf = { maxIter: 20, minSamplesLeaf: 1 }
 
 const hist = {
+  maxFeatures: 'scikit-learn samples other columns',
   maxBins: 'the test data has fewer distinct values than there are bins',
   earlyStopping: 'scikit-learn holds out other rows',
   nIterNoChange: 'as above',

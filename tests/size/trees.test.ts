@@ -57,6 +57,7 @@ it('a row of 20 columns takes 48 bytes', () => {
     minRows: 20,
     bins: 255,
     drawn: 1,
+    features: 1,
     loss: 'auto',
     quantile: 0.5,
     heldOut: 0.1,

@@ -25,6 +25,8 @@ export interface HistGradientBoostingOptions {
   readonly minSamplesLeaf?: number
   /** Strength of the L2 penalty on the leaf values (default: 0). */
   readonly l2Regularization?: number
+  /** Fraction of the features that each split chooses from (default: 1). */
+  readonly maxFeatures?: number
   /** Maximum number of histogram bins per feature, at most 255 (default: 255). */
   readonly maxBins?: number
   /**
@@ -45,7 +47,7 @@ export interface HistGradientBoostingOptions {
   readonly tol?: number
   /** Fraction of the rows to hold out for early stopping, 0 to 0.9 (default: 0.1). */
   readonly validationFraction?: number
-  /** Seed for sampling rows (default: 1). */
+  /** Seed for sampling rows and features (default: 1). */
   readonly seed?: number
 }
 
@@ -73,6 +75,7 @@ const defaults: Required<HistGradientBoostingOptions> = {
   maxDepth: Number.POSITIVE_INFINITY,
   minSamplesLeaf: 20,
   l2Regularization: 0,
+  maxFeatures: 1,
   maxBins: 255,
   categoricalFeatures: 'from_dtype',
   monotonicCst: [],
@@ -95,6 +98,7 @@ const reading: Reading = {
       expected: '"from_dtype" or a list of columns',
       fits: (value) => value === 'from_dtype' || kinds.array.fits(value),
     },
+    maxFeatures: { expected: 'a fraction from 0.001 to 1', fits: (value) => typeof value === 'number' && value >= 0.001 && value <= 1 },
     validationFraction: heldOutShare,
     monotonicCst: { expected: '1, 0 or -1 for each column', fits: (value) => kinds.array.fits(value) || kinds.object.fits(value) },
   },
@@ -117,6 +121,7 @@ function planOf(who: string, options: Required<HistGradientBoostingOptions>, dat
       l2: l2Regularization,
       minRows: minSamplesLeaf,
       bins: maxBins,
+      features: options.maxFeatures,
       patience: stops ? nIterNoChange : 0,
       least: tol,
       heldOut: stops ? validationFraction : 0,

@@ -89,6 +89,7 @@ export const gbtHist = defineRoleSystem({
       max: 1,
       doc: 'fraction of the rows to sample for each round',
     }),
+    features: option.later(option.number({ default: 1, min: 0.001, max: 1, doc: 'fraction of the features to sample for each split' })),
     heldOut: option.number({ default: 0, min: 0, max: 0.9, doc: 'fraction of the rows to hold out for scoring' }),
     parallel: option.later(
       option.choice(['rows', 'columns', 'voting'], {

@@ -74,9 +74,18 @@ const cases: [string, () => Dataset, object, Partial<FitSpec>?][] = [
     { minRows: 8 },
     { extra: { monotonic }, sampleWeight: Array.from({ length: 200 }, (_, row) => row % 3) },
   ],
+  ['sampled features', () => kinds, { minRows: 5, features: 0.4 }, { extra: { categorical: [3] } }],
   ['a column that needs float64', () => tableOf(mixed(200, true)), { minRows: 1 }],
   ['features that seem exclusive in the sample', () => tableOf(mixed(45_000)), { minRows: 1, leaves: 60 }, { maxSteps: 2 }],
 ]
+
+it('splits by weak features too if each split may use only one', async () => {
+  const used = async (features: number): Promise<number> => {
+    const { state } = await learn(amounts, { leaves: 2, minRows: 1, learningRate: 1e-6, features }, { workers: 1, maxSteps: 80 })
+    return [...state['gains']!.values].filter((gain) => gain > 0).length
+  }
+  expect([await used(1), await used(0.01)]).toEqual([1, 12])
+})
 
 describe.each(cases)('%s', slowExcept(0), (_, rowsOf, options, spec = {}) => {
   it('give the trees of one worker by columns, and if all features are elected', async () => {
@@ -158,7 +167,7 @@ describe.each(['columns', 'voting'])('%s', slow, (parallel) => {
 it('keeps the fingerprint of the checkpoints that were written before it had the option parallel', async () => {
   const out = join(folder, 'released')
   const { config } = await learn(amounts, {}, { out, workers: 1, maxSteps: 1 })
-  const { parallel: _, votes: __, ...released } = config.systemOptions
+  const { features, parallel: _, votes: __, ...released } = config.systemOptions
   const hash = createHash('sha256').update(JSON.stringify(['gbt-hist', released, 12, undefined]))
   expect(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')).toContain(hash.digest('hex'))
 })

@@ -69,11 +69,11 @@ export class Ballot {
   }
 
   /** Writes the k columns that split this worker's rows of the leaf best, plus 1. Without a gain, a vote stays 0. */
-  vote({ histogram, ofRows: [start, end], bounds }: OwnLeaf, limits: SearchLimits, into: Int32Array): void {
+  vote({ histogram, ofRows: [start, end], bounds, slot }: OwnLeaf, limits: SearchLimits, into: Int32Array): void {
     const { kernels, kinds } = this.#columns
     const p = this.#site.worldSize
     const [gradient, hessian] = totalOf(histogram)
-    const leaf = { gradient, hessian, count: end - start, bounds }
+    const leaf = { slot, gradient, hessian, count: end - start, bounds }
     const ownLimits = { ...limits, leastHessian: limits.leastHessian / p }
     for (const [c, column] of this.#singles.entries())
       this.#scores[c] = findSplit(kernels, histogram.subarray(c * columnLength), column, leaf, ownLimits, kinds).gain

@@ -44,10 +44,14 @@ export interface SearchLimits extends SplitLimits {
   readonly hessianUnit: number
   /** Fewest rows of a leaf. */
   readonly minRows: number
+  /** Marks the features that may split a leaf (default: all). */
+  readonly sampleFeatures?: ((slot: number) => Uint8Array) | undefined
 }
 
 /** A leaf to be split. */
 export interface SearchedLeaf extends Pair {
+  /** Its index in the `children` array of the tree. */
+  readonly slot: number
   readonly bounds: Bounds
   /** The number of its rows over all workers. */
   readonly count: number
@@ -89,6 +93,7 @@ export function findSplit(
     return found === noSplit ? found : { gain, feature: owner(start + feature), bin, missingLeft, gradient, hessian }
   }
   const ofColumn = (sums: Int32Array, column: number): Int32Array => sums.subarray(2 * numBins * column, 2 * numBins * (column + 1))
+  const sampled = limits.sampleFeatures?.(leaf.slot)
   let best = noSplit
   const consider = (split: Split): void => {
     if (split.gain > best.gain) best = split
@@ -96,22 +101,25 @@ export function findSplit(
   for (let column = 0; column < alone; column++) {
     const ownCounts = counts && ofColumn(counts, column)
     const feature = owner(column)
+    if (sampled?.[feature] === 0) continue
     if (categories.has(feature))
       consider(categorySplit(ofColumn(histogram, column), used[column], feature, leaf, limits, best.gain, ownCounts))
     else if (monotonic || counts)
       consider(orderedSplit(ofColumn(histogram, column), feature, leaf, limits, monotonic?.[feature], ownCounts))
     else {
       const start = column
-      while (column + 1 < alone && !categories.has(owner(column + 1))) column++
+      while (column + 1 < alone && !categories.has(owner(column + 1)) && sampled?.[owner(column + 1)] !== 0) column++
       consider(among(start, column + 1))
     }
   }
-  if (alone < used.length && !counts) consider(flagSplit(kernels, histogram, { used, alone, owners }, leaf, limits))
-  for (let column = alone; counts && column < used.length; column++)
+  const checksFlags = counts !== undefined || sampled !== undefined
+  if (alone < used.length && !checksFlags) consider(flagSplit(kernels, histogram, { used, alone, owners }, leaf, limits))
+  for (let column = alone; checksFlags && column < used.length; column++)
     for (let slot = column * numBins + 1; slot < column * numBins + used[column]; slot++) {
-      const rows = counts[2 * slot]
+      if (sampled?.[owners[slot]] === 0) continue
+      if (counts && Math.min(counts[2 * slot], leaf.count - counts[2 * slot]) < limits.minRows) continue
       const right = pairIn(histogram, slot)
-      if (Math.min(rows, leaf.count - rows) < limits.minRows || right.hessian < limits.leastHessian) continue
+      if (right.hessian < limits.leastHessian) continue
       const split = splitByFlag(right, owners[slot], leaf, limits.l2)
       if (split.hessian >= limits.leastHessian) consider(split)
     }

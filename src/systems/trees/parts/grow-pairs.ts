@@ -118,8 +118,6 @@ interface Leaf extends OwnLeaf {
   readonly depth: number
   histogram: I32
   allowed: U8 | undefined
-  /** Its index in the `children` array of the tree. */
-  readonly slot: number
   split: Split
 }
 

@@ -24,6 +24,7 @@ export interface PairTreeOptions extends LossOptions {
   readonly minRows: number
   readonly bins: number
   readonly drawn: number
+  readonly features: number
   readonly parallel: 'rows' | 'columns' | 'voting'
   readonly votes: number
 }
@@ -172,7 +173,8 @@ export function* openPairs(
     columns: { kernels, own: searched, kinds, cuts: memory.cuts, order },
     saved,
     grow(k, together) {
-      const round = Math.floor(numTrees++ / outputs)
+      const tree = numTrees++
+      const round = Math.floor(tree / outputs)
       const { rows, others } = rowsOfRound(round)
       const pairs = memory.pairs.subarray(2 * k * stride, 2 * (k + 1) * stride)
       const { steps, hessianUnit, gradientUnit } = loss
@@ -183,6 +185,7 @@ export function* openPairs(
         step: (leaf) => loss.newton(leaf, l2),
         leastHessian: Math.max(leastHessian, loss.isEven ? minRows : 0) * hessianUnit,
         minRows,
+        sampleFeatures: options.features < 1 ? featureSampler(d, options.features, site.seed, tree) : undefined,
       }
       const now: GrowLimits = {
         leaves: options.leaves,
@@ -216,6 +219,22 @@ export function* openPairs(
   }
 }
 
+/** Samples a fraction of the features for each leaf of a tree. All workers get the same sample. */
+function featureSampler(width: number, fraction: number, seed: number, tree: number): (slot: number) => Uint8Array {
+  const isSampled = new Uint8Array(width)
+  let latest: number | undefined
+  return (slot) => {
+    if (slot === latest) return isSampled
+    latest = slot
+    let needed = Math.max(1, Math.ceil(fraction * width))
+    for (let f = 0; f < width; f++) {
+      isSampled[f] = Number(u(seed, featureStream, (slot + 1) * width + f, tree) * (width - f) <= needed && needed > 0)
+      needed -= isSampled[f]
+    }
+    return isSampled
+  }
+}
+
 function restoreScores(saved: ArrayLike<number>, into: Float32Array): void {
   if (saved.length !== into.length)
     throw new CheckpointError(
@@ -244,5 +263,6 @@ function countsOf(histogram: Int32Array, column: number): Int32Array {
   return Int32Array.from({ length: numBins }, (_, bin) => histogram[2 * (column * numBins + bin)])
 }
 
-/** The random stream that chooses the rows of a round. */
+/** The random streams that choose the rows of a round, and the features of a leaf. */
 const drawnStream = 12
+const featureStream = 41
