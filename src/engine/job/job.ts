@@ -46,6 +46,12 @@ export interface CheckpointSpec {
   readonly everySeconds: number
   /** The checkpoint folder to resume from. */
   readonly resume?: string
+  /** The run restarts after a loss, so the workers keep the saved state recent. */
+  readonly survives?: true
+  /** Only restarts read the folder, so a run that reaches its end saves nothing there. The first write creates the folder. */
+  readonly isTemporary?: true
+  /** The number of earlier starts of the workers by this driver. */
+  readonly attempt?: number
 }
 
 /**

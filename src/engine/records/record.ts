@@ -190,6 +190,8 @@ export interface RunSummary {
   readonly resumedAt?: number
   /** The workers that failed and were replaced, if there were any. */
   readonly replaced?: readonly Replacement[]
+  /** Each time that all workers started again, if they did. `config` has the workers of the first start. */
+  readonly restarts?: readonly Restart[]
   readonly epochs: number
   /** Time on the train clock. `totalSeconds` is the time since the command started. */
   readonly trainSeconds: number
@@ -220,6 +222,25 @@ export interface Replacement {
   readonly cause: string
   /** Present if a process was lost, so that all workers restarted from the checkpoint of this step. */
   readonly restartedAt?: number
+}
+
+/** A new start of all workers, after a loss or because the hosts have changed. */
+export interface Restart {
+  readonly kind: 'lost' | 'grown' | 'shrunk'
+  /** A few words, such as `host b lost` or `rank 1 lost`. */
+  readonly cause: string
+  /** The last step that the old workers had reported or saved, and the time since the command started. */
+  readonly step: number
+  readonly seconds: number
+  readonly workersBefore: number
+  /** The new workers and their hosts. */
+  readonly workers: number
+  readonly hosts: readonly string[]
+  readonly lostHosts: readonly string[]
+  /** The steps up to `step` that were not saved. */
+  readonly repeatedSteps: number
+  /** The time from the last report of the old workers to the first report of the new ones. */
+  readonly delaySeconds: number
 }
 
 /** A complete record, as `readRun` returns it. */

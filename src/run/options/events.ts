@@ -1,6 +1,6 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import { formatBytes } from '../../base/text/format.ts'
-import type { MetricRow, Preflight, Replacement } from '../../engine/records/record.ts'
+import type { MetricRow, Preflight, Replacement, Restart } from '../../engine/records/record.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 
 /** The event that becomes a row of the metrics. */
@@ -19,7 +19,18 @@ export type RunEvent =
   | UnsavedEvent
   /** A worker has failed, and a new one takes its rank. */
   | ({ readonly type: 'replaced' } & Replacement)
+  /** All workers have started again. */
+  | ({ readonly type: 'restarted' } & Restart)
+  /** Too few hosts respond, so the run waits for more. `message` says so in one line. */
+  | { readonly type: 'waiting'; readonly message: string }
+  /** A failure ends the run. */
   | { readonly type: 'lost'; readonly error: ErrorJSON }
+
+/** Formats a restart as one line. */
+export function restartText({ cause, step, workers, repeatedSteps, delaySeconds }: Restart): string {
+  const cost = `${repeatedSteps} step${repeatedSteps === 1 ? '' : 's'} repeated, ${delaySeconds.toFixed(1)} s`
+  return `${cause} at step ${step}; continuing with ${workers} worker${workers === 1 ? '' : 's'} (${cost})`
+}
 
 /** Formats an {@link UnsavedEvent} as one line. */
 export function unsavedText({ what, step, error }: UnsavedEvent): string {

@@ -13,6 +13,17 @@ export const spreadOptions = {
     kind: 'count',
   },
   hosts: { doc: 'Hosts and their numbers of slots, as for mpirun', kind: 'array' },
+  hostsFrom: { doc: 'A file that lists the hosts, or a program that prints them', kind: 'localPath' },
+  minWorkers: {
+    doc: 'Continue on the remaining hosts, if they have at least this many workers',
+    default: 'all workers, or 1 if the hosts come from a file',
+    kind: 'count',
+  },
+  restarts: {
+    doc: 'Maximum number of restarts after lost workers',
+    default: 'no limit while the run makes progress, but 0 with injected faults',
+    kind: 'wholeNumber',
+  },
   mpirunArgs: { doc: 'Extra arguments for mpirun', kind: 'array' },
   memory: { doc: 'Maximum memory of the run on each host', default: 'the free memory' },
   passes: { doc: 'Read the rows from the disk in passes, even if they fit into memory', default: false, kind: 'flag' },

@@ -34,6 +34,15 @@ export interface SpreadOptions {
   readonly threadsPerProcess?: Count
   /** Hosts and their numbers of slots, as for mpirun. For example, `['a:8', 'b:8']`. */
   readonly hosts?: readonly string[]
+  /** A file that lists the hosts, or a program that prints them. It is read again during the run, which grows or shrinks with the list. */
+  readonly hostsFrom?: LocalPath
+  /** Continue on the remaining hosts, if they have at least this many workers. @default all workers, or 1 if the hosts come from a file */
+  readonly minWorkers?: Count
+  /**
+   * Maximum number of restarts after lost workers. With 0, a lost worker ends the run, unless its system continues without it.
+   * @default no limit while the run makes progress, but 0 with injected faults
+   */
+  readonly restarts?: WholeNumber
   /** Extra arguments for mpirun. */
   readonly mpirunArgs?: readonly string[]
   /**
@@ -51,7 +60,7 @@ export interface SpreadOptions {
   readonly network?: LinkShape
   /** Make a worker fail after n communications. For example, `[{ rank: 1, kind: 'crash', afterOperations: 100 }]`. */
   readonly faults?: readonly FaultSpec[]
-  /** The run folder. Without it, nothing is written. An existing record in the folder is moved to `earlier/`. */
+  /** The run folder. Without it, no files are kept. An existing record in the folder is moved to `earlier/`. */
   readonly out?: LocalPath
   /** Delete an existing record in `out` instead of keeping it. @default false */
   readonly overwrite?: boolean
