@@ -12,6 +12,8 @@ export interface RankResult {
   readonly computeSeconds: number
   readonly exchangeSeconds: number
   readonly otherSeconds: number
+  /** The part of `otherSeconds` that checkpoints took. */
+  readonly savingSeconds?: number
   /** [step, compute, exchange] of sampled steps, in seconds. */
   readonly stepTimes: readonly (readonly [number, number, number])[]
   readonly trace: readonly TraceEvent[]
