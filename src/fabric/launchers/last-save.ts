@@ -14,7 +14,7 @@ export interface Remains {
   readonly module: RankModule
   readonly job: Packed
   readonly control: ControlBlock
-  readonly process: Omit<LostProcess, 'steps'>
+  readonly process: Omit<LostProcess, 'steps' | 'isDriverLost'>
   readonly up: (message: UpMessage) => void
 }
 
@@ -25,8 +25,9 @@ export async function lastSave({ module, job, control, process: own, up }: Remai
   if (ranks.length === 0) return
   const emit = (event: unknown): void => up({ type: 'event', rank: ranks[0] as number, bytes: serialize(event) })
   const steps = Object.fromEntries(whole.map((lane) => [own.ranks[lane] as number, control.stepOf(lane)]))
+  const isDriverLost = error.details['driver'] === true
   try {
-    await within(savingMs, module.onPeerLost?.(unpack(job), { ...own, ranks, emit, steps }, error))
+    await within(savingMs, module.onPeerLost?.(unpack(job), { ...own, ranks, emit, steps, isDriverLost }, error))
   } catch (failed) {
     emit({ type: 'peerLostFailed', error: errorToJSON(failed) })
   }

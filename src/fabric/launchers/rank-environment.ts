@@ -56,6 +56,7 @@ export function rankEnvironment(
     },
     stopRequested: () => control.stopRequested,
     status: (text, step) => control.showText(lane, text, step),
+    keep: (value) => post({ type: 'kept', rank, value }),
     committing: (on) => control.setCommitting(lane, on),
     ...parts,
   }
