@@ -20,6 +20,17 @@ export interface Formulas {
   maxStaleness?(run: RunShape): number
 }
 
+/** How a system continues when its workers are restarted after a loss. */
+export interface Recovery {
+  /**
+   * The source of the state: the memory of any survivor (`replicas`), the different states of the `survivors`, the `journal` of finished
+   * tasks, or the last periodic `checkpoint`. With `none`, the run starts again.
+   */
+  readonly state: 'replicas' | 'survivors' | 'journal' | 'checkpoint' | 'none'
+  /** The reason why the system cannot resume with another number of workers; undefined if it can. */
+  readonly fixedWorkers?: string
+}
+
 /** The description of a system, as `tutti systems` and the manual show it. */
 export interface SystemMetadata {
   readonly id: string
@@ -52,6 +63,8 @@ export interface SystemMetadata {
    * majority of the workers is left (`majority`).
    */
   readonly faultOutcome: 1 | 2 | 3 | 'majority'
+  /** The facts about a restart that tutti cannot derive from the code of the system. */
+  readonly recovery?: Partial<Recovery>
   /** Ids of workloads that suit the system. The first is its default workload. */
   readonly workloads: readonly string[]
   /** A number of workers for examples and tests, if the system cannot use 2 or 3. */

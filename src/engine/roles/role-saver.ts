@@ -18,7 +18,7 @@ import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import { type RoleJob, userFilesOf } from '../job/job.ts'
 import { NoteFile } from './note-file.ts'
 import type { RoleClock } from './role-clock.ts'
-import type { Journal, State, Task } from './role.ts'
+import type { Journal, RoleCode, State, Task } from './role.ts'
 
 /** If the journal grows beyond this size, a new checkpoint replaces it. */
 const mostNoteBytes = 2 ** 26
@@ -165,6 +165,11 @@ export class RoleSaver {
     this.#base = { seconds: step === 0 ? 0 : this.#clock.trainSeconds }
     this.#rank.emit({ type: 'checkpoint', step, dir })
   }
+}
+
+/** Whether this number of workers can resume from a checkpoint. */
+export function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, worldSize: number): boolean {
+  return !saved.perRank || saved.worldSize === worldSize || stateFrom !== undefined
 }
 
 function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, dir: string): void {

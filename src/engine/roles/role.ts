@@ -257,6 +257,11 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   epochsPerStep?(options: O, rows: number, input: Input): number
   /** All workers pass the same state to `step`. It is then written once, and any number of workers can resume from it (default: false). */
   readonly replicated?: boolean
+  /**
+   * Lets another number of workers resume although the states differ. With `rank 0`, only that state is saved, and all workers get it. With
+   * `any rank`, each worker gets its own state, and an added worker gets that of another.
+   */
+  readonly stateFrom?: 'rank 0' | 'any rank'
   /** The run continues if a worker is lost, except on `mpi`. The others receive a message with `lostTag`, and must not use collectives. */
   readonly mayLose?: boolean
   /**

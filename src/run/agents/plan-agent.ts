@@ -83,11 +83,15 @@ export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Prom
   const plan = await planWith(spec, options, found, chosen as RoleSystem, agent)
   const resume = plan.job.checkpoint?.resume
   if (resume === undefined) return plan
-  const { programHash, state } = readManifest(resume)
+  const { programHash, state, worldSize } = readManifest(resume)
   const spaces = spacesWithBounds(found.environment)
   if ((state['spaces'] ?? spaces) !== spaces) throw refusalOf(resume)('an environment with', state['spaces'], spaces, 'start a new run')
   const fits = ({ job }: AgentPlan): boolean => job.programHash === programHash || job.formerHashes?.includes(programHash) === true
   if (fits(plan)) return plan
+  // Defaults may divide the work among the workers. The checkpoint then has the options for its own number of workers.
+  const asSaved: AgentForm = { ...agent, defaults: (environment, set) => agent.defaults?.(environment, set, worldSize) ?? {} }
+  if (fits(await planWith(spec, options, found, chosen as RoleSystem, asSaved)))
+    return { ...plan, job: { ...plan.job, formerHashes: [programHash] } }
   const former = agent.formerly && (await planWith(spec, options, found, chosen as RoleSystem, agent.formerly))
   if (former && fits(former)) return former
   return isFile(found.reference) && state['spaces'] === undefined ? repairedPlan(plan, spec.resume!, resume) : plan
