@@ -100,6 +100,9 @@ export function beforeReplacing(path: string, keep: () => void): Disposable {
   return { [Symbol.dispose]: () => void watched.delete(path) }
 }
 
+/** Checks that run before a file is changed. A folder's lock adds one, which throws after another driver has taken the folder. */
+export const writeGuards = new Set<(path: string) => void>()
+
 /** Writes a file atomically: to a temporary file first, which then replaces the target. Readers never see a partial file. */
 export class Replacement {
   readonly #path: string
@@ -141,6 +144,7 @@ export class Replacement {
     this.#attempt(() => {
       if (isDurable) fsyncSync(this.#file as number)
       this.#close()
+      for (const guard of writeGuards) guard(this.#path)
       for (const [path, keep] of watched) if (isSameFile(path, this.#path) && watched.delete(path)) keep()
       renameSync(this.#temporary, this.#path)
       this.#isFinished = true

@@ -1,17 +1,23 @@
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { join } from 'node:path'
-import { ConfigError } from '../../base/errors.ts'
+import { join, resolve, sep } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import { beforeExitNow } from '../../base/before-exit.ts'
+import { ConfigError, StorageError } from '../../base/errors.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { temporaryName } from '../../base/files/replace-file.ts'
+import { temporaryName, writeGuards } from '../../base/files/replace-file.ts'
 
 /** The lock file. It exists while a run writes to the folder, and identifies the run's process. */
 const fileName = 'running.json'
 
-/** The lock of another host expires if it is not refreshed within this time. */
+/** The lock of another host expires if its heartbeat thread does not refresh it within this time. */
+export const lockExpiresMs = 10_000
+/** The same for a lock without that thread, which a busy driver cannot refresh. */
 const lostAfterMs = 120_000
-const refreshEveryMs = 15_000
+const refreshEveryMs = 1000
+/** The thread starts after this time, so that short runs do not pay for it. */
+const heartbeatAfterMs = 500
 /**
  * The time allowed between creating the lock file and writing it. A file that stays empty for longer is left over, as after a power cut.
  */
@@ -24,35 +30,101 @@ interface Holder {
   readonly since: string
   /** The boot id of the machine, because process ids and start times restart after a reboot. */
   readonly boot?: string
+  readonly hasHeartbeat?: true
+}
+
+/** The lock of a run folder. */
+export interface FolderLock extends Disposable {
+  /** Aborted when another driver has taken the folder. From then on, this thread cannot replace files there. */
+  readonly lost: AbortSignal
 }
 
 /**
  * Locks a folder against other runs until the result is disposed. The lock of a killed run is ignored.
  * @throws {ConfigError} if another run writes to the folder
  */
-export function lockFolder(dir: string): Disposable {
-  const path = join(dir, fileName)
-  const own = JSON.stringify({ host: hostname(), pid: process.pid, since: startOf(process.pid), boot: bootId() } satisfies Holder)
+export function lockFolder(dir: string): FolderLock {
+  const path = resolve(dir, fileName)
+  const holder: Holder = { host: hostname(), pid: process.pid, since: startOf(process.pid), boot: bootId() }
+  let own = JSON.stringify(holder)
   while (!tryCreate(path, own)) {
-    const found = readText(path)
-    if (found !== undefined && isHeld(path, found)) {
-      const { pid = '?', host = '?' } = holderIn(found) ?? {}
-      throw new ConfigError(
-        `out: another run writes to ${dir}, process ${pid} on ${host} — expected a separate folder (choose another with --out; if no run writes there, delete ${path})`,
-        { dir },
-      )
-    }
+    const found = requireUnlocked(dir)
     if (found !== undefined) removeStale(path, found)
   }
-  const refresh = setInterval(() => {
-    // The file is overwritten without truncating it, so it stays complete even if this process is killed.
-    if (readText(path) === own) writeFileSync(path, own, { flag: 'r+' })
-  }, refreshEveryMs).unref()
-  return {
-    [Symbol.dispose]() {
-      clearInterval(refresh)
-      if (readText(path) === own) rmSync(path, { force: true })
-    },
+  const lost = new AbortController()
+  let checkedAt = Date.now()
+  /** Rewrites the lock, unless it has become that of another driver. */
+  const refresh = (text = own): void => {
+    const found = readText(path)
+    // After a long pause, a missing lock means that the other driver has already ended.
+    if (found === undefined ? Date.now() - checkedAt > lockExpiresMs : found !== own)
+      lost.abort(new StorageError(`out: another driver has taken over ${dir}, so this one stops`, { dir }))
+    else if (found === own && overwrite(path, text)) own = text
+    checkedAt = Date.now()
+  }
+  const guard = (file: string): void => {
+    if (Date.now() - checkedAt > refreshEveryMs) refresh()
+    if (lost.signal.aborted && resolve(file).startsWith(resolve(dir) + sep)) throw new Error('another driver has taken over')
+  }
+  let heartbeat: Worker | undefined
+  const startHeartbeat = (): void => {
+    const workerData = { path, own: JSON.stringify({ ...holder, hasHeartbeat: true }), everyMs: refreshEveryMs }
+    try {
+      heartbeat = new Worker(new URL('./lock-heartbeat.js', import.meta.url), { workerData, execArgv: [] })
+      heartbeat.on('error', () => {}).unref()
+      refresh(workerData.own)
+    } catch {
+      // The permissions of the process may forbid threads.
+    }
+  }
+  const timers = [setInterval(refresh, refreshEveryMs).unref(), setTimeout(startHeartbeat, heartbeatAfterMs).unref()]
+  const release = (): void => {
+    for (const timer of timers) clearTimeout(timer)
+    void heartbeat?.terminate()
+    writeGuards.delete(guard)
+    forget()
+    if (readText(path) === own) rmSync(path, { force: true })
+  }
+  // A lock that stayed after a second Ctrl-C would make a standby take over.
+  const forget = beforeExitNow(release)
+  writeGuards.add(guard)
+  return { lost: lost.signal, [Symbol.dispose]: release }
+}
+
+/** @returns the text of a lock that a lost driver has left @throws {ConfigError} if another run writes to the folder */
+export function requireUnlocked(dir: string): string | undefined {
+  const path = join(dir, fileName)
+  const found = readText(path)
+  if (found === undefined || !isHeld(path, found)) return found
+  const { pid = '?', host = '?' } = holderIn(found) ?? {}
+  throw new ConfigError(
+    `out: another run writes to ${dir}, process ${pid} on ${host} — expected a separate folder (choose another with --out; if no run writes there, delete ${path})`,
+    { dir, isLocked: true },
+  )
+}
+
+/** The state of a folder's lock, if it has one. `refreshedAt` is in ms, by the clock of the file system. */
+export function readLock(dir: string): (Partial<Holder> & { isHeld: boolean; refreshedAt: number }) | undefined {
+  const path = join(dir, fileName)
+  const text = readText(path)
+  return text === undefined ? undefined : { ...holderIn(text), isHeld: isHeld(path, text), refreshedAt: changedAt(path) }
+}
+
+/** Whether another live process holds the lock. */
+export function isLocked(dir: string): boolean {
+  const { isHeld = false, host, pid } = readLock(dir) ?? {}
+  return isHeld && (host !== hostname() || pid !== process.pid)
+}
+
+const changedAt = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+
+/** Writes without truncating, so that the file stays complete even if this process is killed. Returns false if that fails. */
+function overwrite(path: string, text: string): boolean {
+  try {
+    writeFileSync(path, text, { flag: 'r+' })
+    return true
+  } catch {
+    return false
   }
 }
 
@@ -77,18 +149,17 @@ function holderIn(text: string): Partial<Holder> | undefined {
 }
 
 function isHeld(path: string, text: string): boolean {
-  const { host, pid, since, boot = bootId() } = holderIn(text) ?? {}
+  const { host, pid, since, hasHeartbeat, boot = bootId() } = holderIn(text) ?? {}
   if (host === hostname() && pid !== undefined) return boot === bootId() && startOf(pid) === since && isAlive(pid)
-  const { mtimeMs = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {}
-  return now(path) - mtimeMs < (host === undefined ? writtenAfterMs : lostAfterMs)
+  return now(path) - changedAt(path) < (host === undefined ? writtenAfterMs : hasHeartbeat ? lockExpiresMs : lostAfterMs)
 }
 
 /** The current time by the clock of the file system, which may be that of a file server. */
 function now(path: string): number {
   const probe = temporaryName(path)
   writeFileSync(probe, '')
-  const { mtimeMs } = statSync(probe)
-  rmSync(probe)
+  const mtimeMs = changedAt(probe)
+  rmSync(probe, { force: true })
   return mtimeMs
 }
 

@@ -8,7 +8,7 @@ import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary } from './record.ts'
-import { isTemporary, makeFolder, replaceFile } from '../../base/files/replace-file.ts'
+import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/files/replace-file.ts'
 
 /** The files of a record. metrics.jsonl has one row per line. */
 const files = {
@@ -148,6 +148,7 @@ export class RunFolder {
   /** Appends one row. Errors are ignored, so that the run continues; {@link finish} writes all rows again and reports any error. */
   append(row: MetricRow): void {
     try {
+      for (const guard of writeGuards) guard(join(this.dir, files.metrics))
       appendFileSync(join(this.dir, files.metrics), `${JSON.stringify(row)}\n`)
     } catch {
       // `finish` writes the row.

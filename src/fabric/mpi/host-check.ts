@@ -1,10 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
-import { networkInterfaces } from 'node:os'
+import { type AddressInfo, createServer } from 'node:net'
+import { availableParallelism, hostname, networkInterfaces } from 'node:os'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { objectIn } from '../../base/files/object-in.ts'
 import { within } from '../within.ts'
+import { ownAddresses } from './driver-server.ts'
 import type { ProbedHost, Reached } from './host-probe.ts'
 import type { Network } from './interfaces.ts'
 
@@ -19,6 +22,8 @@ export interface HostCheckOptions {
   readonly mpirunArgs: readonly string[]
   /** A token on the command line of this run's daemons. */
   readonly mark: string
+  /** Ends the probes. */
+  readonly signal?: AbortSignal
 }
 
 /** Starts a program on one node of the allocation, alongside the running jobs. */
@@ -43,6 +48,39 @@ export class HostCheck {
 
   constructor(options: HostCheckOptions) {
     this.#options = options
+  }
+
+  /** Checks that a host can start tutti and connect to this process. */
+  static async ping(name: string, mpirunArgs: readonly string[], signal: AbortSignal): Promise<{ cores: number } | { problem: string }> {
+    if (await isThisHost(name)) return { cores: availableParallelism() }
+    const check = new HostCheck({ names: [name], mpirunArgs, mark: 'none', signal })
+    const server = createServer((socket) => socket.destroy()).unref()
+    const probe = await check.#start(name)
+    try {
+      await once(server.listen(0, '0.0.0.0'), 'listening')
+      const found = (await answerOf(probe)) as ProbedHost | undefined
+      if (found === undefined) return { problem: check.#unreachable(probe) }
+      const driver = { port: (server.address() as AddressInfo).port, networks: ownAddresses(true).map((address) => ({ address })) }
+      probe.child.stdin?.write(`${JSON.stringify([driver])}\n`)
+      if (await Promise.race([once(server, 'connection'), answerOf(probe).then(() => false)])) return found
+      return { problem: `hosts: ${name} cannot connect to ${hostname()} (check the network and the firewall)` }
+    } catch (error) {
+      return { problem: `hosts: ${name} cannot be checked — ${(error as Error).message}` }
+    } finally {
+      server.close()
+      probe.child.kill()
+      for (const stream of probe.child.stdio) stream?.destroy()
+    }
+  }
+
+  /** Finds a blocked connection between some hosts. */
+  static async blocked(names: readonly string[], mpirunArgs: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+    const check = new HostCheck({ names, mpirunArgs, mark: 'none', signal })
+    const problem = await check
+      .problem()
+      .finally(() => check.end())
+      .catch(() => undefined)
+    return problem?.includes('cannot connect') ? problem : undefined
   }
 
   /** Returns one line with the problem and its fix, or undefined if the hosts work. */
@@ -92,7 +130,7 @@ export class HostCheck {
       ? [...inSlurm, `--nodelist=${name}`, ...program]
       : [...this.#remoteShell(), name, program.map((word) => `'${word}'`).join(' ')]
     const [command, ...args] = (await isThisHost(name)) ? program : shell
-    const child = spawn(command as string, args, { stdio: ['pipe', 'pipe', 'pipe'] })
+    const child = spawn(command as string, args, { stdio: ['pipe', 'pipe', 'pipe'], signal: this.#options.signal })
     const probe: Probe = { name, child, lines: createInterface({ input: child.stdout })[Symbol.asyncIterator](), complaint: '' }
     child.on('error', ({ message }) => {
       probe.complaint += message
@@ -143,14 +181,17 @@ export class HostCheck {
 
 /** Whether mpirun starts the processes of this host itself. */
 async function isThisHost(name: string): Promise<boolean> {
+  if (name === hostname()) return true
   const { address } = await lookup(name, 4).catch(() => ({ address: '' }))
   return Object.values(networkInterfaces()).some((entries) => entries?.some((entry) => entry.address === address))
 }
 
 /** The next line from a probe, or undefined if the probe has ended or timed out. */
-async function answerOf({ lines }: Probe): Promise<unknown> {
-  const line = await within(answerMs, lines.next())
-  return line === undefined || line.done === true ? undefined : JSON.parse(line.value)
+async function answerOf(probe: Probe): Promise<unknown> {
+  const line = await within(answerMs, probe.lines.next())
+  if (line === undefined || line.done === true) return undefined
+  // The login shell of a host may print a greeting first.
+  return objectIn(line.value) ?? answerOf(probe)
 }
 
 function sameAddress(names: readonly string[], hosts: readonly ProbedHost[]): string | undefined {

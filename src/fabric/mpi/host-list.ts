@@ -1,4 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
+import { brief } from '../../base/text/fault-text.ts'
 
 /** A host as `mpirun --host` takes it. */
 export interface HostEntry {
@@ -18,6 +19,33 @@ export function parseHosts(hosts: readonly string[]): readonly HostEntry[] {
     const [, name, slots] = /^([^\s,:]+)(?::(\*|[1-9]\d*))?$/.exec(host) ?? []
     if (name === undefined) throw new ConfigError(`hosts: not a host — expected name, name:8 or name:*, got ${JSON.stringify(host)}`)
     return { name, slots: slots === '*' ? 'all' : Number(slots ?? 1) }
+  })
+}
+
+const hostLine = /^(\^?)(\w[\w.@-]*)(?::(\*|\d{1,5}))?((?:\s+[\w-]+=\S+)*)$/
+
+/**
+ * Parses entries such as `a:8` or `a slots=8`, on separate lines or between commas. As in Open MPI, the slots of a repeated host add up,
+ * and `^a` excludes a host.
+ * @param bare - The slots of a host that is listed once, without a number
+ * @throws {Error} whose message is the faulty entry
+ */
+export function parseHostfile(text: string, bare: HostEntry['slots'] = 1): HostEntry[] {
+  const counts = new Map<string, (string | undefined)[]>()
+  const excluded = new Set<string>()
+  for (const line of text.replaceAll(/#.*/g, '').split(/[\r\n,]|(?<=:\d+)\s+(?=\S+:)/)) {
+    const entry = line.trim().replaceAll(/\s*=\s*/g, '=')
+    if (entry === '') continue
+    const [, caret, name, short, settings = ''] = hostLine.exec(entry) ?? []
+    const count = short ?? (/\s(?:slots|cpu|count)=(\S+)/.exec(settings) ?? /\smax[-_]slots=(\S+)/.exec(settings))?.[1]
+    if (name === undefined || !/^(\*|\d{0,5})$/.test(count ?? settings)) throw new Error(`'${brief(entry)}'`)
+    if (caret) excluded.add(name)
+    else counts.set(name, [...(counts.get(name) ?? []), count])
+  }
+  for (const name of excluded) counts.delete(name)
+  return Array.from(counts, ([name, each]) => {
+    if (each.length === 1 && each[0] === undefined) return { name, slots: bare }
+    return { name, slots: each.includes('*') ? 'all' : each.reduce((sum, count) => sum + Number(count ?? 1), 0) }
   })
 }
 

@@ -1,5 +1,5 @@
 /**
- * Runs on each host of a run that does not start: `node host-probe.js MARK`. It exchanges lines of JSON with the driver (host-check.ts).
+ * Checks a host, before a restart or if a run does not start: `node host-probe.js MARK`. It exchanges lines of JSON with the driver (host-check.ts).
  *
  *   probe ── its networks and its port ──▶ driver
  *         ◀── the other hosts ────────────
@@ -9,6 +9,7 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, BlockList, connect, createServer } from 'node:net'
+import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import { type Network, ownNetworks } from './interfaces.ts'
 import { endMarked } from './leftovers.ts'
@@ -18,6 +19,7 @@ export interface ProbedHost {
   /** A random token that its port returns, because another host may have the same address. */
   readonly id: string
   readonly port: number
+  readonly cores: number
   readonly networks: readonly Network[]
 }
 
@@ -38,7 +40,7 @@ const id = randomUUID()
 const server = createServer((socket) => socket.on('error', () => {}).end(id)).listen(0, '0.0.0.0')
 await once(server, 'listening')
 const say = (line: unknown): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
-say({ id, port: (server.address() as AddressInfo).port, networks: outside } satisfies ProbedHost)
+say({ id, port: (server.address() as AddressInfo).port, cores: availableParallelism(), networks: outside } satisfies ProbedHost)
 for await (const line of createInterface({ input: process.stdin })) {
   const others = JSON.parse(line) as readonly ProbedHost[]
   say(await Promise.all(others.map(async (host) => Promise.all(host.networks.map(({ address }) => reach(host, address))))))

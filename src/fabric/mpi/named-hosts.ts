@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { parseHosts } from './host-list.ts'
+import { type HostEntry, parseHostfile, parseHosts } from './host-list.ts'
 
 const hostOption = /^-{1,2}host$|^-H$/
 const fileOption = /^-{1,2}(hostfile|machinefile|default-hostfile)$|^orte_default_hostfile$/
@@ -12,25 +12,36 @@ export function namedHosts(
   mpirunArgs: readonly string[],
   env: NodeJS.ProcessEnv = process.env,
 ): readonly string[] {
-  const argumentOf = (option: RegExp): string | undefined =>
-    mpirunArgs[mpirunArgs.findIndex((arg) => option.test(arg)) + 1 || mpirunArgs.length]
-  const list = hosts?.map((host) => parseHosts([host])[0]?.name ?? '') ?? argumentOf(hostOption)?.split(',').map(withoutSlots)
-  if (list !== undefined) return [...new Set(list)]
-  const file = argumentOf(fileOption) ?? env['OMPI_MCA_orte_default_hostfile']
-  if (file !== undefined) return [...new Set(hostsInFile(file))]
-  return expandNodes(env['SLURM_JOB_NODELIST'] ?? '')
+  if (hosts !== undefined) return [...new Set(hosts.map((host) => parseHosts([host])[0]?.name ?? ''))]
+  return namedSlots(hosts, mpirunArgs, 1, env).map(({ name }) => name)
 }
 
-const withoutSlots = (host: string): string => host.replace(/:.*/, '')
-
-/** Reads a host file. A line is `[user@]name [slots=2]`, or `^name` to exclude a host. mpirun itself reports an unreadable file. */
-function hostsInFile(path: string): string[] {
+/** Like {@link namedHosts}, with the slots. A host whose slots only mpirun knows gets an equal share of the workers. */
+export function namedSlots(
+  hosts: readonly string[] | undefined,
+  mpirunArgs: readonly string[],
+  workers: number,
+  env: NodeJS.ProcessEnv = process.env,
+): readonly HostEntry[] {
+  const argumentsOf = (option: RegExp): string[] => mpirunArgs.filter((_, at) => option.test(mpirunArgs[at - 1] ?? ''))
   try {
-    const lines = readFileSync(path, 'utf8').replaceAll(/#.*/g, '').split('\n')
-    return lines.flatMap((line) => /^\s*([^\s^]\S*)/.exec(line)?.[1] ?? []).map(withoutSlots)
+    const list = hosts ?? argumentsOf(hostOption)
+    const file = argumentsOf(fileOption)[0] ?? env['OMPI_MCA_orte_default_hostfile']
+    const allocated = (): string => (file ? readFileSync(file, 'utf8') : expandNodes(env['SLURM_JOB_NODELIST'] ?? '').join())
+    const entries = list.length > 0 ? parseHostfile(list.join()) : parseHostfile(allocated(), 'all')
+    return entries.map(({ name, slots }) => ({ name, slots: slots === 'all' ? Math.ceil(workers / entries.length) : slots }))
   } catch {
+    // mpirun itself reports a list that it cannot read.
     return []
   }
+}
+
+/** Removes the options that name hosts, because mpirun would start a daemon on each of them. */
+export function withoutHosts(mpirunArgs: readonly string[]): string[] {
+  const namesHosts = (arg = ''): boolean => hostOption.test(arg) || fileOption.test(arg)
+  return mpirunArgs.filter(
+    (arg, at) => !namesHosts(arg) && !namesHosts(mpirunArgs[at - 1]) && !(/^--?mca$/.test(arg) && namesHosts(mpirunArgs[at + 1])),
+  )
 }
 
 /** The names in a node list of Slurm: `gpu[1-3,07],login` are gpu1, gpu2, gpu3, gpu07 and login. */

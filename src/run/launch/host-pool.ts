@@ -1,0 +1,285 @@
+import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { throwIfAborted } from '../../base/abort.ts'
+import { ConfigError, TransportError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import { listed } from '../../base/text/fault-text.ts'
+import { counted, formatSeconds } from '../../base/text/format.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import { HostCheck } from '../../fabric/mpi/host-check.ts'
+import type { HostEntry } from '../../fabric/mpi/host-list.ts'
+import { namedSlots, withoutHosts } from '../../fabric/mpi/named-hosts.ts'
+import type { RunEvent } from '../options/events.ts'
+import type { SpreadOptions } from '../options/spec.ts'
+import { readHosts } from './host-source.ts'
+import { type Placement, place, slotsOf } from './placement.ts'
+
+export type { Placement }
+
+/** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/how-to/cluster.md explains them. */
+const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PROGRAM: 30_000 } as const
+/** A restart waits this long for a probe, plus twice the time of the host's last one, in ms. */
+const patienceMs = 2000
+/** A host is paused from its third failure. Its failures are forgotten an hour after the last pause. */
+const failureLimit = { count: 3, forgetMs: 3_600_000 } as const
+
+/** The state of one host. Times are those of `performance.now()`. */
+class Host {
+  /** 0 if the host is no longer listed. */
+  listed: HostEntry['slots'] = 0
+  cores = 1
+  /** The time since which it has answered every probe. Infinite if it has not. */
+  upSince = Infinity
+  /** The reason why it is down. */
+  problem: string | undefined
+  wasSilent = false
+  isProbing = false
+  probeMs = 0
+  failures = 0
+  pausedUntil = 0
+  readonly name: string
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  get slots(): number {
+    return this.listed === 'all' ? this.cores : this.listed
+  }
+}
+
+/** Options of {@link HostPool.next}. */
+export interface NextOptions {
+  /** The hosts of the lost workers. */
+  readonly lostHosts?: readonly string[] | undefined
+  /** Hosts that have stopped responding. The restart does not wait for their probes. */
+  readonly silentHosts?: readonly string[] | undefined
+  /** The only number of workers with which the run can resume. */
+  readonly fixedWorkers?: number | undefined
+  /** None of the last placements was usable, so wait for more slots. */
+  readonly needsMore?: boolean
+  readonly signal?: AbortSignal | undefined
+  readonly onWaiting?: ((event: Extract<RunEvent, { type: 'waiting' }>) => void) | undefined
+}
+
+/** A reason to start the workers again. */
+export interface HostChange {
+  readonly kind: 'grown' | 'shrunk'
+  readonly cause: string
+  readonly placements: readonly Placement[]
+}
+
+/** Knows which hosts of a run respond, and places the workers on them. */
+export class HostPool implements Disposable {
+  /** Whether the hosts may change, so that {@link next} must choose them for the first start too. */
+  readonly isElastic: boolean
+  readonly #spec: SpreadOptions
+  readonly #note: (text: string) => void
+  readonly #named: readonly HostEntry[]
+  readonly #most: number
+  readonly #hosts = new Map<string, Host>()
+  readonly #closed = new AbortController()
+  /** The last list of `hostsFrom`, as JSON. */
+  #lastRead: string | undefined
+  #isReading = false
+  /** The slots behind the last placements. */
+  #offered = 0
+
+  constructor(spec: SpreadOptions, onNote: (text: string) => void = warn) {
+    const { fabric, hosts, hostsFrom, mpirunArgs = [], workers, minWorkers } = spec
+    const usesMpi = fabric === 'mpi' || fabric === 'hybrid'
+    this.#spec = spec
+    this.#note = onNote
+    // `hostsFrom` selects from the hosts of an allocation, as `hosts` does.
+    this.#named = usesMpi ? namedSlots(hosts, mpirunArgs, workers ?? 1, hostsFrom === undefined ? process.env : {}) : []
+    this.#most = workers ?? (hostsFrom === undefined ? 1 : Infinity)
+    this.isElastic = usesMpi && (hostsFrom !== undefined || (minWorkers !== undefined && this.#named.length > 0))
+    if (this.isElastic || this.#named.length > 0) for (const name in defaultMs) waitMs(name as keyof typeof defaultMs)
+    setMaxListeners(0, this.#closed.signal)
+    this.#setList([])
+  }
+
+  /** The listed hosts that do not respond. */
+  get missing(): readonly string[] {
+    return this.#listed.filter(({ upSince }) => upSince === Infinity).map(({ name }) => name)
+  }
+
+  /**
+   * Probes the hosts, and waits until they have enough slots.
+   * @returns the possible placements, the largest first
+   * @throws {TransportError} if too few hosts respond in time; the reason of an aborted signal
+   */
+  async next({ lostHosts = [], silentHosts = [], fixedWorkers, needsMore, signal, onWaiting }: NextOptions = {}): Promise<Placement[]> {
+    if (!this.isElastic && this.#named.length === 0) return [this.#asGiven]
+    const isFirst = this.isElastic && this.#offered === 0
+    if (isFirst) await this.#read(signal).finally(() => throwIfAborted(signal))
+    for (const host of this.#listed) {
+      if (lostHosts.includes(host.name)) this.#countFailure(host)
+      host.wasSilent ||= silentHosts.includes(host.name)
+      if (host.wasSilent) host.problem ??= `hosts: ${host.name} has stopped responding`
+      host.upSince = Infinity
+      void this.#probe(host)
+    }
+    using _ = this.#poll(() => this.#listed)
+    const least = needsMore ? this.#offered + 1 : this.#least
+    const started = performance.now()
+    for (let told = ''; ; await sleep(10)) {
+      throwIfAborted(signal)
+      const waited = performance.now() - started
+      const unknown = this.#listed.filter(({ upSince, problem }) => upSince === Infinity && problem === undefined)
+      if (unknown.some(({ probeMs }) => isFirst || waited < patienceMs + 2 * probeMs)) continue
+      const up = this.#listed.filter(({ upSince }) => upSince < Infinity)
+      const problems = this.#listed.flatMap(({ problem }) => problem ?? [])
+      // A paused host is better than waiting.
+      for (const hosts of [up.filter(({ pausedUntil }) => pausedUntil <= performance.now()), up]) {
+        const placements = this.#placements(hosts, least, fixedWorkers)
+        if (placements.length === 0) continue
+        if (isFirst) for (const problem of problems) this.#note(problem)
+        for (const { name } of up.filter((host) => !hosts.includes(host)))
+          this.#note(`hosts: ${name} keeps failing, so it is left out for a while`)
+        this.#offered = slotsOf(hosts)
+        return placements
+      }
+      const state = `expected ${counted(Math.max(least, slotsOf(up) + 1), 'slot')}, got ${slotsOf(up)}`
+      const why = problems[0]?.replace('hosts:', ';') ?? ''
+      const limit = formatSeconds(waitMs('WAIT') / 1000)
+      if (waited > waitMs('WAIT')) throw new TransportError(`hosts: too few hosts after ${limit} — ${state}${why}`)
+      if (state !== told) onWaiting?.({ type: 'waiting', message: `waiting up to ${limit} for hosts: ${state}${why}` })
+      told = state
+    }
+  }
+
+  /** Reports each time that a host of `current` leaves the list, or that more workers have become possible. */
+  watch(current: Placement, onChange: (change: HostChange) => void): Disposable | undefined {
+    if (!this.isElastic) return undefined
+    const taken = new Map(namedSlots(current.hosts, current.mpirunArgs ?? [], current.workers).map(({ name, slots }) => [name, slots]))
+    const before = new Map([...this.#hosts.values()].filter(({ name }) => taken.has(name)).map((host) => [host, host.slots]))
+    let told = ''
+    const look = (): void => {
+      const now = performance.now()
+      const isReady = (host: Host): boolean => before.has(host) || Math.max(host.upSince + waitMs('STABLE'), host.pausedUntil) <= now
+      const ready = this.#listed.filter(isReady)
+      const removed = [...before].flatMap(([host, slots]) => (host.slots < Math.min(slots, Number(taken.get(host.name))) ? host : []))
+      const hasGrown = Math.min(this.#most, slotsOf(ready)) > this.#offered
+      const state = String(ready.map(({ name, slots }) => [name, slots]).concat([removed.length]))
+      if (state === told || (removed.length === 0 && !hasGrown)) return
+      told = state
+      const [kind, verb] = removed.length > 0 ? (['shrunk', 'removed'] as const) : (['grown', 'added'] as const)
+      const changed = removed.length > 0 ? removed : ready.filter((host) => host.slots > (before.get(host) ?? 0))
+      const part = changed.every((host) => before.has(host) && host.slots > 0) ? 'slots of ' : ''
+      const cause = `${part}${changed.length > 1 ? 'hosts' : 'host'} ${listed(changed.map(({ name }) => name))} ${verb}`
+      onChange({ kind, cause, placements: this.#placements(ready, this.#least) })
+    }
+    return this.#poll(() => (this.#offered < this.#most ? this.#listed.filter((host) => !before.has(host)) : []), look)
+  }
+
+  /** Ends all probes, and the program of `hostsFrom`. Idempotent. */
+  close(): void {
+    this.#closed.abort()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  get #listed(): Host[] {
+    return [...this.#hosts.values()].filter(({ slots }) => slots > 0)
+  }
+
+  get #least(): number {
+    return this.#spec.minWorkers ?? (this.#spec.hostsFrom === undefined ? this.#most : 1)
+  }
+
+  get #asGiven(): Placement {
+    const { workers = 1, hosts, threadsPerProcess, mpirunArgs } = this.#spec
+    return { workers, ...present({ hosts, threadsPerProcess, mpirunArgs }) }
+  }
+
+  #placements(hosts: readonly Host[], least: number, fixedWorkers?: number): Placement[] {
+    const isComplete = this.#spec.hostsFrom === undefined && hosts.length === this.#hosts.size
+    if (isComplete && least <= this.#most && (fixedWorkers ?? this.#most) === this.#most) return [this.#asGiven]
+    const most = Math.min(this.#most, slotsOf(hosts))
+    if (most < least) return []
+    const counts = fixedWorkers ? [fixedWorkers] : Array.from({ length: most - this.#least + 1 }, (_, fewer) => most - fewer)
+    const mpirunArgs = withoutHosts(this.#spec.mpirunArgs ?? [])
+    return counts.flatMap((workers) => place(workers, hosts, this.#spec) ?? []).map((placed) => ({ ...placed, mpirunArgs }))
+  }
+
+  /** Reads the list and probes hosts regularly, until the result is disposed. A slow program or host delays nothing else. */
+  #poll(probed: () => readonly Host[], look?: () => void): Disposable {
+    const timer = setInterval(() => {
+      if (this.#closed.signal.aborted) return clearInterval(timer)
+      this.#read().catch(({ message }: Error) => this.#closed.signal.aborted || this.#note(`${message}; the last list stays in use`))
+      for (const host of probed()) void this.#probe(host)
+      look?.()
+    }, waitMs('POLL')).unref()
+    return { [Symbol.dispose]: () => clearInterval(timer) }
+  }
+
+  /** The file may be empty or half written. So an empty list is ignored, and a changed one counts when it has been read twice. */
+  async #read(signal = this.#closed.signal): Promise<void> {
+    const { hostsFrom } = this.#spec
+    if (hostsFrom === undefined || this.#isReading) return
+    this.#isReading = true
+    try {
+      const entries = await readHosts(hostsFrom, waitMs('PROGRAM'), signal)
+      const text = JSON.stringify(entries)
+      const isConfirmed = (this.#lastRead ?? text) === text
+      this.#lastRead = text
+      if (isConfirmed && entries.length + this.#named.length > 0) this.#setList(entries)
+      else if (isConfirmed && this.#hosts.size > 0) this.#note(`hostsFrom: ${hostsFrom} lists no host; the last list stays in use`)
+    } finally {
+      this.#isReading = false
+    }
+  }
+
+  #setList(entries: readonly HostEntry[]): void {
+    const slots = new Map([...this.#named, ...entries].map((entry) => [entry.name, entry.slots]))
+    for (const name of slots.keys()) if (!this.#hosts.has(name)) this.#hosts.set(name, new Host(name))
+    for (const host of this.#hosts.values()) {
+      host.listed = slots.get(host.name) ?? 0
+      if (host.listed === 0) host.upSince = Infinity
+    }
+  }
+
+  async #probe(host: Host): Promise<void> {
+    if (host.isProbing) return
+    host.isProbing = true
+    const started = performance.now()
+    const [{ mpirunArgs = [] }, { signal }] = [this.#spec, this.#closed]
+    let answer = await HostCheck.ping(host.name, mpirunArgs, signal)
+    if (host.wasSilent && 'cores' in answer) {
+      // The cut may be between this host and another one, although both reach the driver.
+      const names = this.#listed.filter((other) => other === host || !other.problem).map(({ name }) => name)
+      const problem = await HostCheck.blocked(names, mpirunArgs, signal)
+      if (problem === undefined) host.wasSilent = false
+      else answer = { problem }
+    }
+    host.isProbing = false
+    if ('problem' in answer) {
+      // The user has been told about lost hosts, but not about a new one that does not work.
+      if (this.#offered > 0 && this.isElastic && host.probeMs === 0 && !host.problem && !signal.aborted) this.#note(answer.problem)
+      host.problem = answer.problem
+      host.upSince = Infinity
+    } else {
+      host.problem = undefined
+      host.cores = answer.cores
+      host.probeMs = performance.now() - started
+      host.upSince = Math.min(host.upSince, started)
+    }
+  }
+
+  #countFailure(host: Host): void {
+    const now = performance.now()
+    host.failures = now > host.pausedUntil + failureLimit.forgetMs ? 1 : host.failures + 1
+    host.pausedUntil = now + (host.failures < failureLimit.count ? 0 : waitMs('PAUSE') * 2 ** (host.failures - failureLimit.count))
+  }
+}
+
+/** @throws {ConfigError} if the variable is not a time that a timer accepts */
+function waitMs(name: keyof typeof defaultMs): number {
+  const variable = `TUTTI_HOSTS_${name}_MS`
+  const ms = Number(process.env[variable] || defaultMs[name])
+  if (ms >= 0 && ms < 2 ** 31) return ms
+  throw new ConfigError(`${variable}: not a time — expected 0 to ${2 ** 31 - 1} ms, got ${JSON.stringify(process.env[variable])}`)
+}
