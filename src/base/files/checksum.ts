@@ -17,6 +17,8 @@ export interface ReadableBytes {
   readonly size: number
   /** Fills `into` with the bytes from offset `at`. */
   copy(at: number, into: Uint8Array): void
+  /** Computes {@link checksumOfFile} on the host that has the file. */
+  checksum?(start: number, before: number): number
 }
 
 /** Stands in for the digits while the checksum is computed. */
@@ -48,6 +50,7 @@ export function fillChecksum(parts: readonly Uint8Array[], mark: ChecksumMark): 
 
 /** The checksum of a file from offset `start` on. */
 export function checksumOfFile(file: ReadableBytes, start = 0, before = 0): number {
+  if (file.checksum) return file.checksum(start, before)
   const buffer = new Uint8Array(Math.min(pieceBytes, file.size))
   let checksum = before
   for (let at = start; at < file.size; at += pieceBytes) {

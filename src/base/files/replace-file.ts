@@ -3,6 +3,7 @@ import {
   closeSync,
   constants,
   existsSync,
+  fsync,
   fsyncSync,
   mkdirSync,
   openSync,
@@ -103,17 +104,27 @@ export function beforeReplacing(path: string, keep: () => void): Disposable {
 /** Checks that run before a file is changed. A folder's lock adds one, which throws after another driver has taken the folder. */
 export const writeGuards = new Set<(path: string) => void>()
 
+/** A {@link Replacement} on this host or on another. */
+export type FileWriter = Pick<Replacement, 'write' | 'finish'> & Disposable
+export type SeekingWriter = FileWriter & Pick<Replacement, 'overwrite'>
+
 /** Writes a file atomically: to a temporary file first, which then replaces the target. Readers never see a partial file. */
 export class Replacement {
   readonly #path: string
   readonly #temporary: string
   readonly #cancelCleanup: () => void
+  readonly #check: (() => void) | undefined
   #file: number | undefined
   #isFinished = false
 
-  /** Creates the folder if necessary. @throws {ConfigError} {@link StorageError} if the file cannot be written */
-  constructor(path: string) {
+  /**
+   * Creates the folder if necessary.
+   * @param check - Called just before the target is replaced. If it throws, the target stays.
+   * @throws {ConfigError} {@link StorageError} if the file cannot be written
+   */
+  constructor(path: string, check?: () => void) {
     requireLocalPath('out', path)
+    this.#check = check
     this.#path = path
     this.#temporary = temporaryName(path)
     this.#attempt(() => {
@@ -132,8 +143,14 @@ export class Replacement {
   }
 
   /** Replaces a few bytes that were already written. */
-  protected overwrite(part: Uint8Array, position: number): void {
+  overwrite(part: Uint8Array, position: number): void {
     this.#attempt(() => writeSync(this.#file as number, part, 0, part.length, position))
+  }
+
+  /** Puts the bytes on the disk without blocking the thread. */
+  async flush(): Promise<void> {
+    const cause = await new Promise((resolve) => fsync(this.#file as number, resolve))
+    if (cause) throw writeError(this.#path, cause)
   }
 
   /**
@@ -141,8 +158,9 @@ export class Replacement {
    * @param isDurable - False for files that are replaced often and need to survive only the end of this process
    */
   finish(isDurable = true): void {
+    if (isDurable) this.#attempt(() => fsyncSync(this.#file as number))
+    this.#check?.()
     this.#attempt(() => {
-      if (isDurable) fsyncSync(this.#file as number)
       this.#close()
       for (const guard of writeGuards) guard(this.#path)
       for (const [path, keep] of watched) if (isSameFile(path, this.#path) && watched.delete(path)) keep()

@@ -8,7 +8,7 @@ import { bytesOf } from '../memory/bytes-of.ts'
 import { arrayConstructor, type DType, dtypeOf, type NumericArray } from '../memory/dtype.ts'
 import { brief, shownText } from '../text/fault-text.ts'
 import { blankDigits, checksumOf, digitsAt, digitsOf, fillChecksum, inMemory } from './checksum.ts'
-import { Replacement } from './replace-file.ts'
+import type { FileWriter, SeekingWriter } from './replace-file.ts'
 import { type ByteSource, fileSource, readHeader, requireIntact, safetensorsMark, type TensorPlace } from './safetensors-header.ts'
 
 const codes = { float32: 'F32', float64: 'F64', int32: 'I32', uint8: 'U8', bool: 'BOOL' } as const satisfies Record<DType, string>
@@ -58,28 +58,38 @@ function furtherEntries(entries: object): string {
 }
 
 /** Writes a file whose tensors are not in memory at once. The caller writes their bytes in the order of `forms`. */
-export class SafetensorsWriter extends Replacement {
+export class SafetensorsWriter implements FileWriter {
+  readonly #file: SeekingWriter
   #checksum = 0
 
-  constructor(path: string, forms: Readonly<Record<string, TensorForm>>, metadata: Metadata) {
-    super(path)
-    this.write(safetensorsHead(forms, metadata))
+  constructor(file: SeekingWriter, forms: Readonly<Record<string, TensorForm>>, metadata: Metadata) {
+    this.#file = file
+    try {
+      this.write(safetensorsHead(forms, metadata))
+    } catch (error) {
+      file[Symbol.dispose]()
+      throw error
+    }
   }
 
-  override write(part: Uint8Array): void {
+  write(part: Uint8Array): void {
     // The bytes are copied first, because other workers may change shared parameters between the checksum and the write.
     const copy = new Uint8Array(Math.min(part.length, 2 ** 20))
     for (let at = 0; at < part.length; at += copy.length) {
       const piece = copy.subarray(0, part.length - at)
       piece.set(part.subarray(at, at + piece.length))
       this.#checksum = checksumOf([piece], this.#checksum)
-      super.write(piece)
+      this.#file.write(piece)
     }
   }
 
-  override finish(isDurable?: boolean): void {
-    this.overwrite(Buffer.from(digitsOf(this.#checksum)), digitsAt(safetensorsMark))
-    super.finish(isDurable)
+  finish(isDurable?: boolean): void {
+    this.#file.overwrite(Buffer.from(digitsOf(this.#checksum)), digitsAt(safetensorsMark))
+    this.#file.finish(isDurable)
+  }
+
+  [Symbol.dispose](): void {
+    this.#file[Symbol.dispose]()
   }
 }
 
@@ -125,8 +135,8 @@ export function buildFromSafetensors<Model>(bytes: Uint8Array, path: string, bui
 }
 
 /** Reads a file of any size, with a separate array for each tensor. @throws {CheckpointError} if it is incomplete */
-export function readSafetensors(path: string): Safetensors {
-  using file = openSafetensors(path)
+export function readSafetensors(path: string, source?: ByteSource): Safetensors {
+  using file = openSafetensors(path, source)
   return wholeOf(file)
 }
 
@@ -194,14 +204,17 @@ export class SafetensorsReader {
 }
 
 /** Opens a file to read its tensors one at a time. @throws {CheckpointError} if it is incomplete */
-export function openSafetensors(path: string): SafetensorsReader {
-  const source = fileSource(path, (what) => damaged(path, what))
+export function openSafetensors(path: string, source = tensorSource(path)): SafetensorsReader {
   try {
     return new SafetensorsReader(source, path)
   } catch (error) {
     source.close()
     throw error
   }
+}
+
+export function tensorSource(path: string): ByteSource {
+  return fileSource(path, (what) => damaged(path, what))
 }
 
 function damaged(path: string, what: string, cause?: unknown): CheckpointError {

@@ -3,14 +3,13 @@
  * last, so the previous checkpoint stays valid if the process is killed while it writes. Replicated state is written once. State that
  * differs between ranks, such as local replicas or shards of a parameter server, is written once per rank.
  */
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { changedBytes, checksumOf, digitsOf } from '../../base/files/checksum.ts'
 import { CheckpointError } from '../../base/errors.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { replaceFile, type Replacement } from '../../base/files/replace-file.ts'
+import type { FileWriter } from '../../base/files/replace-file.ts'
 import {
   formsOf,
   type NamedTensor,
@@ -21,6 +20,7 @@ import {
   type TensorForm,
 } from '../../base/files/safetensors.ts'
 import { upTo } from '../../base/up-to.ts'
+import { filesOf, readWhole, writeWhole } from './folder-files.ts'
 
 /** The version of the file format. Other versions are rejected. */
 const checkpointVersion = 1
@@ -51,20 +51,26 @@ const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'
 /** Manifests of older versions have no checksum. */
 const manifestChecksum = (content: object): string => digitsOf(checksumOf([Buffer.from(JSON.stringify(content))]))
 
-function fileName(step: number, rank: number | undefined): string {
+const create = (dir: string, name: string) => filesOf(dir).create(join(dir, name))
+const has = (dir: string, name: string): boolean => filesOf(dir).list(dir).includes(name)
+
+/** The journal that belongs to the checkpoint of `step`. */
+export const notesName = (step: number): string => `step-${step}.notes`
+
+export function fileName(step: number, rank: number | undefined): string {
   return rank === undefined ? `step-${step}.safetensors` : `step-${step}.rank-${rank}.safetensors`
 }
 
 /** Atomically writes the tensors of one rank, or the replicated state if `rank` is undefined. */
 export function writeTensors(dir: string, step: number, rank: number | undefined, tensors: Readonly<Record<string, NamedTensor>>): void {
-  using file = new SafetensorsWriter(join(dir, fileName(step, rank)), formsOf(tensors), { step: String(step) })
+  using file = new SafetensorsWriter(create(dir, fileName(step, rank)), formsOf(tensors), { step: String(step) })
   for (const { values } of Object.values(tensors)) file.write(bytesOf(values))
   file.finish()
 }
 
 /** Starts the file of the replicated state. The caller then writes the bytes of its tensors in order. */
-export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>): Replacement {
-  return new SafetensorsWriter(join(dir, fileName(step, undefined)), forms, { step: String(step) })
+export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>): FileWriter {
+  return new SafetensorsWriter(create(dir, fileName(step, undefined)), forms, { step: String(step) })
 }
 
 /** The best score so far, and the step that reached it. */
@@ -80,21 +86,22 @@ export interface BestScore {
 const bestFile = 'best.safetensors'
 
 /** Starts the file of the best parameters, like {@link beginTensors}. */
-export function beginBest(dir: string, { step, metric }: BestScore, forms: Readonly<Record<string, TensorForm>>): Replacement {
-  return new SafetensorsWriter(join(dir, bestFile), forms, { step: String(step), metric: String(metric) })
+export function beginBest(dir: string, { step, metric }: BestScore, forms: Readonly<Record<string, TensorForm>>): FileWriter {
+  return new SafetensorsWriter(create(dir, bestFile), forms, { step: String(step), metric: String(metric) })
 }
 
 /** The best parameters that a run has written; undefined if there are none. */
 export function readBest(dir: string): (BestScore & { readonly tensors: Readonly<Record<string, NamedTensor>> }) | undefined {
   const score = readBestScore(dir)
-  return score && { ...score, tensors: readSafetensors(join(dir, bestFile)).tensors }
+  const path = join(dir, bestFile)
+  return score && { ...score, tensors: readSafetensors(path, filesOf(dir).open(path)).tensors }
 }
 
 /** The score of {@link readBest}. */
 export function readBestScore(dir: string): BestScore | undefined {
   const path = join(dir, bestFile)
-  if (!existsSync(path)) return undefined
-  using file = openSafetensors(path)
+  if (!has(dir, bestFile)) return undefined
+  using file = openSafetensors(path, filesOf(dir).open(path))
   return { step: Number(file.metadata['step']), metric: Number(file.metadata['metric']) }
 }
 
@@ -103,13 +110,16 @@ export function readBestScore(dir: string): BestScore | undefined {
  * @returns false, and changes nothing, if the file of a rank is missing because its disk is full
  */
 export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest, 'version' | 'files'>): boolean {
-  const ranks = manifest.perRank ? upTo(manifest.worldSize) : [undefined]
+  const ranks = manifest.perRank ? ((manifest.state['ranks'] as number[] | undefined) ?? upTo(manifest.worldSize)) : [undefined]
   const files = ranks.map((rank) => fileName(manifest.step, rank))
-  const isWhole = files.every((name) => existsSync(join(dir, name)))
+  const present = filesOf(dir).list(dir)
+  const isWhole = files.every((name) => present.includes(name))
   const full: CheckpointManifest = { ...manifest, version: checkpointVersion, files }
   const text = JSON.stringify({ ...full, crc32: manifestChecksum(full) }, undefined, 2)
-  if (isWhole) replaceFile(join(dir, 'latest.json'), new TextEncoder().encode(`${text}\n`))
+  if (isWhole) writeWhole(dir, 'latest.json', new TextEncoder().encode(`${text}\n`))
   removeOthers(dir, isWhole ? files : undefined)
+  const journals = present.filter((name) => /^step-\d+\.notes$/.test(name) && name !== notesName(manifest.step))
+  if (isWhole) for (const name of journals) filesOf(dir).remove(join(dir, name))
   return isWhole
 }
 
@@ -117,19 +127,17 @@ export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest
  * Removes files that belong to no checkpoint: older ones, and those left by a killed worker or a full disk.
  * @param current - The files of the current checkpoint (default: those listed in `latest.json`)
  */
-export function removeOthers(
-  dir: string,
-  current: readonly string[] = existsSync(join(dir, 'latest.json')) ? readManifest(dir).files : [],
-): void {
-  if (!existsSync(dir)) return
-  for (const name of readdirSync(dir))
-    if (/^step-\d+(\.rank-\d+)?\.safetensors(\..+\.tmp)?$/.test(name) && !current.includes(name)) rmSync(join(dir, name), { force: true })
+export function removeOthers(dir: string, current: readonly string[] = has(dir, 'latest.json') ? readManifest(dir).files : []): void {
+  const files = filesOf(dir)
+  for (const name of files.list(dir))
+    if (/^step-\d+(\.rank-\d+)?\.safetensors(\..+\.tmp)?$/.test(name) && !current.includes(name)) files.remove(join(dir, name))
 }
 
 /** Reads the manifest of the current checkpoint. @throws {CheckpointError} when there is none, or it is damaged. */
 export function readManifest(dir: string): CheckpointManifest {
   const path = join(dir, 'latest.json')
-  if (!existsSync(path)) {
+  const bytes = readWhole(dir, 'latest.json')
+  if (bytes === undefined) {
     throw new CheckpointError(
       `resume: no checkpoint in ${dir} — expected ${path} (if the run stopped before its first checkpoint, start it again without resume)`,
       { path },
@@ -137,7 +145,7 @@ export function readManifest(dir: string): CheckpointManifest {
   }
   const damaged = (what: string) =>
     new CheckpointError(`checkpoint: ${path} is damaged — ${what} (use a complete copy, or start a new run)`, { path })
-  const manifest = objectIn(readFileSync(path, 'utf8'))
+  const manifest = objectIn(bytes.toString())
   if (manifest === undefined) throw damaged('it describes no checkpoint')
   if (manifest.version !== checkpointVersion) {
     throw new CheckpointError(
@@ -171,12 +179,14 @@ export function refusalOf(dir: string): (what: string, expected: unknown, got: u
 
 /** Reads one rank's tensors of the current checkpoint. */
 export function readTensors(dir: string, manifest: CheckpointManifest, rank: number): Record<string, NamedTensor> {
-  return readSafetensors(pathOf(dir, manifest, rank)).tensors
+  const path = pathOf(dir, manifest, rank)
+  return readSafetensors(path, filesOf(dir).open(path)).tensors
 }
 
 /** Like {@link readTensors}, but reads one tensor at a time. */
 export function openTensors(dir: string, manifest: CheckpointManifest, rank: number): SafetensorsReader {
-  return openSafetensors(pathOf(dir, manifest, rank))
+  const path = pathOf(dir, manifest, rank)
+  return openSafetensors(path, filesOf(dir).open(path))
 }
 
 function pathOf(dir: string, manifest: CheckpointManifest, rank: number): string {
@@ -187,6 +197,6 @@ function pathOf(dir: string, manifest: CheckpointManifest, rank: number): string
     )
   }
   const path = join(dir, name)
-  if (!existsSync(path)) throw new CheckpointError(`checkpoint: ${path} is missing, though latest.json names it`, { path })
+  if (!has(dir, name)) throw new CheckpointError(`checkpoint: ${path} is missing, though latest.json names it`, { path })
   return path
 }

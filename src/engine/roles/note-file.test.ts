@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { publishCheckpoint, writeTensors } from '../checkpoint/checkpoint.ts'
 import { NoteFile } from './note-file.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-notes-'))
@@ -32,6 +33,9 @@ it('deletes the notes at the next checkpoint, and in a new run', () => {
   const file = new NoteFile(dir, undefined, 0)
   file.append(note(1))
   file.begin(5)
+  expect(allOf(new NoteFile(folder(), dir, 0))).toEqual([note(1)])
+  writeTensors(dir, 5, undefined, {})
+  publishCheckpoint(dir, { step: 5, worldSize: 1, programHash: 'p', perRank: false, state: {} })
   file.append(note(2))
   expect(allOf(new NoteFile(dir, dir, 0))).toEqual([])
   expect(allOf(new NoteFile(folder(), dir, 5))).toEqual([note(2)])

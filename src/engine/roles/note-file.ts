@@ -1,7 +1,7 @@
-import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeFolder, replaceFile, writeError } from '../../base/files/replace-file.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
+import { notesName } from '../checkpoint/checkpoint.ts'
+import { filesOf, type FolderFiles, readWhole, writeWhole } from '../checkpoint/folder-files.ts'
 
 /** An entry of the journal, with the training time since the checkpoint. */
 export interface Note {
@@ -27,11 +27,11 @@ export class NoteFile {
   constructor(dir: string, resume: string | undefined, step: number) {
     this.#dir = dir
     this.#path = pathOf(dir, step)
-    const kept = resume === undefined ? new Uint8Array(0) : wholeNotes(pathOf(resume, step))
+    const kept = resume === undefined ? new Uint8Array(0) : wholeNotes(readWhole(resume, notesName(step)))
     this.#unread = notesIn(kept)
     this.bytes = kept.length
-    if (kept.length > 0) replaceFile(this.#path, kept)
-    else rmSync(this.#path, { force: true })
+    if (kept.length > 0) writeWhole(dir, notesName(step), kept)
+    else filesOf(this.#dir).remove(this.#path)
   }
 
   /** Whether {@link next} has more notes to return. */
@@ -50,35 +50,40 @@ export class NoteFile {
     head.setUint32(0, bytes.length, true)
     head.setFloat64(4, seconds, true)
     const whole = concatenate(Uint8Array, [new Uint8Array(head.buffer), bytes])
-    try {
-      makeFolder(this.#dir)
-      appendFileSync(this.#path, whole)
-    } catch (cause) {
-      this.hasGap = true
-      throw writeError(this.#path, cause)
-    }
+    this.#write((files) => files.append(this.#path, whole))
     this.bytes += whole.length
   }
 
-  /** Deletes the notes, because the checkpoint of `step` includes their effect. */
+  /** Waits until the driver has all notes. @throws {StorageError} like {@link append} */
+  flush(): void {
+    if (!this.hasGap) this.#write((files) => files.flush?.())
+  }
+
+  #write(write: (files: FolderFiles) => void): void {
+    try {
+      write(filesOf(this.#dir))
+    } catch (error) {
+      this.hasGap = true
+      throw error
+    }
+  }
+
+  /** Starts the journal of `step`. The old one stays until the checkpoint of `step` is published. */
   begin(step: number): void {
     if (this.hasUnread) return
-    rmSync(this.#path, { force: true })
     this.hasGap = false
     this.#path = pathOf(this.#dir, step)
-    rmSync(this.#path, { force: true })
+    filesOf(this.#dir).remove(this.#path)
     this.bytes = 0
   }
 }
 
 function pathOf(dir: string, step: number): string {
-  return join(dir, `step-${step}.notes`)
+  return join(dir, notesName(step))
 }
 
-/** Reads a file up to the end of its last complete note. */
-function wholeNotes(path: string): Uint8Array {
-  if (!existsSync(path)) return new Uint8Array(0)
-  const bytes = readFileSync(path)
+/** The content of a file up to the end of its last complete note. */
+function wholeNotes(bytes: Buffer = Buffer.alloc(0)): Uint8Array {
   let end = 0
   for (let next = end; next <= bytes.length; next = noteEnd(bytes, end)) end = next
   // `Buffer.slice` does not copy, so this creates a plain array.

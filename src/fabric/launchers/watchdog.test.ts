@@ -32,6 +32,15 @@ describe('watchdog', () => {
     expect(verdict?.message).toContain('rank 1: forward')
   })
 
+  it('does not count the time in which a checkpoint is transferred', () => {
+    const watchdog = new Watchdog(2, undefined)
+    const lookAt = (now: number) => watchdog.look([status(0, { waitingMs: now })], now)
+    watchdog.noteTransfer(9000)
+    expect(lookAt(9000)).toBeUndefined()
+    expect(lookAt(10_200)).toBeUndefined()
+    expect(lookAt(11_000)?.code).toBe('COLLECTIVE_TIMEOUT')
+  })
+
   it('blames the rank that has fallen behind when all wait', () => {
     const verdict = new Watchdog(3, undefined).look([
       status(2, { operations: 9, label: 'recv from 1 tag 0', waitingMs: 10 }),

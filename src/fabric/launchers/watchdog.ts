@@ -16,6 +16,8 @@ import { upTo } from '../../base/up-to.ts'
 const silentMs = 2500
 /** How often a stall is reported again, in ms of waiting. */
 const repeatMs = 5000
+/** A transfer counts as running for this long after each chunk, in ms. */
+const transferGapMs = 1000
 
 /** Extra time for a call of an environment, so that a worker that can be replaced is replaced first, in ms. */
 const replacingMs = 1500
@@ -30,14 +32,33 @@ export class Watchdog {
   /** The time of each rank's last report, in ms. */
   readonly #heard = new Map<number, number>()
   readonly #told = new Map<number, number>()
+  readonly #pausedMs = new Map<number, number>()
+  #transferAt = -Infinity
 
   constructor(worldSize: number, onStall: ((stall: Stall) => void) | undefined) {
     this.#worldSize = worldSize
     this.#onStall = onStall
   }
 
+  /** Notes that a process is saving or loading through the driver. The timeouts of the waiting ranks pause meanwhile. */
+  noteTransfer(now = performance.now()): void {
+    this.#transferAt = now
+  }
+
+  #withoutTransfers(status: RankStatus, now: number): RankStatus {
+    if (status.service) return status
+    const { rank, waits, waitingMs } = status
+    const last = this.#last.get(rank)
+    const before = last?.waits === waits ? (this.#pausedMs.get(rank) ?? 0) : 0
+    const counted = last?.waits === waits ? last.waitingMs : 0
+    const pausedMs = now - this.#transferAt < transferGapMs ? waitingMs - counted : before
+    this.#pausedMs.set(rank, pausedMs)
+    return { ...status, waitingMs: waitingMs - pausedMs }
+  }
+
   /** Records new statuses. Returns the error of the run if a rank has waited too long. */
-  look(statuses: readonly RankStatus[], now = performance.now()): ErrorJSON | undefined {
+  look(reported: readonly RankStatus[], now = performance.now()): ErrorJSON | undefined {
+    const statuses = reported.map((status) => this.#withoutTransfers(status, now))
     for (const status of statuses) {
       if (status.service) continue
       this.#last.set(status.rank, status)

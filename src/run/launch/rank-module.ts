@@ -3,21 +3,31 @@
  * the code of a role comes from a file of this package, or from a user's file whose hash is in the job.
  */
 import { fileURLToPath } from 'node:url'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, errorToJSON } from '../../base/errors.ts'
 import type { RankModule, RankTask } from '../../fabric/launch.ts'
 import { type AnySystem, isSystem } from '../../systems/define.ts'
 import { statisticRole } from '../../systems/statistic-role.ts'
-import type { Job, RoleJob, TrainJob } from '../../engine/job/job.ts'
+import type { RoleJob, TrainJob } from '../../engine/job/job.ts'
 import type { RoleCode } from '../../engine/roles/role.ts'
 import { prepareRoles, runRoles } from '../../engine/roles/role-rank.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { saveFromMemory } from '../../engine/trainer/post-mortem.ts'
 import { prepareTraining, runTraining, serveTraining } from '../../engine/trainer/train-rank.ts'
 import { workerFile } from '../../engine/job/worker-file.ts'
+import { type AskDriver, DriverFiles } from '../../engine/checkpoint/driver-files.ts'
+import { DiskFiles, ownerOf, useAccess } from '../../engine/checkpoint/folder-files.ts'
+import { removeRescues } from '../../engine/checkpoint/rescue.ts'
+import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
+import type { LaunchedJob } from './launch-job.ts'
 
-export const rankModule: RankModule<Job, RankResult> = {
-  prepare: (job, process) => (job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)),
+export const rankModule: RankModule<LaunchedJob, RankResult> = {
+  prepare(job, process) {
+    // In a folder that has an owner, the driver removes old files.
+    if (job.attempt?.isRemote && ownerOf(job.attempt.dir) === undefined) removeRescues(job.attempt.dir)
+    return job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)
+  },
   *run(rank): RankTask<RankResult> {
+    using _ = useFolders(rank.job, askBlocking, rank.emit)
     if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, findRoles)
     return yield* runTraining(rank as typeof rank & { job: TrainJob })
   },
@@ -25,8 +35,17 @@ export const rankModule: RankModule<Job, RankResult> = {
     if (rank.job.kind === 'train') yield* serveTraining(rank as typeof rank & { job: TrainJob })
   },
   onPeerLost: async (job, process, error) => {
-    if (job.kind === 'train') saveFromMemory(job, process, error)
+    const ask: AskDriver = (request) => {
+      const reply = process.ask(request).catch((failure: unknown) => ({ error: errorToJSON(failure) }))
+      return () => reply
+    }
+    using _ = useFolders(job, ask, process.emit)
+    if (job.kind === 'train') await saveFromMemory(job, process, error)
   },
+}
+
+function useFolders({ attempt }: LaunchedJob, ask: AskDriver, emit: (event: unknown) => void): Disposable | undefined {
+  return attempt && useAccess({ attempt, files: attempt.isRemote ? new DriverFiles(ask) : new DiskFiles(attempt), emit })
 }
 
 /** Loads the worker code that a job names. Only its file is loaded, because loading all systems takes longer than a short run. */

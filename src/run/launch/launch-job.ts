@@ -1,0 +1,37 @@
+import { randomBytes } from 'node:crypto'
+import { writeFailure } from '../../base/files/replace-file.ts'
+import { type FileRequest, FileServer } from '../../engine/checkpoint/file-server.ts'
+import { type Attempt, ownerOf, setOwner } from '../../engine/checkpoint/folder-files.ts'
+import { endAttempt, removeRescues, rescuesIn } from '../../engine/checkpoint/rescue.ts'
+import type { Job } from '../../engine/job/job.ts'
+import type { RankResult } from '../../engine/job/rank-result.ts'
+import type { LaunchOptions, LaunchResult } from '../../fabric/launch.ts'
+import { launch } from '../../fabric/launchers/index.ts'
+
+export type LaunchedJob = Job & { readonly attempt?: Attempt }
+
+/** Launches one attempt of a job, and serves its checkpoint folder. Afterwards, the state of any survivors is the checkpoint. */
+export async function launchJob(options: LaunchOptions<Job>): Promise<LaunchResult<RankResult>> {
+  const { job, fabric, onEvent } = options
+  if (job.checkpoint === undefined) return launch(options)
+  const { dir } = job.checkpoint
+  const id = randomBytes(8).toString('hex')
+  const ownsFolder = writeFailure(() => setOwner(dir, id)) === undefined
+  removeRescues(dir)
+  const attempt = { ...job.checkpoint, id, ownsFolder, isRemote: fabric === 'mpi' || fabric === 'hybrid' }
+  try {
+    using server = new FileServer(attempt)
+    const answer = (question: unknown) =>
+      'file' in (question as object) ? server.answer(question as FileRequest) : options.answer?.(question)
+    return await launch<LaunchedJob, RankResult>({ ...options, job: { ...job, attempt }, answer })
+  } finally {
+    if (ownerOf(dir) === id) {
+      const [rescue] = rescuesIn(dir, id)
+      const error = writeFailure(() => {
+        const step = endAttempt(dir)
+        if (step !== undefined) onEvent?.({ type: 'checkpoint', step, dir }, 0)
+      })
+      if (error && rescue) onEvent?.({ type: 'unsaved', what: 'checkpoint', step: rescue.step, error: error.toJSON() }, 0)
+    }
+  }
+}
