@@ -18,6 +18,7 @@ import type { AgentRun, AgentSpec } from './run/agents/train-agent.ts'
 import { runWorkload as startWorkload } from './experiments/workloads/run.ts'
 import type { RowsOptions } from './experiments/workloads/train-on-rows.ts'
 import type { AnyWorkload, WorkloadOptions } from './experiments/workloads/workload.ts'
+import { withAutoResume } from './run/options/auto-resume.ts'
 
 /**
  * Trains an agent by acting in an environment.
@@ -46,7 +47,9 @@ export function train<Action = number>(spec: AgentSpec, options?: RunOptions): P
  */
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promise<TrainRun | AgentRun> {
-  return warnIfInterrupted('train', options, () => withListeners(options, (watched) => startTraining(spec as TrainSpec, watched)))
+  return warnIfInterrupted('train', options, () =>
+    withListeners(options, async (watched) => startTraining(await withAutoResume(spec as TrainSpec), watched)),
+  )
 }
 
 /** Runs a classical system. An aborted `signal` has the same effect as for {@link train}. @throws as `train` */
@@ -80,8 +83,9 @@ export async function runWorkload(
   last: RunOptions = {},
   data?: Dataset,
 ): Promise<RunRecord> {
-  const [options, run] = moveSignal('runWorkload', given, last)
+  const [asked, run] = moveSignal('runWorkload', given, last)
   return await warnIfInterrupted('runWorkload', run, async () => {
+    const options = await withAutoResume(asked)
     if (!isDataset(what)) return startWorkload(what, options, run, data)
     // These modules are imported late, so that importing the package stays fast.
     const { trainOnRows } = await import('./experiments/workloads/train-on-rows.ts')

@@ -4,16 +4,17 @@ import { isPretrained } from '../../engine/records/find-model.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
 import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
-import { lockFolder } from '../../engine/records/folder-lock.ts'
+import { requireUnlocked } from '../../engine/records/folder-lock.ts'
 
 /** The file in a run folder with the settings of `tutti run`. `--resume` needs it. */
 export const settingsFile = 'command.json'
 
 /**
  * Checks that a run may write to a folder.
+ * @param startsAgain - Accept an unfinished run, whose record then moves to `earlier/`
  * @throws {ConfigError} if the folder contains the record of another run, finished or not
  */
-export function requireFreeRunFolder(dir: string): void {
+export function requireFreeRunFolder(dir: string, startsAgain = false): void {
   if (!existsSync(join(dir, 'config.json'))) return
   if (isPretrained(dir)) throw taken(`run: ${dir} contains a pretrained model`, 'choose another --out')
   // The run moves the file of another program to earlier/.
@@ -21,6 +22,7 @@ export function requireFreeRunFolder(dir: string): void {
   const { status, steps } = readSummary(dir) ?? {}
   // A run that failed before its first step left nothing worth keeping.
   if (status === 'failed' && steps === 0) return
+  if (startsAgain && status !== 'done') return
   const what = status === 'done' ? 'a finished run' : 'an unfinished run'
   const command = commandThatResumes(dir, status === 'done')
   const goOn = command === undefined ? '' : `resume it with tutti ${command} --resume ${dir}, `
@@ -52,7 +54,7 @@ export function forgetUnbegunRun(dir: string): void {
   const config = join(dir, 'config.json')
   // Another program may have a file of this name.
   if (!readConfig(dir) || hasForeignConfig(dir)) return
-  using _ = lockFolder(dir)
+  requireUnlocked(dir)
   const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
   const learned = ['summary.json', 'checkpoint', 'model.onnx', 'model.safetensors']
   if (!hasStepped && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })

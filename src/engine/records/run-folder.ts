@@ -23,6 +23,9 @@ const files = {
 /** The animation of a trained agent. */
 export const animationFile = 'agent.svg'
 
+/** The result of `autofit` with `resume: 'auto'`. */
+export const autofitFile = 'autofit.json'
+
 /** The models of a run, and the files that describe them. */
 const learned = [
   'model.onnx',
@@ -39,7 +42,7 @@ const learned = [
 ] as const
 
 /** Other files of a run: the checkpoint to resume from, and the options of its command. */
-const companions = ['checkpoint', 'command.json', 'fit.json'] as const
+const companions = ['checkpoint', 'command.json', 'fit.json', autofitFile] as const
 
 /** All names that a run may write in its folder. */
 export const runFileNames: readonly string[] = [...Object.values(files), ...learned, ...companions]

@@ -14,6 +14,8 @@ import type { Warning } from '../trust/warning.ts'
 import type { AutofitOptions, Fitted, WorkflowOptions } from '../workflow/workflow.ts'
 import { scoresOn } from './search-metrics.ts'
 import type { Found } from './search-models.ts'
+import { autoFolder, withAutoResume } from '../../run/options/auto-resume.ts'
+import { fitStateFile } from '../workflow/fit-state.ts'
 
 export type { AutofitOptions }
 
@@ -93,6 +95,16 @@ export async function autofit(
     throw new ConfigError(
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,
     )
+  const dir = autoFolder(options)
+  if (dir === undefined) return fitTable(table, options)
+  const { fitOnce } = await import('./fit-once.ts')
+  return fitOnce(dir, table, options, async () => fitTable(table, await withAutoResume(options, [fitStateFile])))
+}
+
+async function fitTable(
+  table: Dataset,
+  options: WorkflowOptions | ForecastOptions,
+): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
   if (asksForForecast(options)) {
     const { fitForecast, requireForecastOptions } = await import('../forecast/fit-forecast.ts')
     requireForecastOptions(options, known)

@@ -43,6 +43,8 @@ const forDuplicates = 'separate several series with --by COLUMN, or add the rows
 export interface ForecastOptions extends Omit<AutofitOptions, (typeof notForForecasts)[number] | 'metric'> {
   /** The column with the date or the number of each row. */
   readonly time: string
+  /** With `auto`, a repeated call returns the finished result in `out`. An unfinished forecast starts again. */
+  readonly resume?: 'auto'
   /** The number of steps to forecast. */
   readonly horizon: number
   /** The columns that tell several series apart (default: one series). */

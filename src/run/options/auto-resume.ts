@@ -1,16 +1,27 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ConfigError } from '../../base/errors.ts'
 import { warn } from '../../data/metrics/warn.ts'
-import { requireUnlocked } from '../../engine/records/folder-lock.ts'
+import { lockExpiresMs, readLock, requireUnlocked } from '../../engine/records/folder-lock.ts'
+import { recoverCheckpoint } from '../launch/recover-checkpoint.ts'
 import type { SpreadOptions } from './spec.ts'
 
-type Folders = Pick<SpreadOptions, 'out' | 'resume'>
+type Folders = Pick<SpreadOptions, 'out' | 'resume' | 'hosts' | 'mpirunArgs'>
 
-/** Whether a folder has a checkpoint. @throws {ConfigError} if another run writes there */
-export function canResume(dir: string): boolean {
+/**
+ * Whether a folder has a checkpoint, after the files that the workers of a lost driver saved have been collected.
+ * @param marks - Files that let the run resume even without a checkpoint
+ * @throws {ConfigError} if another run writes there
+ */
+export async function canResume(dir: string, options: Folders, marks: readonly string[] = []): Promise<boolean> {
+  // A supervisor may start the run on another host before the lock of the lost driver has expired.
+  const [first, end] = [readLock(dir), performance.now() + lockExpiresMs + 1000]
+  for (let lock = first; lock?.isHeld && lock.refreshedAt === first?.refreshedAt && performance.now() < end; lock = readLock(dir))
+    await sleep(200)
   requireUnlocked(dir)
-  return existsSync(join(dir, 'checkpoint', 'latest.json'))
+  await recoverCheckpoint({ ...options, resume: dir })
+  return [join('checkpoint', 'latest.json'), ...marks].some((name) => existsSync(join(dir, name)))
 }
 
 /** The folder that `resume: 'auto'` refers to, or undefined for other values. @throws {ConfigError} without `out` */
@@ -26,9 +37,9 @@ export function autoFolder(options: Folders | undefined): string | undefined {
 }
 
 /** Replaces `resume: 'auto'` with `out` if a run can resume there, and otherwise removes it. */
-export function withAutoResume<Options extends Folders | undefined>(options: Options, isResumable = canResume): Options {
+export async function withAutoResume<Options extends Folders | undefined>(options: Options, marks?: readonly string[]): Promise<Options> {
   const dir = autoFolder(options)
   if (dir === undefined) return options
   const { resume: _, ...others } = options!
-  return { ...others, ...(isResumable(dir) && { resume: dir }) } as Options
+  return { ...others, ...((await canResume(dir, others, marks)) && { resume: dir }) } as Options
 }

@@ -5,6 +5,7 @@ import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
 import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
+import { addOptions, runOptions } from '../../options/run-options.ts'
 
 /** The flags of `tutti explain`. */
 export interface ExplainFlags extends ReadingFlags {
@@ -53,6 +54,10 @@ export const addExplain: AddCommand = (program, context) => {
     .option(...exactFlag)
     .option('--workers <n>', 'number of workers, which divide the rows (default: 1)', count)
     .option('--fabric <name>', `where workers run: ${fabricNames.join(', ')} (default: threads)`, argument(parseOneOf(fabricNames)))
+  addOptions(
+    command,
+    runOptions.filter(({ name }) => ['hosts', 'hostsFrom', 'minWorkers', 'restarts', 'mpirunArg'].includes(name)),
+  )
   addReadingFlags(command)
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

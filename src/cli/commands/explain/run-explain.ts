@@ -16,6 +16,7 @@ import { explainFile } from './explain-file.ts'
 import { explainModel } from './explain-model.ts'
 import type { Explaining } from './explaining.ts'
 import { findBackground } from './find-background.ts'
+import { spreadOf } from '../../options/run-options.ts'
 
 const formats = ['.svg', '.html'] as const
 
@@ -42,7 +43,6 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
   await using sink = format && (await openAnswerFile(flags.output!))
   await using table = flags.output === undefined || format ? undefined : await openTableFile(flags.output, output, flags)
   const background = await findBackground({ source, opened, flags, output, signal }, file)
-  const { workers, fabric } = flags
   const image = imageShape(opened)
   const explaining: Explaining = {
     source,
@@ -52,7 +52,7 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
     output,
     signal,
     background,
-    options: { signal, ...(workers && { workers }), ...(fabric && { fabric }), ...(flags.class !== undefined && { class: flags.class }) },
+    options: { signal, ...spreadOf({ ...flags }), ...(flags.class !== undefined && { class: flags.class }) },
     image,
     nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background.sample),
     target: sink && format && { sink, format },

@@ -11,7 +11,7 @@ import { exitCodes } from '../../terminal/failure.ts'
 import { formatCount, formatMetric } from '../../../base/text/format.ts'
 import type { Interrupts } from '../../terminal/interrupts.ts'
 import { createProgress, lateProgress, type Progress } from '../../terminal/progress.ts'
-import { RunDisplay } from '../run/run-display.ts'
+import { noteChange, RunDisplay } from '../run/run-display.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 
 interface DisplayFacts {
@@ -31,6 +31,8 @@ export class FitDisplay implements WorkflowListener, Disposable {
   readonly #options: WorkflowOptions
   readonly #facts: DisplayFacts
   #progress: Progress | undefined
+  /** The number of workers, if the hosts have decided it. */
+  #workers: number | undefined
   #run: RunDisplay | undefined
 
   constructor(context: CommandContext, stop: Interrupts, options: WorkflowOptions, facts: DisplayFacts) {
@@ -101,14 +103,21 @@ export class FitDisplay implements WorkflowListener, Disposable {
     // Ctrl-C must leave no processes behind.
     this.#stop.listen(event.type === 'preflight' ? undefined : this.#facts.saving)
     if (event.type === 'unsaved' && event.what === 'record' && this.stage !== 'refit') endWith(exitCodes.failed)
+    if (event.type === 'preflight' && this.#options.hostsFrom !== undefined) this.#workers = event.preflight.ranks
+    if (event.type === 'restarted') {
+      this.#workers = event.workers
+      // The next bar of a search has the new title.
+      if (this.stage === 'search') this.close()
+    }
     if (this.#run) this.#run.onEvent(event)
     else if (event.type === 'unsaved') (this.#progress ?? output).note(unsavedText(event))
+    else noteChange(event, output.json ? output : (this.#progress ?? output))
   }
 
   readonly onProgress = ({ fits, seconds, metric, positive, best }: SearchProgress): void => {
     const total = Math.ceil(60 * (limitsOf(this.#options).minutes ?? Number.POSITIVE_INFINITY))
     const isTimed = Number.isFinite(total)
-    const title = `search ×${searchWorkers(this.#options)}`
+    const title = `search ×${this.#workers ?? searchWorkers(this.#options)}`
     this.#progress ??= createProgress(this.#context.output, { title, total, unit: isTimed ? 's' : 'fits' })
     const name = positive === undefined ? metric : `${metric} of '${shownText(positive)}'`
     const score = best === undefined ? 'no model has all folds yet' : `best ${name} ${formatMetric(metric, best)}`
@@ -117,13 +126,13 @@ export class FitDisplay implements WorkflowListener, Disposable {
 
   #displayOf({ name, rows, refitRows = rows }: Extract<Stage, { name: 'fit' | 'refit' }>): RunDisplay {
     const { estimator, workers = 1, fabric } = this.#options
-    const title = `${estimator} ×${workers}`
+    const title = (): string => `${estimator} ×${this.#workers ?? workers}`
     return new RunDisplay(this.#context.output, {
       metricName: 'score',
       simulated: fabric === 'virtual',
       ...(name === 'fit'
         ? { title, cores: this.#facts.cores, growth: refitRows / rows }
-        : { title: `${title}, all rows`, announcement: `fitting again on all ${formatCount(rows)} rows` }),
+        : { title: () => `${title()}, all rows`, announcement: `fitting again on all ${formatCount(rows)} rows` }),
     })
   }
 

@@ -24,6 +24,8 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly system?: string
   readonly systemSet?: readonly (readonly [string, unknown])[]
   readonly resume?: string
+  readonly resumeOrStart?: boolean
+  readonly hostsFrom?: string
   readonly out?: string
   readonly save?: string
   readonly force?: boolean
@@ -42,10 +44,11 @@ export const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'sp
 
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {
-  const { data = '', save, system, embed } = flags
+  const { data = '', save, system, embed, hostsFrom } = flags
   const isPath = existsSync(data) || /[*?[{]/.test(data)
   return {
     ...flags,
+    ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(isPath && { data: resolve(data) }),
     ...(embed !== undefined && !embed.startsWith('hf:') && { embed: resolve(embed) }),
     ...(save !== undefined && { save: resolve(save) }),

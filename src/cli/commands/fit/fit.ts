@@ -10,6 +10,7 @@ import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { addSeriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
+import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 
 const examples = `
 Examples:
@@ -72,6 +73,7 @@ export const addFit: AddCommand = (program, context) => {
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
     .optionsGroup('Record and output:')
     .option('--resume <dir>', 'resume the fit in this folder, with its original options')
+    .addOption(resumeOrStartFlag())
     .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-ESTIMATOR-DATA)')
     .option('--save <file>', 'also save the model to this file: .onnx for other programs, or .safetensors')
     .option('--force', 'overwrite the record in --out')
@@ -83,9 +85,11 @@ export const addFit: AddCommand = (program, context) => {
           `fit: there are two tables — expected one, got ${data} and --data ${parsed.data} (put a pattern in quotes to read several files)`,
         )
       if (data !== undefined) command.setOptionValueWithSource('data', data, 'cli')
+      const given = await withResumeFlag(command.opts<FitFlags>(), [fitStateFile])
+      if (given.resumeOrStart && (await (await import('./run-fit.ts')).showFinishedFit(given, context.output))) return
       if (['time', 'horizon', 'by', 'duplicates'].some((name) => name in parsed))
         return (await import('../forecast/fit-series.ts')).fitSeries(command, context)
-      const flags = flagsOf(command.opts<FitFlags>(), command)
+      const flags = flagsOf(given, command)
       if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
         throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')
       if (asksForSearch(flags) && (flags.system !== undefined || flags.systemSet?.length))
@@ -112,13 +116,14 @@ function flagsOf(flags: FitFlags, command: Command): FitFlags {
   const saved = savedFlags(resume)
   const typed = Object.entries(portable(flags)).filter(([name]) => command.getOptionValueSource(name) === 'cli')
   const free = ['resume', 'save', 'refit', 'json', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
+  if (flags.resumeOrStart) free.push('resumeOrStart', 'out')
   const changed = typed.find(([name, value]) => !free.includes(name) && JSON.stringify(value) !== JSON.stringify(saved[name]))
   if (changed)
     throw new ConfigError(
       `resume: ${flagOf(changed[0])} differs from the first part — expected the same value (leave it out, or start a new fit)`,
     )
   const { fault: _, ...earlier } = saved
-  return { ...earlier, ...Object.fromEntries(typed) } as FitFlags
+  return { ...earlier, ...Object.fromEntries(typed), resume } as FitFlags
 }
 
 /** @throws {CheckpointError} unless the folder has an unfinished fit of this command */

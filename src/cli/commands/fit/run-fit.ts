@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { AbortError, ConfigError, errorFromJSON, errorToJSON, type TuttiError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { lazyOf } from '../../../data/disk/lazy-tensor.ts'
 import type { MetricId } from '../../../estimators/automl/search-metrics.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
-import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
+import { fitStateFile, hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
 import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
 import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
@@ -23,6 +25,7 @@ import { loadForFit } from './fit-data.ts'
 import { FitDisplay } from './fit-display.ts'
 import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
+import { isPretrained } from '../../../engine/records/find-model.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -59,6 +62,20 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   }
   FittedFile.requireSaved(copy ? [file, copy] : [file])
   if (fit.failure !== undefined) throw afterScoring(fit.failure, file.path, fit.modelRows)
+}
+
+/** Prints the model of a finished fit in `--out`, and writes a missing file of `--save`. Returns false if there is no such fit. */
+export async function showFinishedFit({ out: dir = '', save }: FitFlags, output: Output): Promise<boolean> {
+  const model = join(dir, 'model.safetensors')
+  if (!existsSync(model) || existsSync(join(dir, fitStateFile)) || isPretrained(dir)) return false
+  if (save !== undefined && !existsSync(save)) {
+    const { load } = await import('../../../estimators/load.ts')
+    const finished = await load<'estimator'>(model)
+    finished.save(save)
+  }
+  output.note(`the fit in ${dir} has finished: nothing was left to do (for a new fit, choose another --out)`)
+  output.result({ status: 'done', model, dir }, () => `model     ${model}`)
+  return true
 }
 
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */
@@ -101,7 +118,7 @@ export function chooseFolder(flags: FitFlags, id: string, output: Output): strin
   if (flags.save !== undefined) requireWritable(flags.save)
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${nameOfData(flags.data)}`, new Date())
   forgetUnbegunRun(dir)
-  if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir)
+  if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir, flags.resumeOrStart)
   if (flags.resume !== undefined && !output.json) output.note(`resuming ${dir}: reading the data again`)
   return dir
 }

@@ -19,6 +19,8 @@ import { formatTable } from '../../terminal/table.ts'
 import { type FitFlags, shared } from '../fit/fit-flags.ts'
 import { chooseFolder } from '../fit/run-fit.ts'
 import { refuseTyped } from './refuse-typed.ts'
+import { noteChange } from '../run/run-display.ts'
+import type { RunEvent } from '../../../run/options/events.ts'
 
 /** Runs `tutti fit --time`. */
 export async function fitSeries(command: Command, { output, interrupts }: CommandContext): Promise<void> {
@@ -42,7 +44,8 @@ export async function fitSeries(command: Command, { output, interrupts }: Comman
   using stop = interrupts().listen()
   using progress = lateProgress(output, { title: 'forecast', unit: 'fits' })
   let fits = 0
-  const how = { ...spreadOf(settings), ...present({ seed: settings.seed }), out, overwrite, signal: stop.signal }
+  const onEvent = (event: RunEvent): void => noteChange(event, output.json ? output : progress)
+  const how = { ...spreadOf(settings), ...present({ seed: settings.seed }), out, overwrite, onEvent, signal: stop.signal }
   const set = Object.fromEntries(flags.set ?? [])
   const options = { time, horizon, by, duplicates, metric, minutes, trials, ensemble, estimators, set, ...how }
   const { model, ...facts } = await fitForecast(table, options, (name) => progress.update(++fits, name, Number.POSITIVE_INFINITY))

@@ -19,6 +19,7 @@ import { cellBlocks } from '../../tables/cell-blocks.ts'
 import type { Column, Row } from '../../tables/columns.ts'
 import { copiedTable } from '../../tables/copied-table.ts'
 import { openTableFile, type TableFile } from '../../tables/table-file.ts'
+import { noteChange } from '../run/run-display.ts'
 
 /** Some rows as they are in their file, by their number from 0. */
 interface FileRows {
@@ -68,7 +69,10 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
     count: flags.count,
     strategy: flags.strategy,
     signal: stop.signal,
-    onEvent: () => stop.listen(),
+    onEvent: (event) => {
+      stop.listen()
+      noteChange(event, output)
+    },
   })
   const how = { ...settings, isWritten: file !== undefined, isTyped: file?.isTyped === true, signal: stop.signal }
   const original = await fileRows(flags.data, data, new Set(found.map(({ row }) => row)), how)

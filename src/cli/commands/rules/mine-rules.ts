@@ -18,6 +18,7 @@ import { formatCount, formatPercent, formatRatio } from '../../../base/text/form
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { openTableFile } from '../../tables/table-file.ts'
+import { noteChange } from '../run/run-display.ts'
 
 /** The parsed flags of `tutti rules`. */
 export interface RulesFlags extends Readonly<Record<string, unknown>>, BasketFileOptions, AssociationOptions {
@@ -58,7 +59,10 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
       ...(out !== undefined && { out, overwrite: flags.force === true, ...(flags.resume && { resume: out }) }),
       systemOptions: Object.fromEntries(flags.set ?? []),
       signal: stop.signal,
-      onEvent: ({ type }) => stop.listen(out === undefined || type === 'preflight' ? undefined : 'a checkpoint after this step'),
+      onEvent: (event) => {
+        stop.listen(out === undefined || event.type === 'preflight' ? undefined : 'a checkpoint after this step')
+        noteChange(event, output)
+      },
     })
     const { rules_: rules, itemsets_: sets } = found
     const counts = { baskets: data.rows, items: found.nFeaturesIn_, itemsets: sets.length }

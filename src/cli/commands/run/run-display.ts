@@ -1,4 +1,4 @@
-import { memoryNotes, type RunEvent, unsavedText } from '../../../run/options/events.ts'
+import { memoryNotes, restartText, type RunEvent, unsavedText } from '../../../run/options/events.ts'
 import { anySteps, type Preflight } from '../../../engine/records/record.ts'
 import { replacementText } from '../../../engine/records/run-outcome.ts'
 import { counted, formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from '../../../base/text/format.ts'
@@ -63,12 +63,7 @@ export class RunDisplay implements Disposable {
           if (cores !== undefined && left.ranks > cores) this.#output.note(crowdedLine(left, cores))
         }
         this.#totalSteps = event.preflight.steps
-        this.#progress = createProgress(this.#output, {
-          title: typeof this.#options.title === 'string' ? this.#options.title : this.#options.title(event.preflight.ranks),
-          total: event.preflight.steps < anySteps ? event.preflight.steps : Number.POSITIVE_INFINITY,
-          unit: 'steps',
-          elapsed: () => formatTrainTime(this.#seconds, this.#options.simulated),
-        })
+        this.#startBar(event.preflight.ranks)
         return
       case 'step':
         // The rate is measured from the first step of this process, which matters for a resumed run.
@@ -90,10 +85,30 @@ export class RunDisplay implements Disposable {
       case 'replaced':
         this.#note(replacementText(event))
         return
+      case 'waiting':
+        this.#note(event.message)
+        return
+      case 'restarted':
+        this.#note(restartText(event))
+        // The title, the rate and the time left depend on the workers.
+        this.close()
+        this.#first = undefined
+        this.#startBar(event.workers)
+        return
       case 'checkpoint':
       case 'lost':
         return
     }
+  }
+
+  #startBar(workers: number): void {
+    const { title, simulated } = this.#options
+    this.#progress = createProgress(this.#output, {
+      title: typeof title === 'string' ? title : title(workers),
+      total: this.#totalSteps < anySteps ? this.#totalSteps : Number.POSITIVE_INFINITY,
+      unit: 'steps',
+      elapsed: () => formatTrainTime(this.#seconds, simulated),
+    })
   }
 
   #note(text: string): void {
@@ -129,6 +144,12 @@ export class RunDisplay implements Disposable {
   [Symbol.dispose](): void {
     this.close()
   }
+}
+
+/** Prints the line for a restart or a wait, in commands without a {@link RunDisplay}. */
+export function noteChange(event: RunEvent, to: Pick<Output, 'note'>): void {
+  if (event.type === 'restarted') to.note(restartText(event))
+  else if (event.type === 'waiting') to.note(event.message)
 }
 
 function grown(preflight: Preflight, factor: number): Preflight {

@@ -1,17 +1,15 @@
-import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { Option } from 'commander'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { automatic } from '../../../run/options/spec.ts'
-import { defaultModelFor, learnsFromUnlabelled, ownDefaults, plainModel } from '../../../experiments/workloads/own-defaults.ts'
+import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
-import { CheckpointError, ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
-import { objectIn } from '../../../base/files/object-in.ts'
-import { replaceFile, writeFailure } from '../../../base/files/replace-file.ts'
-import { animationFile } from '../../../engine/records/run-folder.ts'
+import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { writeFailure } from '../../../base/files/replace-file.ts'
+import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
 import { importsModule } from '../../../systems/reinforcement/parts/gym/gym-id.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
@@ -26,7 +24,7 @@ import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
-import { forgetUnbegunRun, requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
+import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
@@ -39,8 +37,11 @@ import {
 } from '../../options/run-options.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
-import { isSystemFile, systemNamed } from '../../options/user-system.ts'
+import { systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
+import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
+import { hasSettings, recallSettings, rememberSettings } from './saved-settings.ts'
+import { runStandby } from './standby.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -72,6 +73,8 @@ ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
 A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
 Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
 
+const folderFlags = ['resume', 'resumeOrStart', 'out', 'force']
+
 /** `tutti run` trains one workload with one system on one fabric. */
 export const addRun: AddCommand = (program, context) => {
   const command = program
@@ -82,26 +85,46 @@ export const addRun: AddCommand = (program, context) => {
     .optionsGroup('Record and output:')
     .option('--config <file>', 'read options from a JSON file or a module; flags override them')
     .option('--resume <dir>', 'resume the run in this folder, with its original options')
+    .addOption(resumeOrStartFlag())
+    .addOption(
+      new Option('--standby <dir>', 'wait, and take over the run in this shared folder if its driver is lost').conflicts(folderFlags),
+    )
     .option('--out <dir>', 'the run folder (default: runs/TIME-SYSTEM-WORKLOAD)')
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action(async (parsed: RunFlags) => {
-      await run(parsed, context)
+      const { standby } = parsed
+      if (standby === undefined) return await run(await withResumeFlag(parsed), context)
+      await runStandby(standby, context, async () => run(await withResumeFlag(takeoverFlags(standby, parsed)), context))
     })
 }
 
 interface RunFlags extends Readonly<Record<string, unknown>> {
   readonly config?: string
   readonly resume?: string
+  readonly resumeOrStart?: boolean
+  readonly standby?: string
   readonly out?: string
   readonly force?: boolean
+}
+
+/** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
+function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
+  const saved = recallSettings(dir)
+  const { hosts, mpirunArg, minWorkers = 1, fabric, restarts } = { ...saved, ...flags }
+  const mayShrink = (fabric === 'mpi' || fabric === 'hybrid') && restarts !== 0
+  return { ...flags, hosts, mpirunArg, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 
 async function run(flags: RunFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
   using stop = interrupts()
   const api = await apiLayer()
   const settings = await gatherSettings(flags)
+  if (flags.resumeOrStart && readSummary(flags.out!)?.status === 'done' && hasSettings(flags.out!, settings)) {
+    output.note(`the run in ${flags.out} has finished: nothing was left to do`)
+    return printRun(readRun(flags.out!), flags.out!, output)
+  }
   const isFineTuning = settings.data !== undefined && isTrained(settings.model)
   if (!isFineTuning) refuseFineTuning(settings)
   const isAutomatic = settings.system === automatic
@@ -114,7 +137,7 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
-  if (flags.force !== true && !goesOn) requireFreeRunFolder(dir)
+  if (flags.force !== true && !goesOn) requireFreeRunFolder(dir, flags.resumeOrStart)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
@@ -141,11 +164,11 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   let isUnrecorded = false
   const onEvent = (event: RunEvent): void => {
     // Before the first step there is nothing to save.
-    if (event.type === 'preflight') stop.listen()
+    if (event.type === 'preflight' || event.type === 'waiting') stop.listen()
     else if (event.type !== 'chosen') stop.listen('a checkpoint at the next common step')
     hasStepped ||= event.type === 'step'
     // A resumed run may reject its checkpoint, or have nothing left to do. So the saved settings are replaced only after a new step.
-    const hasBegun = goesOn ? 'step' in event && event.step > resumedAt : event.type !== 'lost'
+    const hasBegun = goesOn ? 'step' in event && event.step > resumedAt : event.type !== 'lost' && event.type !== 'waiting'
     if (hasBegun && !isRemembered) {
       const unwritten = writeFailure(() =>
         rememberSettings(dir, { ...settings, ...(isAutomatic && { system: known.id }), ...(model && { model }) }),
@@ -177,12 +200,7 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
     describeNetworkRows(dir, data, (text) => output.note(text))
   }
-  const row = summarizeRun(record)
-  const animation = record.animation === undefined ? undefined : join(dir, animationFile)
-  const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
-  const { preflight, options: recorded, origin } = record.config
-  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin }
-  output.result({ ...files, ...row }, () => formatRun(row, dir, details))
+  printRun(record, dir, output)
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
@@ -199,6 +217,15 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
       `the run had ended after ${record.summary.steps} steps: nothing was left to do (to continue it, raise --steps, or the --until or --patience that stopped it)`,
     )
   }
+}
+
+function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, output: Output): void {
+  const row = summarizeRun(record)
+  const animation = record.animation === undefined ? undefined : join(dir, animationFile)
+  const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
+  const { preflight, options: recorded, origin } = record.config
+  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin }
+  output.result({ ...files, ...row }, () => formatRun(row, dir, details))
 }
 
 type Api = Awaited<ReturnType<typeof apiLayer>>
@@ -254,10 +281,13 @@ const namedSystem = async ({ system = automatic }: RunSettings) => (system === a
 
 /** Flags override the configuration file, which overrides the settings of a resumed run. */
 async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
-  const resumed = flags.resume === undefined ? {} : recallSettings(flags.resume)
+  const from = flags.resume ?? flags.standby
+  const resumed = from === undefined ? {} : recallSettings(from)
   const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), runOptions, flags.config)
   const given = [fromFile, settingsOf(flags, runOptions)]
-  const settings: RunSettings = given.reduce<RunSettings>(settingsOver, resumed)
+  const merged = given.reduce<RunSettings>(settingsOver, resumed)
+  // A repeated command keeps the system that its first start has chosen.
+  const settings = flags.resumeOrStart && merged.system === automatic ? { ...merged, system: resumed.system ?? automatic } : merged
   requireNamedModule(settings, given)
   const { system, workload, data, environment } = settings
   if (system === undefined && workload === undefined && data === undefined && environment === undefined) {
@@ -283,39 +313,6 @@ function requireNamedModule(settings: RunSettings, given: readonly RunSettings[]
 }
 
 const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model'].includes(name)), ...readingOptions]
-
-/** Saves the settings in the run folder, which must exist, so that `--resume` needs no other flag. */
-function rememberSettings(dir: string, settings: RunSettings): void {
-  const { system, data, model, environment } = settings
-  const absolute = {
-    ...(data !== undefined && { isLegacy: false }),
-    ...settings,
-    ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
-    ...(data === undefined ? {} : { data: resolve(data) }),
-    ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
-    ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
-  }
-  const text = JSON.stringify(absolute, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)
-  replaceFile(join(dir, settingsFile), new TextEncoder().encode(`${text}\n`))
-}
-
-/** The settings that the folders of older versions lack. */
-const olderDefaults = { model: plainModel, isLegacy: true }
-
-function recallSettings(dir: string): RunSettings {
-  const path = join(dir, settingsFile)
-  const isThere = existsSync(path)
-  const remembered: RunSettings | undefined = isThere ? objectIn(readFileSync(path, 'utf8')) : undefined
-  if (typeof (remembered?.system ?? remembered?.workload ?? remembered?.data ?? remembered?.environment) !== 'string') {
-    const got = isThere ? `a damaged ${settingsFile}` : existsSync(dir) ? `no ${settingsFile} there` : 'no such folder'
-    throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of a run that \`tutti run\` started, got ${got}`, {
-      dir,
-    })
-  }
-  // An injected fault has already happened, so it is not repeated.
-  const { fault: _, ...settings } = remembered as RunSettings
-  return settings.data === undefined ? settings : { ...olderDefaults, ...settings }
-}
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */
 function stepIn(dir: string): number {

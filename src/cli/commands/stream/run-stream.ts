@@ -31,6 +31,7 @@ export type StreamFlags = Readonly<Record<string, unknown>> &
     readonly header: boolean
     readonly output?: string
     readonly out?: string
+    readonly resumeOrStart?: boolean
     readonly force?: boolean
   }
 
@@ -45,7 +46,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
     throw new ConfigError('stream: the source is missing — expected a file, or rows on standard input (to type rows, use - as the source)')
   const name = isBrokerUrl(source) ? 'queue' : source === '-' ? 'stdin' : nameOfData(source)
   const out = flags.out ?? flags.resume ?? defaultRunFolder(`stream-${name}`, new Date())
-  if (flags.force !== true && out !== flags.resume) requireFreeRunFolder(out)
+  if (flags.force !== true && out !== flags.resume) requireFreeRunFolder(out, flags.resumeOrStart)
   const file = flags.output ?? (saved?.output as string | undefined)
   if (file && /\.(json|tsv|tab|pq|xls)$/i.test(file))
     output.note(`${file} will be a plain CSV file, because a stream appends its rows (end the name with .csv or .jsonl)`)

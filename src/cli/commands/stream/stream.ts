@@ -12,6 +12,7 @@ import {
   repeatable,
 } from '../../terminal/parse.ts'
 import type { StreamFlags } from './run-stream.ts'
+import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 
 const examples = `
 Examples:
@@ -71,6 +72,7 @@ export const addStream: AddCommand = (program, context) => {
     .option('--keep <a,b>', 'columns to copy in front of the predictions, such as an id; may be repeated', repeatable(parseCells))
     .option(...exactFlag)
     .option('--resume <dir>', 'resume the stream in this folder, with its original options')
+    .addOption(resumeOrStartFlag())
     .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)')
     .option('--checkpoint-every-seconds <x>', 'time between checkpoints (default: 10)', argument(parseNotNegative))
     .option('--force', 'overwrite the record in --out')
@@ -78,6 +80,6 @@ export const addStream: AddCommand = (program, context) => {
     .addHelpText('after', examples)
     .action(async (source: string | undefined, flags: StreamFlags) => {
       // This module is imported late, so that `--help` is fast.
-      await (await import('./run-stream.ts')).runStream(source, flags, context)
+      await (await import('./run-stream.ts')).runStream(source, await withResumeFlag(flags), context)
     })
 }
