@@ -1,6 +1,11 @@
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Option } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
+import { objectIn } from '../../base/files/object-in.ts'
+import { readText } from '../../base/memory/machine.ts'
+import { readFitState } from '../../estimators/workflow/fit-state.ts'
+import { settingsFile } from '../files/record-folder.ts'
 import { type Settings, spreadOf } from './run-options.ts'
 
 /** The flag for supervisors that repeat one command. */
@@ -16,13 +21,17 @@ export async function withResumeFlag<Flags extends Settings & { readonly out?: s
   marks?: readonly string[],
 ): Promise<Flags> {
   const { resume, ...others } = flags
-  if (flags['resumeOrStart'] !== true && (resume !== 'auto' || existsSync(resume))) return flags
-  if (flags.out === undefined)
+  const mayStart = flags['resumeOrStart'] === true || (resume === 'auto' && !existsSync(resume))
+  const dir = mayStart ? flags.out : resume
+  if (dir === undefined && !mayStart) return flags
+  if (dir === undefined)
     throw new ConfigError('--resume-or-start: there is no folder — expected --out, too (name the same folder in every start)')
-  const { canResume } = await import('../../run/options/auto-resume.ts')
-  return {
-    ...others,
-    resumeOrStart: true,
-    ...((await canResume(flags.out, spreadOf(flags), marks)) && { resume: flags.out }),
-  } as Settings as Flags
+  const saved = objectIn(readText(join(dir, settingsFile)) ?? '') ?? readFitState(dir)?.flags
+  const spread = spreadOf({ ...saved, ...flags })
+  if (!mayStart) {
+    await (await import('../../run/launch/recover-checkpoint.ts')).recoverCheckpoint({ ...spread, resume })
+    return flags
+  }
+  const isResumable = await (await import('../../run/options/auto-resume.ts')).canResume(dir, spread, marks)
+  return { ...others, resumeOrStart: true, ...(isResumable && { resume: dir }) } as Settings as Flags
 }

@@ -10,10 +10,15 @@ import type { ExplainingId, Work } from '../../systems/explain/parts/explaining.
 import { layoutOf, type RowLayout } from './aligned-rows.ts'
 import { modelBytes } from './model-bytes.ts'
 import type { Explainable } from './model-outputs.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import { restartText, type RunEvent } from '../../run/options/events.ts'
 
 /** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */
 export interface WorkOptions
-  extends Pick<SpreadOptions, 'workers' | 'fabric' | 'threadsPerProcess' | 'hosts' | 'mpirunArgs' | 'timeoutMs'> {
+  extends Pick<
+    SpreadOptions,
+    'workers' | 'fabric' | 'threadsPerProcess' | 'hosts' | 'hostsFrom' | 'minWorkers' | 'restarts' | 'mpirunArgs' | 'timeoutMs'
+  > {
   /** Seed of the random numbers (default: 1). */
   readonly seed?: number
   /** Aborts the computation. */
@@ -28,6 +33,9 @@ export const workOptions: KnownOptions = {
   fabric: kinds.text,
   threadsPerProcess: kinds.count,
   hosts: kinds.array,
+  hostsFrom: kinds.text,
+  minWorkers: kinds.count,
+  restarts: kinds.wholeNumber,
   mpirunArgs: kinds.array,
   timeoutMs: kinds.positive,
   seed: kinds.wholeNumber,
@@ -53,7 +61,8 @@ export interface WorkRun<Details> {
 }
 
 /** Whether the options ask for a run on workers. */
-export const usesWorkers = ({ workers = 1, fabric }: WorkOptions): boolean => workers > 1 || fabric !== undefined
+export const usesWorkers = ({ workers = 1, fabric, hostsFrom, minWorkers }: WorkOptions): boolean =>
+  workers > 1 || (fabric ?? hostsFrom ?? minWorkers) !== undefined
 
 /** Computes all steps on this thread, and returns their results in one array. */
 export async function workHere(work: Work, { signal, onProgress }: WorkOptions): Promise<Float64Array> {
@@ -71,16 +80,22 @@ export async function workHere(work: Work, { signal, onProgress }: WorkOptions):
 /** Like {@link workHere}, but with a system. It starts at most one worker per row. */
 export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: number, options: WorkOptions): Promise<Float64Array> {
   const { system, systemOptions, rows, details } = run
-  const { signal, onProgress, workers = 1 } = options
+  const { signal, onProgress, minWorkers, workers = options.hostsFrom === undefined ? 1 : 65_536 } = options
   throwIfAborted(signal)
   const spread = Object.entries(options).filter(([name]) => name in workOptions && name !== 'signal' && name !== 'onProgress')
   const request: Request<Details> = { model: modelBytes(run.model), layout: layoutOf(rows), classes: rows.classes, details }
+  const onEvent = (event: RunEvent): unknown => {
+    if (event.type === 'restarted') warn(restartText(event))
+    else if (event.type === 'waiting') warn(event.message)
+    return event.type === 'step' && onProgress?.({ done: event.step, total: steps })
+  }
   const { state, ...record } = await fit(
     {
       // A step of a slow model can take minutes, and the other workers wait for it.
       timeoutMs: 3_600_000,
       ...Object.fromEntries(spread.filter(([, value]) => value !== undefined)),
       workers: Math.min(workers, rows.rows),
+      ...(minWorkers !== undefined && { minWorkers: Math.min(minWorkers, rows.rows) }),
       system,
       systemOptions,
       data: rows,
@@ -88,7 +103,7 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
       // The fingerprint of a run contains the JSON of its input. That would be huge for a model, and this run is never resumed.
       input: { request: Object.defineProperty(request, 'toJSON', { value: () => system }) },
     },
-    { ...(signal && { signal }), onEvent: (event) => event.type === 'step' && onProgress?.({ done: event.step, total: steps }) },
+    { ...(signal && { signal }), onEvent },
   )
   if (record.summary.steps < steps) throwIfAborted(signal)
   return stateArray({ state, ...record }, 'results') as Float64Array

@@ -111,10 +111,9 @@ interface RunFlags extends Readonly<Record<string, unknown>> {
 
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
 function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
-  const saved = recallSettings(dir)
-  const { hosts, mpirunArg, minWorkers = 1, fabric, restarts } = { ...saved, ...flags }
+  const { minWorkers = 1, fabric, restarts } = { ...recallSettings(dir), ...flags }
   const mayShrink = (fabric === 'mpi' || fabric === 'hybrid') && restarts !== 0
-  return { ...flags, hosts, mpirunArg, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
+  return { ...flags, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 
 async function run(flags: RunFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
