@@ -35,7 +35,8 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^(plan .*)(vgg-a-n|resnet-20)\/cifar10(?!.*--planner)/, '$1mlp/waveform'],
   [/--fabrics threads,mpi/, '--fabrics threads'],
   [/--workers 1,2,4/, '--workers 1,2'],
-  [/--hosts \S+/, '--hosts localhost:2'],
+  [/--hosts(-from)? \S+/, '--hosts localhost:2'],
+  [/--workers 24 --min-workers 8/, '--workers 2 --min-workers 1'],
   // A square grid cannot have two workers.
   [/(?<!--system mm-(?:cannon|25d) .*)--workers (16|8|4|"\$SLURM_NTASKS")/, '--workers 2'],
   [/--threads-per-process 8/, '--threads-per-process 1'],

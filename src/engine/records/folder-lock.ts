@@ -163,7 +163,7 @@ function now(path: string): number {
   return mtimeMs
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch (error) {

@@ -21,7 +21,7 @@ const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PR
 /** A restart waits this long for a probe, plus twice the time of the host's last one, in ms. */
 const patienceMs = 2000
 /** A host is paused from its third failure. Its failures are forgotten an hour after the last pause. */
-const failureLimit = { count: 3, forgetMs: 3_600_000 } as const
+const failureLimit = { count: 3, doublings: 6, forgetMs: 3_600_000 } as const
 
 /** The state of one host. Times are those of `performance.now()`. */
 class Host {
@@ -272,7 +272,8 @@ export class HostPool implements Disposable {
   #countFailure(host: Host): void {
     const now = performance.now()
     host.failures = now > host.pausedUntil + failureLimit.forgetMs ? 1 : host.failures + 1
-    host.pausedUntil = now + (host.failures < failureLimit.count ? 0 : waitMs('PAUSE') * 2 ** (host.failures - failureLimit.count))
+    const doublings = Math.min(host.failures - failureLimit.count, failureLimit.doublings)
+    host.pausedUntil = now + (doublings < 0 ? 0 : waitMs('PAUSE') * 2 ** doublings)
   }
 }
 
