@@ -108,23 +108,26 @@ export const writeGuards = new Set<(path: string) => void>()
 export type FileWriter = Pick<Replacement, 'write' | 'finish'> & Disposable
 export type SeekingWriter = FileWriter & Pick<Replacement, 'overwrite'>
 
+interface ReplacementOptions {
+  /** Called just before the target is replaced. If it throws, the target stays. */
+  readonly check?: () => void
+  /** The file need not survive a power failure. */
+  readonly isTemporary?: boolean
+}
+
 /** Writes a file atomically: to a temporary file first, which then replaces the target. Readers never see a partial file. */
 export class Replacement {
   readonly #path: string
   readonly #temporary: string
   readonly #cancelCleanup: () => void
-  readonly #check: (() => void) | undefined
+  readonly #options: ReplacementOptions
   #file: number | undefined
   #isFinished = false
 
-  /**
-   * Creates the folder if necessary.
-   * @param check - Called just before the target is replaced. If it throws, the target stays.
-   * @throws {ConfigError} {@link StorageError} if the file cannot be written
-   */
-  constructor(path: string, check?: () => void) {
+  /** Creates the folder if necessary. @throws {ConfigError} {@link StorageError} if the file cannot be written */
+  constructor(path: string, options: ReplacementOptions = {}) {
     requireLocalPath('out', path)
-    this.#check = check
+    this.#options = options
     this.#path = path
     this.#temporary = temporaryName(path)
     this.#attempt(() => {
@@ -158,8 +161,8 @@ export class Replacement {
    * @param isDurable - False for files that are replaced often and need to survive only the end of this process
    */
   finish(isDurable = true): void {
-    if (isDurable) this.#attempt(() => fsyncSync(this.#file as number))
-    this.#check?.()
+    if (isDurable && !this.#options.isTemporary) this.#attempt(() => fsyncSync(this.#file as number))
+    this.#options.check?.()
     this.#attempt(() => {
       this.#close()
       for (const guard of writeGuards) guard(this.#path)

@@ -26,7 +26,7 @@ export interface Attempt {
   readonly resume?: string
   /** The folder ends with the run, so its files need not survive the driver. */
   readonly isTemporary?: true
-  /** False if the file with the id could not be written. */
+  /** Whether the folder has the file with the id. */
   readonly ownsFolder: boolean
   /** The workers are processes, which may be on other hosts. */
   readonly isRemote: boolean
@@ -43,7 +43,7 @@ export class DiskFiles implements FolderFiles {
 
   list(dir: string): readonly string[] {
     try {
-      return readdirSync(dir)
+      return existsSync(dir) ? readdirSync(dir) : []
     } catch (error) {
       if (['ENOENT', 'ENOTDIR', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return []
       throw error
@@ -51,7 +51,7 @@ export class DiskFiles implements FolderFiles {
   }
 
   create(path: string): Replacement {
-    return new Replacement(path, () => this.#requireOwner())
+    return new Replacement(path, { check: () => this.#requireOwner(), isTemporary: this.#attempt?.isTemporary === true })
   }
 
   append(path: string, bytes: Uint8Array): void {

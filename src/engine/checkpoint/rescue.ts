@@ -13,7 +13,7 @@ import { type CheckpointManifest, fileName, notesName, publishCheckpoint, readMa
 import type { UnsavedEvent } from './checkpoint-writes.ts'
 import { DriverFiles } from './driver-files.ts'
 import { chunkBytes } from './file-server.ts'
-import { accessTo, disk, ownerOf, removeIfEmpty, setOwner } from './folder-files.ts'
+import { accessTo, type Attempt, disk, ownerOf, removeIfEmpty, setOwner } from './folder-files.ts'
 
 type Manifest = Omit<CheckpointManifest, 'version' | 'files'>
 
@@ -82,15 +82,22 @@ export async function finishedRescues(dir: string, id: string): Promise<Rescue[]
   return rescuesIn(dir, id)
 }
 
-/** Removes the survivors' files from this host, and the folders that existed only for them. */
-export function removeRescues(dir: string, keptId?: string): void {
+/** Removes the survivors' files from this host. @returns whether there were any */
+export function removeRescues(dir: string, keptId?: string): boolean {
   try {
     const names = disk.list(dir).filter((name) => /^rescue-[\da-f]{16}-/.test(name) && !name.startsWith(`rescue-${keptId}-`))
     for (const name of names) disk.remove(join(dir, name))
-    if (names.length > 0) for (const folder of [dir, dirname(dir)]) removeIfEmpty(folder)
+    return names.length > 0
   } catch {
     // On a worker's host, this path may belong to another user.
+    return false
   }
+}
+
+/** Removes what earlier survivors have left on a worker's host, unless this is the driver's folder. */
+export function cleanHost({ dir, isRemote, ownsFolder }: Attempt): void {
+  if (!isRemote || !ownsFolder || ownerOf(dir) !== undefined) return
+  if (removeRescues(dir)) for (const folder of [dir, dirname(dir)]) removeIfEmpty(folder)
 }
 
 /** The id of files that wait until the next number of workers is known. */

@@ -14,20 +14,23 @@ export type LaunchedJob = Job & { readonly attempt?: Attempt }
 export async function launchJob(options: LaunchOptions<Job>): Promise<LaunchResult<RankResult>> {
   const { job, fabric, onEvent } = options
   if (job.checkpoint === undefined) return launch(options)
-  const { dir } = job.checkpoint
+  const { dir, isTemporary } = job.checkpoint
   const id = randomBytes(8).toString('hex')
-  const ownsFolder = writeFailure(() => setOwner(dir, id)) === undefined
+  const isRemote = fabric === 'mpi' || fabric === 'hybrid'
+  // No other run knows a temporary folder, and a short fit must not touch the disk.
+  const ownsFolder = !isTemporary && writeFailure(() => setOwner(dir, id)) === undefined
   removeRescues(dir)
-  const attempt = { ...job.checkpoint, id, ownsFolder, isRemote: fabric === 'mpi' || fabric === 'hybrid' }
+  const attempt = { ...job.checkpoint, id, ownsFolder, isRemote }
   try {
     using server = new FileServer(attempt)
     const answer = (question: unknown) =>
       'file' in (question as object) ? server.answer(question as FileRequest) : options.answer?.(question)
     return await launch<LaunchedJob, RankResult>({ ...options, job: { ...job, attempt }, answer })
   } finally {
-    if (ownerOf(dir) === id) {
-      const [rescue] = rescuesIn(dir, id)
+    const [rescue] = rescuesIn(dir, id)
+    if (ownsFolder ? ownerOf(dir) === id : rescue) {
       const error = writeFailure(() => {
+        if (!ownsFolder) setOwner(dir, id)
         const step = endAttempt(dir)
         if (step !== undefined) onEvent?.({ type: 'checkpoint', step, dir }, 0)
       })

@@ -15,15 +15,14 @@ import { saveFromMemory } from '../../engine/trainer/post-mortem.ts'
 import { prepareTraining, runTraining, serveTraining } from '../../engine/trainer/train-rank.ts'
 import { workerFile } from '../../engine/job/worker-file.ts'
 import { type AskDriver, DriverFiles } from '../../engine/checkpoint/driver-files.ts'
-import { DiskFiles, ownerOf, useAccess } from '../../engine/checkpoint/folder-files.ts'
-import { removeRescues } from '../../engine/checkpoint/rescue.ts'
+import { DiskFiles, useAccess } from '../../engine/checkpoint/folder-files.ts'
+import { cleanHost } from '../../engine/checkpoint/rescue.ts'
 import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
 import type { LaunchedJob } from './launch-job.ts'
 
 export const rankModule: RankModule<LaunchedJob, RankResult> = {
   prepare(job, process) {
-    // In a folder that has an owner, the driver removes old files.
-    if (job.attempt?.isRemote && ownerOf(job.attempt.dir) === undefined) removeRescues(job.attempt.dir)
+    if (job.attempt) cleanHost(job.attempt)
     return job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)
   },
   *run(rank): RankTask<RankResult> {
