@@ -39,6 +39,7 @@ const programs = {
   cli: ['cli/program.js'],
   api: ['index.js'],
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
+  lifeline: ['fabric/mpi/lifeline-thread.js'],
 }
 
 /** Files that define a system with `module: import.meta.url`. Workers load them by that URL. */

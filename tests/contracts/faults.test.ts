@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -77,6 +77,7 @@ describe('a worker that fails', () => {
           const code = kind === 'throw' ? 'RANK_FAILED' : kind === 'hang' ? 'COLLECTIVE_TIMEOUT' : 'PEER_LOST'
           expect(result.error).toMatchObject({ code, details: { ranks: [lost] } })
           expect(result.error?.message).toContain(`rank ${lost}`)
+          if (name !== 'virtual') expect(result.loss?.ranks).toEqual(kind === 'throw' ? undefined : [lost])
           // A delayed worker can learn of the failure before it has finished the last sum that the lost one took part in.
           const mayLag = name !== 'virtual' && kind !== 'hang' && afterOperations > 0
           const lastSteps = mayLag ? [afterOperations - 1, afterOperations] : [afterOperations]
@@ -107,6 +108,7 @@ describe('a worker that fails', () => {
       const { result, pids } = await run({ fabric: name as FabricName, job, ...(name === 'hybrid' ? { threadsPerProcess: 1 } : {}) })
       expect(result.error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
       expect(result.error?.message).toContain(`rank ${lost} did not get ready`)
+      expect(result.loss).toBeUndefined()
       for (const error of result.rankErrors) expect(error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
       expect(pids.filter(isAlive)).toEqual([])
     },
@@ -159,8 +161,7 @@ describe('a worker that fails', () => {
         )
       }
       process.kill((started[1] as Running).pid, 'SIGKILL')
-      const { error } = (await ended).result
-      expect(error?.code).toMatch(/TRANSPORT|PEER_LOST/)
+      expect((await ended).result.loss?.ranks).toHaveLength(1)
       expect(started.filter(({ pid }) => isAlive(pid))).toEqual([])
     },
   )
@@ -178,7 +179,7 @@ describe('a worker that fails', () => {
           const { pid } = event as { pid?: number }
           if (pid === undefined || mpirun !== undefined) return
           segments = [...segmentsOf(`/proc/${pid}/maps`)]
-          mpirun = Number(/^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+          mpirun = descendantsOf(process.pid).find(({ command }) => /^\S*(mpirun|prte)/.test(command))?.pid as number
           process.kill(mpirun, 'SIGKILL')
         },
       })
@@ -186,6 +187,7 @@ describe('a worker that fails', () => {
         code: 'PEER_LOST',
         message: expect.stringMatching(/^mpirun ended and all workers.* got: SIGKILL/),
       })
+      expect(result.loss).toBeUndefined()
       expect(segments).not.toEqual([])
       // The processes end by themselves and remove the segments, because mpirun no longer can.
       await expect.poll(() => pids.filter(isAlive), { timeout: 20_000 }).toEqual([])

@@ -8,6 +8,7 @@ const ownVariables = [
   'OMPI_MCA_mtl',
   'OMP_WAIT_POLICY',
   'ORT_DISABLE_TELEMETRY',
+  'PMIX_MCA_pmix_event_caching_window',
   'UCX_MEM_EVENTS',
 ] as const
 

@@ -1,5 +1,5 @@
-/** Extra time to read pending data before silence is reported, in ms. */
-const secondLookMs = 1000
+/** Interval between heartbeats, and between checks for them, in ms. */
+export const beatMs = 250
 
 /** Notices when the other end of a connection stops sending. */
 export interface SilenceWatch {
@@ -9,22 +9,18 @@ export interface SilenceWatch {
 }
 
 /**
- * Calls `onSilence` when nothing has been received for `ms`. Data that this process sends does not count, because the system accepts it although the other
- * host is gone. The process itself may have been stopped (Ctrl-Z) or busy, so it first gets the time to read what has arrived meanwhile.
+ * Calls `onSilence` when nothing has been received for `ms`. It counts its own checks instead of reading a clock, so the time in which this
+ * thread was busy or suspended (Ctrl-Z) does not count.
  */
 export function watchSilence(ms: number, onSilence: () => void): SilenceWatch {
-  let second: NodeJS.Timeout | undefined
-  const first = setTimeout(() => {
-    second = setTimeout(onSilence, secondLookMs)
-  }, ms)
+  let checks = 0
+  const timer = setInterval(() => {
+    if (++checks === Math.ceil(ms / beatMs)) onSilence()
+  }, beatMs)
   return {
     heard() {
-      clearTimeout(second)
-      first.refresh()
+      checks = 0
     },
-    end() {
-      clearTimeout(first)
-      clearTimeout(second)
-    },
+    end: () => clearInterval(timer),
   }
 }

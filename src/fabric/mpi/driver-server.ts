@@ -6,16 +6,17 @@ import type { UpMessage } from '../launchers/messages.ts'
 import type { ProcessLink, Run } from '../launchers/run.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
 import { ownNetworks } from './interfaces.ts'
+import type { LifelineHello, Lifelines } from './lifelines.ts'
 
 /** Maximum bytes that a connection may send before it has presented the token. */
 const helloBytes = 65_536
 /** All processes must have connected within this time, in ms. */
 const startMs = 90_000
 /**
- * A process that sends nothing for this long is lost, in ms, because its host is down or it is suspended.
- * A process may block while it loads its data, so until then only TCP keepalive applies.
+ * A process whose control thread sends nothing for this long is lost, in ms. The thread may block while it loads its data, so until then
+ * only TCP keepalive applies. A lifeline notices all losses but a stuck control thread, so it leaves time for a slow save.
  */
-const silentMs = 30_000
+const silenceMs = { withLifeline: 300_000, without: 30_000 } as const
 /** Interval between heartbeats to each process that has loaded its data, in ms. */
 const aliveEveryMs = 5000
 
@@ -28,9 +29,11 @@ export class DriverServer {
   readonly #late: NodeJS.Timeout
   readonly #alive: NodeJS.Timeout
   readonly #links = new Set<ProcessLink>()
+  readonly #lifelines: Lifelines | undefined
   #connected = 0
 
-  private constructor(run: Run<unknown>, token: string, server: Server) {
+  private constructor(run: Run<unknown>, token: string, server: Server, lifelines: Lifelines | undefined) {
+    this.#lifelines = lifelines
     this.#run = run
     this.token = token
     this.#server = server
@@ -42,9 +45,9 @@ export class DriverServer {
   }
 
   /** @param everywhere - Listen on all addresses, for ranks on other hosts; otherwise on the loopback only. */
-  static async open(run: Run<unknown>, token: string, everywhere: boolean): Promise<DriverServer> {
+  static async open(run: Run<unknown>, token: string, everywhere: boolean, lifelines?: Lifelines): Promise<DriverServer> {
     const server = createServer()
-    const driver = new DriverServer(run, token, server)
+    const driver = new DriverServer(run, token, server, lifelines)
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
       server.listen(0, everywhere ? '0.0.0.0' : '127.0.0.1', resolve)
@@ -72,6 +75,9 @@ export class DriverServer {
   #notStarted(): void {
     const ranks = this.#run.unattached
     if (ranks.length === 0) return
+    const started = this.#lifelines?.all.flatMap((line) => line.ranks) ?? []
+    const frozen = ranks.filter((rank) => !started.includes(rank))
+    if (started.length > 0 && frozen.length > 0) this.#run.lost(frozen, `no response for ${startMs / 1000} s after the start`)
     this.#run.fail({
       code: 'COLLECTIVE_TIMEOUT',
       message: `launch: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} did not start — expected a connection within ${startMs / 1000} s, got none (check that the hosts are reachable and the port is open)`,
@@ -82,6 +88,7 @@ export class DriverServer {
   #accept(socket: Socket): void {
     this.#sockets.add(socket)
     socket.setNoDelay(true)
+    const silentMs = this.#lifelines ? silenceMs.withLifeline : silenceMs.without
     socket.setKeepAlive(true, silentMs)
     let link: ProcessLink | undefined
     let silence: SilenceWatch | undefined
@@ -91,8 +98,13 @@ export class DriverServer {
       socket.destroy()
     }
     let reader = new FrameReader((value) => {
-      const hello = value as UpMessage
+      const hello = value as UpMessage | LifelineHello
       const rest = reader.stop()
+      if (hello.type === 'lifeline' && this.#lifelines && sameToken(hello.token, this.token)) {
+        reader = new FrameReader(this.#lifelines.accept(socket, hello))
+        reader.push(rest)
+        return
+      }
       if (hello.type !== 'hello' || !sameToken(hello.token, this.token)) {
         socket.destroy()
         return

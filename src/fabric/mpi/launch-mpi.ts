@@ -1,29 +1,35 @@
 import { randomBytes } from 'node:crypto'
 import { serialize } from 'node:v8'
-import { ConfigError, type ErrorJSON, TransportError } from '../../base/errors.ts'
+import { ConfigError, TransportError } from '../../base/errors.ts'
 import { giveBackMemory, machineMemory, requireMemory } from '../../base/memory/machine.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import { frame } from '../launchers/frames.ts'
 import { Run } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { mpirunVersion } from '../requirements.ts'
+import { within } from '../within.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
 import { HostCheck } from './host-check.ts'
 import { leavesThisHost, numberOfHosts, processHosts } from './host-list.ts'
 import { jobFrame } from './job-frame.ts'
 import { daemonMark } from './leftovers.ts'
+import { Lifelines } from './lifelines.ts'
+import { lostHosts } from './lost-hosts.ts'
 import { Mpirun } from './mpirun.ts'
 import { namedHosts } from './named-hosts.ts'
 import { residentWorld } from './resident.ts'
 
 /** If processes have not connected after this time, in ms, their hosts are checked. */
 const lateMs = 10_000
-/** Time for mpirun to exit after the run has ended, in ms. It is shorter if the user has interrupted the run. */
-const leaveMs = { finished: 4000, interrupted: 300 } as const
-/** Time for the processes of a failed run to exit by themselves, in ms. An aborted run has nothing to save. */
-const patienceMs = { failed: 5000, aborted: 300 } as const
-/** Time to read the last messages from open connections after mpirun has exited, in ms. */
-const lastWordsMs = 2500
+/** A process or link that is silent for this long is lost, in ms. The limit is longer if the loss ends the run. */
+const silenceMs = { survived: 5000, fatal: 30_000 } as const
+/** Time for mpirun and the processes to exit after the run has ended, in ms. */
+const leaveMs = { finished: 4000, failed: 300 } as const
+/** Time for processes that have nothing to save to report their errors, in ms. */
+const patienceMs = { unprepared: 1000, aborted: 300 } as const
+/** When mpirun or a starting process has ended, the time for the cause to arrive over another channel, in ms. */
+const causeMs = 300
 
 /** A lower bound for the memory of one process before it loads any data. */
 const processBytes = 50e6
@@ -42,14 +48,18 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const run = new Run<Result>(options, options.workers, numProcesses)
   const everywhere = leavesThisHost(options.hosts, options.mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
-  const server = await DriverServer.open(run, randomBytes(32).toString('hex'), everywhere)
-  const job = jobFrame(options, {
-    ranksPerProcess,
-    numProcesses,
-    port: server.port,
-    token: server.token,
-    addresses: ownAddresses(everywhere),
-  })
+  /** The processes that have ended before all had connected, with their exit codes if known. */
+  const exits = new Map<number, number | undefined>()
+  const onExit = (index: number, code?: number): void => {
+    if (run.error !== undefined || run.unattached.length === 0) return
+    if (exits.size === 0) setTimeout(() => void failStart(run, mpirun, check, exits, ranksPerProcess), causeMs)
+    exits.set(index, code ?? exits.get(index))
+  }
+  const silentMs = options.survives ? silenceMs.survived : silenceMs.fatal
+  const lifelines = new Lifelines(run, silentMs, onExit)
+  const server = await DriverServer.open(run, randomBytes(32).toString('hex'), everywhere, lifelines)
+  const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(everywhere) }
+  const job = jobFrame(options, place)
   const { hosts, mpirunArgs = [] } = options
   const mark = randomBytes(8).toString('hex')
   const names = namedHosts(hosts, mpirunArgs)
@@ -61,41 +71,57 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     threadsPerProcess: ranksPerProcess,
     hosts: options.fabric === 'hybrid' && hosts ? processHosts(hosts, numProcesses, ranksPerProcess) : hosts,
     moduleUrl: options.module.href,
+    lifeline: { ...place, silentMs, watchesLinks: everywhere && options.survives === true },
+    onExit,
     hasStarted: () => server.connected > 0,
     extraArgs: check ? [...mpirunArgs, '--mca', daemonMark, mark] : mpirunArgs,
   })
   const forget = listenToSignals(options, run)
+  const giveUp = (): void => void run.endsWithin(patienceMs.aborted).then(() => run.giveUp())
+  options.stopAtOnce?.addEventListener('abort', giveUp)
+  let result: LaunchResult<Result>
   try {
-    // Standard input stays open, because the first process takes its closing as the end of the driver.
     mpirun.child.stdin?.write(frame(serialize(job)))
-    const stuck = run.failed.then(() => endStuck(run, server, mpirun))
-    await Promise.race([run.ended, stuck, mpirun.exited.then((how) => afterExit(run, server, mpirun, how, check))])
-    mpirun.quiet = run.error !== undefined
-    // After a failure, mpirun sleeps for two seconds although all processes have ended. On one machine, nothing is lost by killing it.
-    const isUrgent = options.signal?.aborted || run.error?.code === 'ABORT' || (run.error !== undefined && !everywhere)
-    await mpirun.end(isUrgent ? leaveMs.interrupted : leaveMs.finished)
+    void mpirun.exited.then(async (how) => {
+      if (await run.endsWithin(causeMs)) return
+      if (run.unattached.length > 0) await failStart(run, mpirun, check, exits, ranksPerProcess, how)
+      else if (run.complete) giveUp()
+      else failByMpirun(run, mpirun)
+    })
+    void run.failed.then(() => endFailed(run, mpirun))
+    await run.ended
+    mpirun.quiet = !run.isClean
+    if (run.isClean) await within(options.signal?.aborted ? leaveMs.failed : leaveMs.finished, mpirun.exited)
+    await lifelines.end(server.connected > 0 ? leaveMs.failed : 0)
+    result = run.result()
   } finally {
+    mpirun.end()
     forget()
+    options.stopAtOnce?.removeEventListener('abort', giveUp)
     clearTimeout(late)
     server.close()
-    mpirun.child.stdin?.destroy()
     await check?.end()
   }
-  const result = run.result()
-  return result.error && mpirun.death !== undefined ? { ...result, error: diedWith(result.error, mpirun.death) } : result
+  const { loss } = result
+  if (loss === undefined) return result
+  const at = loss.at - (lifelines.all.some(({ isSilent }) => isSilent) ? silentMs : 0)
+  return { ...result, loss: { ...loss, at, ...(await lostHosts(loss.ranks, lifelines.all, names)) } }
 }
 
-/** Rewrites the error of lost ranks if the cause is that mpirun died. */
-function diedWith(error: ErrorJSON, death: string): ErrorJSON {
-  if (error.code !== 'PEER_LOST') return error
-  const message = `mpirun ended and all workers with it — expected it to run until they finish, got: ${death}`
-  return { ...error, message, details: { ...error.details, mpirun: death } }
+/** Limits the wait for the processes of a failed run if they have nothing to save. Otherwise, each limits its own last save. */
+async function endFailed(run: Run<unknown>, mpirun: Mpirun): Promise<void> {
+  mpirun.quiet = run.error?.code === 'PEER_LOST'
+  const isUrgent = run.error?.code === 'ABORT' || run.unattached.length > 0
+  await run.endsWithin(isUrgent ? patienceMs.aborted : patienceMs.unprepared)
+  if (isUrgent || !run.isPrepared) run.giveUp()
 }
 
-/** Kills mpirun if the processes of a failed run do not exit. Those that have not connected cannot know of the failure. */
-async function endStuck(run: Run<unknown>, server: DriverServer, mpirun: Mpirun): Promise<void> {
-  const patience = run.error?.code === 'ABORT' ? patienceMs.aborted : patienceMs.failed
-  if (!(await run.endsWithin(server.connected > 0 ? patience : 0))) await mpirun.end(0)
+/** Fails a run whose workers have outlived mpirun. Unless mpirun has reported a problem, the user or a scheduler has ended it. */
+function failByMpirun(run: Run<unknown>, { death, complaint }: Mpirun): void {
+  const message = `mpirun ended and all workers with it — expected it to run until they finish, got: ${death ?? complaint}`
+  if (run.error !== undefined) return
+  if (death === undefined) run.failByLoss({ code: 'PEER_LOST', message, details: { ranks: [] } }, [])
+  else run.fail({ code: 'PEER_LOST', message, details: { ranks: [], mpirun: death } })
 }
 
 /** Fails a run that has not started if the host check finds a problem. */
@@ -106,24 +132,26 @@ async function failByHosts(run: Run<unknown>, check: HostCheck | undefined): Pro
   if (problem !== undefined && run.unattached.length > 0) run.fail(new TransportError(problem).toJSON())
 }
 
-/** After mpirun has exited, reads the last messages of connected processes and stops waiting for the others. */
-async function afterExit(
+/** Fails a run in which mpirun or a process has ended during the start. A killed process or daemon is a loss, but an error is not. */
+async function failStart(
   run: Run<unknown>,
-  server: DriverServer,
   mpirun: Mpirun,
-  how: string,
   check: HostCheck | undefined,
+  exits: ReadonlyMap<number, number | undefined>,
+  ranksPerProcess: number,
+  how = 'an error',
 ): Promise<void> {
-  if (server.connected > 0) await run.endsWithin(lastWordsMs)
-  else await failByHosts(run, check)
-  if (!run.complete && run.error === undefined) {
-    const said = mpirun.complaint === '' ? '' : `: ${mpirun.complaint}`
-    const error = new TransportError(
-      `mpirun: could not start the workers — expected all processes to start, got ${how}${said} (tutti doctor shows what is missing)`,
-    )
-    run.fail(error.toJSON())
-  }
-  run.giveUp()
+  if (run.error !== undefined) return
+  const { complaint } = mpirun
+  const hasError = [...exits.values()].some((code) => code !== undefined) || /MPI_Init|tutti: /i.test(complaint)
+  const killed = [...exits].filter(([, code]) => (code === undefined ? !hasError : code > 128))
+  const ranks = killed.flatMap(([index]) => upTo(ranksPerProcess).map((local) => index * ranksPerProcess + local))
+  if (ranks.length > 0) return run.lost(ranks, 'its process ended during the start')
+  if (/lost communication/.test(complaint)) return failByMpirun(run, mpirun)
+  await failByHosts(run, check)
+  const got = complaint === '' ? how : `${how}: ${complaint}`
+  const message = `mpirun: could not start the workers — expected all processes to start, got ${got} (tutti doctor shows what is missing)`
+  run.fail(new TransportError(message).toJSON())
 }
 
 /** Rank threads per process on `hybrid` (default: workers divided by hosts). */

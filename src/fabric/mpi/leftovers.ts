@@ -1,28 +1,20 @@
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Interval between checks, in ms. Open MPI ends a process about a second after its mpirun. */
-const lookMs = 200
 const segment = /\/dev\/shm\/(?:vader|sm)_segment\.\S+/g
-/** The folder of one mpirun, as Open MPI 4 and 5 name it. */
-const sessionFolder = /\/ompi\.[^/]+\/pid\.\d+$|\/ompi\.\d+$/
+/** The folder of one mpirun or daemon, as Open MPI 4 and 5 name it. */
+const sessionFolder = /\/ompi\.[^/]+\/(pid|jf)\.\d+$|\/ompi\.\d+$/
 
 /**
- * If mpirun is killed, removes what it would have removed: this process's shared-memory files, and the session folder.
- * Processes that have them open can use them until they exit. Returns the timer.
+ * Removes this process's shared-memory file once the other processes have opened it, so that it cannot stay behind after a kill.
+ * @returns a function that creates an empty file in its place, because `MPI_Finalize` warns if it is missing
  */
-export function removeLeftoversOfMpirun(): NodeJS.Timeout {
-  const mpirun = process.ppid
-  const timer = setInterval(() => {
-    if (process.ppid === mpirun) return
-    clearInterval(timer)
-    const folder = process.env['PMIX_SERVER_TMPDIR'] ?? ''
-    const isFirst = process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0'
-    const left = [...segmentsOf('/proc/self/maps'), ...(isFirst && sessionFolder.test(folder) ? [folder] : [])]
-    for (const path of left) rmSync(path, { recursive: true, force: true })
-  }, lookMs)
-  return timer.unref()
+export function unlinkOwnSegment(): () => void {
+  const own = [...segmentsOf('/proc/self/maps')].find((path) => path.endsWith(`.${process.env['OMPI_COMM_WORLD_LOCAL_RANK']}`))
+  if (own === undefined) return () => {}
+  rmSync(own, { force: true })
+  return () => writeFileSync(own, '', { flag: 'wx' })
 }
 
 /** The shared-memory files of Open MPI that a process has mapped. `maps` is the path of its `/proc/PID/maps`. */
@@ -45,14 +37,15 @@ export function removeSegments(known: Iterable<string> = segmentsOf('/proc/self/
  * Kills mpirun and all processes that it has started on this machine, such as ranks, or the ssh to a host that no longer responds. Also
  * removes their shared memory and temporary files. The daemons on other hosts end when they lose their connection to mpirun.
  * @param session - The process id of mpirun, which leads its own session.
+ * @param sparesWorkers - Leave the workers alive, because they may still be saving.
  */
-export function endSession(session: number): void {
+export function endSession(session: number, sparesWorkers = false): void {
   const members = processesWhere((folder) => {
     // The program name is in parentheses. State, parent, group and session follow it.
     const [, , , own] = readFileSync(`${folder}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')
-    return Number(own) === session
+    return Number(own) === session && !(sparesWorkers && readFileSync(`${folder}/cmdline`, 'utf8').includes('process-entry.js'))
   })
   // All files go before the first process, because MPI ends the others, and this one, as soon as one has died.
   const known = [process.pid, ...members].flatMap((pid) => [...(ifAlive(() => segmentsOf(`/proc/${pid}/maps`)) ?? [])])
@@ -70,13 +63,21 @@ export function endSession(session: number): void {
 }
 
 /**
- * Ends mpirun and the other ranks of this machine after the driver has ended, because mpirun itself would take up to four seconds. Only one
- * process does this, because two could kill each other before they have removed the files. On other hosts, the parent is a daemon of Open
- * MPI, which ends with mpirun. The others remove their shared memory, because their exit can make mpirun kill the first one.
+ * After a failure, ends the daemon of Open MPI that has started this process, and removes its files. On a host that is cut off, the daemon
+ * would stay for minutes. On the driver's host, it is mpirun, which the driver ends if it can.
  */
-export function endOrphans(): void {
-  if (process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0') endSession(process.ppid)
-  else removeSegments()
+export function endDaemon(isDriverLost: boolean): void {
+  removeSegments()
+  const daemon = Number(process.env['TUTTI_MPI_DAEMON'])
+  const name = ifAlive(() => readFileSync(`/proc/${daemon}/comm`, 'utf8').trim())
+  const isOurs = /^[op]rted$/.test(name ?? '') || (isDriverLost && /^(mpirun|[op]rte)/.test(name ?? ''))
+  // Slurm would kill all processes of the daemon with it, including those that still save.
+  if (process.env['SLURM_STEP_ID'] !== undefined || (name !== undefined && !isOurs)) return
+  if (isOurs) ifAlive(() => process.kill(daemon, 'SIGKILL'))
+  // Several processes may remove the same files at once.
+  ifAlive(() => endSession(daemon, true))
+  const folder = process.env['PMIX_SERVER_TMPDIR'] ?? ''
+  if (sessionFolder.test(folder)) ifAlive(() => rmSync(folder, { recursive: true, force: true }))
 }
 
 /** Ends the daemons of Open MPI on this machine that have `mark` on their command line ({@link daemonMark}). */

@@ -10,6 +10,7 @@ import { ProtocolError } from '../../base/errors.ts'
 import { minority } from '../core/header.ts'
 import type { CommsMessage, FromThread, JoinMessage, MpiComms, MpiPair, MpiWorld } from '../launchers/messages.ts'
 import { loadMpi, type Mpi, type Pointer } from './bindings.ts'
+import { unlinkOwnSegment } from './leftovers.ts'
 
 /** Interval between polls for a job, in ms. An idle process must not occupy a core. */
 const napMs = 2
@@ -18,6 +19,7 @@ const maxChunk = 2 ** 30
 
 let mpi: Mpi | undefined
 let world: MpiWorld | undefined
+let restoreSegment: (() => void) | undefined
 /** The communicators of the current run. */
 const made: Pointer[] = []
 
@@ -28,6 +30,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
       mpi = loadMpi()
       mpi.init()
       world = lookAround(mpi)
+      restoreSegment = unlinkOwnSegment()
     }
     const here = world as MpiWorld
     const from = message.root ?? 0
@@ -52,6 +55,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
 export function leaveMpi(): void {
   if (mpi === undefined) return
   for (const comm of made.splice(0)) mpi.free(comm)
+  restoreSegment?.()
   mpi.finalize()
   mpi = undefined
 }

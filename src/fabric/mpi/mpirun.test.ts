@@ -39,7 +39,7 @@ describe('mpirun', () => {
   it.each([
     ['a death of its own, with the last line', 'echo "time limit" >&2\nexit 7', 'code 7, its last line: time limit'],
     ['a signal', 'kill -9 $$', 'SIGKILL'],
-    ['no death of its own where survivors ended with their code', 'exit 1', undefined],
+    ['an exit without a notice, as after SIGTERM', 'exit 1', 'code 1'],
     ['no death of its own where a rank was the first', `echo ${'-'.repeat(40)} >&2\necho "rank 0 exited" >&2\nexit 137`, undefined],
   ])('detects %s', async (_, text, death) => {
     script(text)

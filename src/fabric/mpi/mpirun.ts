@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { beforeExitNow } from '../../base/before-exit.ts'
-import { within } from '../within.ts'
 import { endSession } from './leftovers.ts'
+import type { LifelineSpec } from './lifelines.ts'
 import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'
+import { exitReport, shellScript } from './shield.ts'
 
 /** Options of {@link Mpirun}. */
 export interface MpirunOptions extends MpirunFlags {
@@ -11,13 +12,17 @@ export interface MpirunOptions extends MpirunFlags {
   readonly extraArgs: readonly string[]
   /** Whether a process has connected (default: yes). Output is held back until then, because it may belong to a start-up error. */
   readonly hasStarted?: () => boolean
+  readonly lifeline?: LifelineSpec
+  /** Called when a process has failed. The code is above 128 if a signal has ended it. */
+  readonly onExit?: (index: number, code: number) => void
 }
 
-function mpirunArguments(options: MpirunOptions): string[] {
+function spawnMpirun(options: MpirunOptions): ChildProcess {
   const entry = fileURLToPath(new URL('./process-entry.js', import.meta.url))
-  const { extraArgs, moduleUrl } = options
-  const flags = [...mpirunFlags(options), ...placed(options), ...exported(extraArgs)]
-  return [...flags, ...extraArgs, process.execPath, entry, '--module', moduleUrl]
+  const { extraArgs, moduleUrl, lifeline } = options
+  const env = { ...process.env, TUTTI_MPI_NODE: process.execPath, TUTTI_MPI_ENTRY: entry, TUTTI_MPI_LIFELINE: JSON.stringify(lifeline) }
+  const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs), ...extraArgs]
+  return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', moduleUrl], { env, detached: true })
 }
 
 /** Options of mpirun that control the placement of processes. */
@@ -33,13 +38,11 @@ function placed({ hosts, threadsPerProcess, extraArgs }: MpirunOptions): string[
 }
 
 /** Passes the variables that locate datasets to all hosts, because a remote shell starts with a new environment. Variables that the user exports stay. */
-function exported(extraArgs: readonly string[]): string[] {
-  const names = Object.keys(process.env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME)$/.test(name))
+function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[] {
+  const names = Object.keys(env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME)$/.test(name))
   return names.filter((name) => !extraArgs.some((arg) => arg.split('=')[0] === name)).flatMap((name) => ['-x', name])
 }
 
-/** The exit code of processes whose run has failed (process-control.ts). */
-const survivorsExitCode = 1
 /** mpirun prints its own notices between lines of dashes. */
 const rule = /^-{20,}$/
 /** Time to wait for the pipes to close after mpirun has exited, in ms. */
@@ -57,17 +60,18 @@ export class Mpirun {
   #notices = ''
   #hasNotice = false
   #inNotice = false
-  #isKilled = false
   #how: string | undefined
   #line = ''
   readonly #hasStarted: () => boolean
+  readonly #onExit: MpirunOptions['onExit']
   readonly #forget: () => void
   /** Lines that are not shown yet. */
   #held = ''
 
   constructor(options: MpirunOptions) {
     this.#hasStarted = options.hasStarted ?? (() => true)
-    this.child = spawn('mpirun', mpirunArguments(options), { detached: true, stdio: ['pipe', 'pipe', 'pipe'] })
+    this.#onExit = options.onExit
+    this.child = spawnMpirun(options)
     this.exited = new Promise((resolve) => {
       this.child.on('error', (error) => resolve(error.message))
       // A remote shell to an unreachable host outlives mpirun and keeps its pipes open, so wait at most `drainMs`.
@@ -105,22 +109,15 @@ export class Mpirun {
     )
   }
 
-  /**
-   * How mpirun ended and its last line, if it ended before the ranks. Undefined if it was killed from here, or if it reported a lost rank.
-   * Also undefined for the exit code of survivors, because Open MPI 5 does not report lost ranks.
-   */
+  /** How mpirun ended and its last line. Undefined if it has reported a problem, such as a lost daemon. */
   get death(): string | undefined {
-    if (this.#how === undefined || this.#isKilled || this.#hasNotice || this.#how === `code ${survivorsExitCode}`) return undefined
+    if (this.#how === undefined || (this.#hasNotice && this.#how.startsWith('code'))) return undefined
     const last = this.#notices.trim().split('\n').at(-1)
     return last ? `${this.#how}, its last line: ${last}` : this.#how
   }
 
-  /**
-   * Waits at most `graceMs` for mpirun to exit, and then kills it with all its ranks. SIGTERM would take up to four seconds.
-   * Afterwards, none of its handles keeps this process alive.
-   */
-  async end(graceMs: number): Promise<void> {
-    if (graceMs > 0) await within(graceMs, this.exited)
+  /** Kills mpirun with its ranks, because SIGTERM would take up to four seconds. None of its handles then keeps this process alive. */
+  end(): void {
     this.#kill()
     this.#forget()
     for (const stream of this.child.stdio) stream?.destroy()
@@ -130,7 +127,6 @@ export class Mpirun {
   #kill(): void {
     const { pid } = this.child
     if (this.#how === 'code 0' || pid === undefined) return
-    this.#isKilled ||= this.#how === undefined
     this.child.kill('SIGKILL')
     endSession(pid)
   }
@@ -141,6 +137,11 @@ export class Mpirun {
     const lines = this.#line.split('\n')
     this.#line = lines.pop() ?? ''
     for (const line of lines) {
+      const [, index, code] = exitReport.exec(line) ?? []
+      if (code !== undefined) {
+        this.#onExit?.(Number(index), Number(code))
+        continue
+      }
       const isRule = rule.test(line)
       if (isRule) this.#inNotice = !this.#inNotice
       this.#hasNotice ||= isRule

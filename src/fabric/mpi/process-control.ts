@@ -1,15 +1,13 @@
 /**
  * The control thread of one MPI process during a run. It connects to the driver, hosts the rank threads, and ends the process in any state.
  *
- *   the connection or standard input closes,           _exit, because there is no driver to report to
- *   or the driver is silent for minutes
+ *   the driver is lost, or silent for minutes          continue as for `fail`
  *   SIGTERM from mpirun, after another rank has died   the driver's `fail` message arrives first
  *   SIGTERM without that message                       report the own ranks as lost, then continue as for `fail`
  *   `fail` from the driver                             report errors, `onPeerLost`, _exit (MPI can no longer be finalised)
  */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { connect, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Worker } from 'node:worker_threads'
@@ -20,10 +18,9 @@ import { exitNow } from '../launchers/native-exit.ts'
 import { ProcessHost } from '../launchers/process-host.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
 import { abandonStart } from './abandon-start.ts'
+import { connectToDriver } from './connect-to-driver.ts'
 import type { JobFrame } from './job-frame.ts'
-import { removeLeftoversOfMpirun } from './leftovers.ts'
 
-const connectMs = 5000
 const longestTimerMs = 2 ** 31 - 1
 /**
  * The driver counts as lost after this time without a heartbeat, in ms. It is long, so that a user can suspend the command for a while
@@ -41,9 +38,11 @@ export interface ControlOptions {
   readonly exitOnFailure: boolean
   /** The folders (URLs) from which rank modules may be loaded. Undefined allows any, because the command line named the module. */
   readonly folders?: readonly string[]
-  onConnected?(): void
-  /** Called before the process ends because the driver is gone. */
-  onDriverGone?(): void
+  /** Aborted when the lifeline of the process breaks. */
+  readonly driverLost?: AbortSignal
+  onPrepared?(): void
+  /** Called before the process exits after a failure. */
+  onFailure?(isDriverLost: boolean): void
 }
 
 /** Runs one job in this process, and resolves on success. After a failure, the process exits here. */
@@ -63,20 +62,29 @@ export async function controlRun(
   const ranks = Array.from({ length: ranksPerProcess }, (_, local) => world.process * ranksPerProcess + local)
   const hostOf = world.hostOf.slice(0, numProcesses).flatMap((host) => new Array<number>(ranksPerProcess).fill(host))
   const ranksOnHost = hostOf.filter((host) => host === world.hostOf[world.process]).length
-  const socket = await connectToDriver(job)
-  options.onConnected?.()
-  const driverGone = (): void => {
-    if (!options.exitOnFailure) return
-    options.onDriverGone?.()
+  const socket = await connectToDriver(job).catch((error: Error) => abandonStart(error.message))
+  const exit = (): void => {
+    options.onFailure?.(isDriverLost)
     exitNow(1)
   }
+  const driverGone = (): void => {
+    if (!options.exitOnFailure) return
+    isDriverLost = true
+    socket.destroy()
+    if (isFinishing) exit()
+    command({ type: 'fail', error: { code: 'PEER_LOST', message: 'the driver is lost', details: { ranks: [], driver: true } } })
+  }
+  let isDriverLost = false
+  let isFinishing = false
   let silence: SilenceWatch | undefined
   let failed = false
   let told = false
   const up = (message: UpMessage): void => {
     if (message.type === 'failed' || message.type === 'lost') failed = true
-    // A host that loses its network never sees the connection close.
-    if (message.type === 'prepared') silence = watchSilence(cutOffMs, driverGone)
+    if (message.type === 'prepared') {
+      silence = watchSilence(cutOffMs, driverGone)
+      options.onPrepared?.()
+    }
     socket.write(frame(message))
   }
   up({ type: 'hello', ranks, host: hostname(), pid: process.pid, token: job.token })
@@ -103,6 +111,7 @@ export async function controlRun(
   })
   const command = (message: DownMessage): void => {
     if (message.type === 'fail') told = failed = true
+    if (message.type === 'finish') isFinishing = true
     host.command(message)
   }
   const reader = new FrameReader((message) => command(message as DownMessage))
@@ -111,7 +120,7 @@ export async function controlRun(
     reader.push(chunk)
   })
   socket.on('close', driverGone)
-  const leftovers = removeLeftoversOfMpirun()
+  options.driverLost?.addEventListener('abort', driverGone)
   const onTerm = (): void => {
     setTimeout(() => {
       if (told) return
@@ -127,13 +136,12 @@ export async function controlRun(
   process.off('SIGTERM', onTerm)
   socket.off('close', driverGone)
   silence?.end()
-  clearInterval(leftovers)
   await new Promise<void>((resolve) => {
-    socket.on('error', () => resolve())
+    if (socket.destroyed) resolve()
     socket.on('close', () => resolve())
     socket.end(() => resolve())
   })
-  if (failed && options.exitOnFailure) exitNow(1)
+  if (failed && options.exitOnFailure) exit()
 }
 
 /** Asks the first rank thread for the communicators of the run; all processes make them together. */
@@ -157,38 +165,6 @@ function makeComms(leader: Worker, request: CommsMessage, timeoutMs: number): Pr
     }
     leader.on('message', listen)
     leader.postMessage(request)
-  })
-}
-
-async function connectToDriver(job: JobFrame): Promise<Socket> {
-  const failures: string[] = []
-  for (const address of job.addresses) {
-    try {
-      return await open(address, job.port)
-    } catch (error) {
-      failures.push(`${address}: ${error instanceof Error ? error.message : String(error)}`)
-    }
-  }
-  return abandonStart(
-    `rank process cannot reach the driver — tried ${failures.join('; ')} (open the port, or put all hosts into one network)`,
-  )
-}
-
-function open(host: string, port: number): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, timeout: connectMs })
-    socket.once('connect', () => {
-      socket.setTimeout(0)
-      socket.setNoDelay(true)
-      socket.off('error', reject)
-      socket.on('error', () => socket.destroy())
-      resolve(socket)
-    })
-    socket.once('error', reject)
-    socket.once('timeout', () => {
-      socket.destroy()
-      reject(new Error(`no answer within ${connectMs} ms`))
-    })
   })
 }
 

@@ -4,13 +4,16 @@
  */
 import type { Buffer } from 'node:buffer'
 import { deserialize } from 'node:v8'
+import { Worker } from 'node:worker_threads'
+import { koffi } from '../../base/memory/koffi.ts'
 import { FrameReader } from '../launchers/frames.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import type { JobFrame } from './job-frame.ts'
-import { endOrphans } from './leftovers.ts'
+import { endDaemon } from './leftovers.ts'
+import type { LifelineSpec } from './lifelines.ts'
 import { controlRun, join } from './process-control.ts'
-import { watchSiblings } from './siblings.ts'
+import { shieldProcess } from './shield.ts'
 
 const at = process.argv.indexOf('--module')
 const moduleUrl = process.argv[at + 1]
@@ -19,41 +22,41 @@ if (at < 0 || moduleUrl === undefined) {
   process.exit(2)
 }
 
-let connected = false
-// Only the first process of the world has a standard input.
-const first = process.env['OMPI_COMM_WORLD_RANK'] === '0'
-const job = first ? await readJob() : undefined
+const workerData = JSON.parse(process.env['TUTTI_MPI_LIFELINE'] ?? '') as LifelineSpec
+// The variable contains the token, so programs that a worker starts must not inherit it.
+delete process.env['TUTTI_MPI_LIFELINE']
+shieldProcess()
 const leader = startThread()
-const endWatch = watchSiblings(() =>
-  abandonStart(
-    'a process of the run ended before MPI had started — expected all of them (check whether it was killed or ran out of memory)',
-  ),
-)
+const driverLost = new AbortController()
+const lifeline = new Worker(new URL('./lifeline-thread.js', import.meta.url), { workerData, execArgv: [] })
+lifeline.on('error', (error) => abandonStart(error.message))
+lifeline.on('message', (message: number | 'lost') => (message === 'lost' ? driverLost.abort() : limitRetries(message)))
+
+// Only the first process of the world has a standard input.
+const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await readJob() : undefined
+// The module loads while MPI starts. If it fails, the run reports the error later.
+import(moduleUrl).catch(() => {})
 const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
 const spec = deserialize(joined.job) as JobFrame
 await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
   keepLeader: false,
   exitOnFailure: true,
-  // From now on, only the connection shows whether the driver is alive, because mpirun closes standard input when any rank dies.
-  onConnected: () => {
-    connected = true
-    endWatch()
-  },
-  onDriverGone: endOrphans,
+  driverLost: driverLost.signal,
+  onPrepared: () => lifeline.postMessage('prepared'),
+  onFailure: endDaemon,
 })
 process.exit(0)
 
-/** Reads the job from standard input. If the input closes before this process has connected, the driver has ended. */
 function readJob(): Promise<Uint8Array> {
   return new Promise((resolve) => {
     const reader = new FrameReader((value) => resolve(value as Uint8Array))
-    process.stdin.on('data', (chunk: Buffer) => reader.push(chunk))
-    const closed = (): void => {
-      if (connected) return
-      endOrphans()
-      abandonStart()
-    }
-    process.stdin.on('end', closed)
-    process.stdin.on('error', closed)
+    process.stdin.on('data', (chunk: Buffer) => reader.push(chunk)).on('error', () => {})
   })
+}
+
+/** Makes a socket close if the driver's host does not acknowledge its data. The host also does that for a busy or suspended driver. */
+function limitRetries(descriptor: number): void {
+  if (process.platform !== 'linux') return
+  const [tcp, userTimeout] = [6, 18]
+  koffi.load(null).func('int setsockopt(int, int, int, int *, int)')(descriptor, tcp, userTimeout, [workerData.silentMs], 4)
 }

@@ -1,0 +1,108 @@
+/**
+ * A lifeline is a second connection from each process to the driver, which carries only heartbeats. It opens before MPI starts.
+ *
+ *   process ── heartbeats, with the hosts that it no longer hears ──▶ driver
+ *           ◀─ the other hosts, or `end` ────────────────────────────
+ *
+ * The first processes of all hosts also send each other heartbeats by UDP, which reveals a cut link between two of them.
+ */
+import type { Socket } from 'node:net'
+import { frame } from '../launchers/frames.ts'
+import type { Run } from '../launchers/run.ts'
+import { beatMs, watchSilence } from '../launchers/silence.ts'
+import { within } from '../within.ts'
+import type { JobPlace } from './job-frame.ts'
+
+export interface LifelineSpec extends JobPlace {
+  readonly silentMs: number
+  readonly watchesLinks: boolean
+}
+
+/** Where a process receives heartbeats. Only the first process of a host has a port. */
+export interface Peer {
+  readonly addresses: readonly string[]
+  readonly port: number | undefined
+}
+
+export interface LifelineHello {
+  readonly type: 'lifeline'
+  readonly token: string
+  /** The number of the process. */
+  readonly index: number
+  readonly ranks: readonly number[]
+  readonly host: string
+  readonly own: Peer
+}
+
+export interface QuietPeer {
+  readonly index: number
+  quietMs: number
+}
+
+export interface Lifeline extends LifelineHello {
+  readonly socket: Socket
+  readonly closed: Promise<unknown>
+  quiet: readonly QuietPeer[]
+  isSilent?: true
+}
+
+/** The driver's ends of the lifelines of a run. */
+export class Lifelines {
+  readonly all: Lifeline[] = []
+  readonly #run: Run<unknown>
+  readonly #silentMs: number
+  readonly #onClose: (index: number) => void
+
+  constructor(run: Run<unknown>, silentMs: number, onClose: (index: number) => void) {
+    this.#run = run
+    this.#silentMs = silentMs
+    this.#onClose = onClose
+  }
+
+  /** @returns the listener for the heartbeats */
+  accept(socket: Socket, hello: LifelineHello): (beat: unknown) => void {
+    const silence = watchSilence(this.#silentMs, () => {
+      line.isSilent = true
+      this.#run.drop(line.ranks, `no response from host ${line.host} for ${this.#silentMs / 1000} s`)
+      dismiss(line)
+    })
+    const closed = new Promise((resolve) => socket.on('close', resolve)).then(() => {
+      silence.end()
+      this.#onClose(hello.index)
+    })
+    const line: Lifeline = { ...hello, socket, closed, quiet: [] }
+    for (const other of this.all.filter(({ own }) => own.port && line.own.port)) {
+      other.socket.write(frame(line.own))
+      socket.write(frame(other.own))
+    }
+    this.all.push(line)
+    return (beat) => {
+      silence.heard()
+      line.quiet = beat as QuietPeer[]
+      this.#checkLinks(line)
+    }
+  }
+
+  /** Waits at most `ms` for the processes to exit, and then tells the remaining ones to end at once. */
+  async end(ms: number): Promise<void> {
+    await within(ms, Promise.all(this.all.map(({ closed }) => closed)))
+    for (const line of this.all) dismiss(line)
+  }
+
+  /** Gives up one end of a cut link: the host with more cut links, or else the later one. A silent host is noticed two beats earlier. */
+  #checkLinks(line: Lifeline): void {
+    const cut = line.quiet.find(({ quietMs }) => quietMs > this.#silentMs + 2 * beatMs)
+    const other = cut && this.all.find(({ index }) => index === cut.index)
+    if (other === undefined || this.#run.error !== undefined) return
+    const cutsOf = ({ index, quiet }: Lifeline): number =>
+      quiet.length + this.all.flatMap((each) => each.quiet).filter((peer) => peer.index === index).length
+    const lost = (cutsOf(line) - cutsOf(other) || line.index - other.index) > 0 ? line : other
+    lost.isSilent = true
+    this.#run.lost(lost.ranks, `no response between hosts ${line.host} and ${other.host} for ${this.#silentMs / 1000} s`)
+  }
+}
+
+function dismiss({ socket }: Lifeline): void {
+  if (socket.writable) socket.write(frame('end'))
+  socket.destroy()
+}
