@@ -6,6 +6,7 @@ const ownVariables = [
   'OMPI_MCA_btl_tcp_if_exclude',
   'OMPI_MCA_btl_vader_single_copy_mechanism',
   'OMPI_MCA_mtl',
+  'OMPI_MCA_opal_signal',
   'OMP_WAIT_POLICY',
   'ORT_DISABLE_TELEMETRY',
   'PMIX_MCA_pmix_event_caching_window',

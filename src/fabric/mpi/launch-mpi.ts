@@ -35,6 +35,17 @@ const causeMs = 300
 const processBytes = 50e6
 const fewerProcesses = 'use fewer workers, several threads in each process with the fabric hybrid, or more hosts'
 
+/** The parts of a launch that show why its start has failed. */
+interface Start {
+  readonly run: Run<unknown>
+  readonly mpirun: Mpirun
+  readonly check: HostCheck | undefined
+  readonly lifelines: Lifelines
+  /** The processes that have ended before all had connected, with their exit codes if known. */
+  readonly exits: ReadonlyMap<number, number | undefined>
+  readonly ranksPerProcess: number
+}
+
 /** Runs the ranks under mpirun, or in the resident world if there is one. `mpi` has one rank per process, and `hybrid` several. */
 export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promise<LaunchResult<Result>> {
   // The new processes check the free memory, and cannot make this process release what it keeps for reuse.
@@ -48,11 +59,10 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const run = new Run<Result>(options, options.workers, numProcesses)
   const everywhere = leavesThisHost(options.hosts, options.mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
-  /** The processes that have ended before all had connected, with their exit codes if known. */
   const exits = new Map<number, number | undefined>()
   const onExit = (index: number, code?: number): void => {
     if (run.error !== undefined || run.unattached.length === 0) return
-    if (exits.size === 0) setTimeout(() => void failStart(run, mpirun, check, exits, ranksPerProcess), causeMs)
+    if (exits.size === 0) setTimeout(() => void failStart(start), causeMs)
     exits.set(index, code ?? exits.get(index))
   }
   const silentMs = options.survives ? silenceMs.survived : silenceMs.fatal
@@ -64,7 +74,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const mark = randomBytes(8).toString('hex')
   const names = namedHosts(hosts, mpirunArgs)
   const check = names.length === 0 ? undefined : new HostCheck({ names, mpirunArgs, mark })
-  const late = setTimeout(() => void failByHosts(run, check), lateMs)
+  const late = setTimeout(() => void failByHosts(start), lateMs)
   const mpirun = new Mpirun({
     version,
     numProcesses,
@@ -76,6 +86,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     hasStarted: () => server.connected > 0,
     extraArgs: check ? [...mpirunArgs, '--mca', daemonMark, mark] : mpirunArgs,
   })
+  const start: Start = { run, mpirun, check, lifelines, exits, ranksPerProcess }
   const forget = listenToSignals(options, run)
   const giveUp = (): void => void run.endsWithin(patienceMs.aborted).then(() => run.giveUp())
   options.stopAtOnce?.addEventListener('abort', giveUp)
@@ -84,7 +95,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     mpirun.child.stdin?.write(frame(serialize(job)))
     void mpirun.exited.then(async (how) => {
       if (await run.endsWithin(causeMs)) return
-      if (run.unattached.length > 0) await failStart(run, mpirun, check, exits, ranksPerProcess, how)
+      if (run.unattached.length > 0) await failStart(start, how)
       else if (run.complete) giveUp()
       else failByMpirun(run, mpirun)
     })
@@ -105,7 +116,8 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const { loss } = result
   if (loss === undefined) return result
   const at = loss.at - (lifelines.all.some(({ isSilent }) => isSilent) ? silentMs : 0)
-  return { ...result, loss: { ...loss, at, ...(await lostHosts(loss.ranks, lifelines.all, names)) } }
+  const found = await lostHosts(loss.ranks, lifelines.all, names, result.error?.details['host'])
+  return { ...result, loss: { ...loss, at, ...found } }
 }
 
 /** Limits the wait for the processes of a failed run if they have nothing to save. Otherwise, each limits its own last save. */
@@ -117,38 +129,39 @@ async function endFailed(run: Run<unknown>, mpirun: Mpirun): Promise<void> {
 }
 
 /** Fails a run whose workers have outlived mpirun. Unless mpirun has reported a problem, the user or a scheduler has ended it. */
-function failByMpirun(run: Run<unknown>, { death, complaint }: Mpirun): void {
-  const message = `mpirun ended and all workers with it — expected it to run until they finish, got: ${death ?? complaint}`
+function failByMpirun(run: Run<unknown>, { death, complaint, lostHost }: Mpirun): void {
+  const got = lostHost === undefined ? (death ?? complaint) : `the loss of its daemon on host ${lostHost}`
+  const message = `mpirun ended and all workers with it — expected it to run until they finish, got: ${got}`
   if (run.error !== undefined) return
-  if (death === undefined) run.failByLoss({ code: 'PEER_LOST', message, details: { ranks: [] } }, [])
+  if (death === undefined) run.failByLoss({ code: 'PEER_LOST', message, details: { ranks: [], host: lostHost } }, [])
   else run.fail({ code: 'PEER_LOST', message, details: { ranks: [], mpirun: death } })
 }
 
 /** Fails a run that has not started if the host check finds a problem. */
-async function failByHosts(run: Run<unknown>, check: HostCheck | undefined): Promise<void> {
+async function failByHosts({ run, check, lifelines }: Start): Promise<void> {
   if (run.unattached.length === 0 || run.error !== undefined) return
   const problem = await check?.problem()
   // The run may have started meanwhile, over a different network.
-  if (problem !== undefined && run.unattached.length > 0) run.fail(new TransportError(problem).toJSON())
+  if (problem === undefined || run.unattached.length === 0) return
+  // mpirun starts the first process only when it has reached all hosts.
+  const host = lifelines.all.length > 0 ? /^hosts: (\S+) cannot be reached/.exec(problem)?.[1] : undefined
+  if (host === undefined) run.fail(new TransportError(problem).toJSON())
+  else run.failByLoss(new TransportError(problem, { host }).toJSON(), [])
 }
 
 /** Fails a run in which mpirun or a process has ended during the start. A killed process or daemon is a loss, but an error is not. */
-async function failStart(
-  run: Run<unknown>,
-  mpirun: Mpirun,
-  check: HostCheck | undefined,
-  exits: ReadonlyMap<number, number | undefined>,
-  ranksPerProcess: number,
-  how = 'an error',
-): Promise<void> {
+async function failStart(start: Start, how = 'an error'): Promise<void> {
+  const { run, mpirun, lifelines, exits, ranksPerProcess } = start
   if (run.error !== undefined) return
+  // If no process has started, the host may have never worked.
+  const hasWorked = lifelines.all.length > 0 || /lost communication|Daemon exit status: 137/.test(mpirun.complaint)
+  if (mpirun.lostHost !== undefined && hasWorked && !/tutti: /.test(mpirun.complaint)) return failByMpirun(run, mpirun)
   const { complaint } = mpirun
   const hasError = [...exits.values()].some((code) => code !== undefined) || /MPI_Init|tutti: /i.test(complaint)
   const killed = [...exits].filter(([, code]) => (code === undefined ? !hasError : code > 128))
   const ranks = killed.flatMap(([index]) => upTo(ranksPerProcess).map((local) => index * ranksPerProcess + local))
   if (ranks.length > 0) return run.lost(ranks, 'its process ended during the start')
-  if (/lost communication/.test(complaint)) return failByMpirun(run, mpirun)
-  await failByHosts(run, check)
+  await failByHosts(start)
   const got = complaint === '' ? how : `${how}: ${complaint}`
   const message = `mpirun: could not start the workers — expected all processes to start, got ${got} (tutti doctor shows what is missing)`
   run.fail(new TransportError(message).toJSON())

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 const segment = /\/dev\/shm\/(?:vader|sm)_segment\.\S+/g
 /** The folder of one mpirun or daemon, as Open MPI 4 and 5 name it. */
-const sessionFolder = /\/ompi\.[^/]+\/(pid|jf)\.\d+$|\/ompi\.\d+$/
+const sessionFolder = /\/ompi\.[^/]+\/(pid|jf)\.\d+$|\/(ompi|prted)\.\d+$/
 
 /**
  * Removes this process's shared-memory file once the other processes have opened it, so that it cannot stay behind after a kill.
@@ -36,16 +36,17 @@ export function removeSegments(known: Iterable<string> = segmentsOf('/proc/self/
 /**
  * Kills mpirun and all processes that it has started on this machine, such as ranks, or the ssh to a host that no longer responds. Also
  * removes their shared memory and temporary files. The daemons on other hosts end when they lose their connection to mpirun.
- * @param session - The process id of mpirun, which leads its own session.
+ * @param session - The process id of mpirun, which leads its own session, or of a daemon.
  * @param sparesWorkers - Leave the workers alive, because they may still be saving.
  */
 export function endSession(session: number, sparesWorkers = false): void {
   const members = processesWhere((folder) => {
     // The program name is in parentheses. State, parent, group and session follow it.
-    const [, , , own] = readFileSync(`${folder}/stat`, 'utf8')
+    const [, parent, , own] = readFileSync(`${folder}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')
-    return Number(own) === session && !(sparesWorkers && readFileSync(`${folder}/cmdline`, 'utf8').includes('process-entry.js'))
+    const isMember = Number(own) === session || Number(parent) === session || folder === `/proc/${session}`
+    return isMember && !(sparesWorkers && readFileSync(`${folder}/cmdline`, 'utf8').includes('process-entry.js'))
   })
   // All files go before the first process, because MPI ends the others, and this one, as soon as one has died.
   const known = [process.pid, ...members].flatMap((pid) => [...(ifAlive(() => segmentsOf(`/proc/${pid}/maps`)) ?? [])])
@@ -73,11 +74,11 @@ export function endDaemon(isDriverLost: boolean): void {
   const isOurs = /^[op]rted$/.test(name ?? '') || (isDriverLost && /^(mpirun|[op]rte)/.test(name ?? ''))
   // Slurm would kill all processes of the daemon with it, including those that still save.
   if (process.env['SLURM_STEP_ID'] !== undefined || (name !== undefined && !isOurs)) return
-  if (isOurs) ifAlive(() => process.kill(daemon, 'SIGKILL'))
-  // Several processes may remove the same files at once.
-  ifAlive(() => endSession(daemon, true))
+  // The folder goes first, because a process inside `MPI_Init` ends with its daemon.
   const folder = process.env['PMIX_SERVER_TMPDIR'] ?? ''
   if (sessionFolder.test(folder)) ifAlive(() => rmSync(folder, { recursive: true, force: true }))
+  // This also ends the shells. The system then sends SIGHUP to a worker that is frozen.
+  ifAlive(() => endSession(daemon, true))
 }
 
 /** Ends the daemons of Open MPI on this machine that have `mark` on their command line ({@link daemonMark}). */

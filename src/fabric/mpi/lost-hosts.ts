@@ -6,8 +6,8 @@ import type { Lifeline } from './lifelines.ts'
 /** Maximum time to resolve a name, in ms, because the name server may be lost, too. */
 const lookupMs = 500
 
-/** Finds the hosts of lost ranks among `names`, the hosts as the user named them. */
-export async function lostHosts(ranks: readonly number[], lines: readonly Lifeline[], names: readonly string[]) {
+/** Finds the hosts of lost ranks among `names`, the hosts as the user named them. @param reported - A host that mpirun has lost */
+export async function lostHosts(ranks: readonly number[], lines: readonly Lifeline[], names: readonly string[], reported: unknown) {
   const bare = names.map((name) => name.replace(/^.*@/, ''))
   const resolved = await Promise.all(bare.map((name) => within(lookupMs, lookup(name, 4)).catch(() => undefined)))
   const known = ({ own, host }: Lifeline): string | undefined =>
@@ -20,7 +20,10 @@ export async function lostHosts(ranks: readonly number[], lines: readonly Lifeli
   const unknown = lines.filter((line) => known(line) === undefined).sort((a, b) => a.index - b.index)
   const machines = [...new Set(unknown.map(machineOf))]
   const nameOf = (line: Lifeline): string | undefined => known(line) ?? aliases[machines.indexOf(machineOf(line))]
-  const lost = lines.filter((line) => line.ranks.some((rank) => ranks.includes(rank)))
+  const lost = lines.filter((line) => line.host === reported || line.ranks.some((rank) => ranks.includes(rank)))
   const hostsOf = (some: readonly Lifeline[]): string[] => [...new Set(some.flatMap((line) => nameOf(line) ?? []))]
-  return { hosts: hostsOf(lost), silentHosts: hostsOf(lost.filter(({ isSilent }) => isSilent)) }
+  return {
+    hosts: lost.length > 0 ? hostsOf(lost) : names.filter((name) => name === reported),
+    silentHosts: hostsOf(lost.filter(({ isSilent }) => isSilent)),
+  }
 }

@@ -22,6 +22,9 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   const { extraArgs, moduleUrl, lifeline } = options
   const env = { ...process.env, TUTTI_MPI_NODE: process.execPath, TUTTI_MPI_ENTRY: entry, TUTTI_MPI_LIFELINE: JSON.stringify(lifeline) }
   const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs), ...extraArgs]
+  // The shells need no time to save. But Slurm kills the workers as soon as their daemon has ended.
+  const delay = flags.indexOf('odls_base_sigkill_timeout')
+  if (delay >= 0 && process.env['SLURM_JOB_ID'] === undefined) flags[delay + 1] = '0'
   return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', moduleUrl], { env, detached: true })
 }
 
@@ -86,7 +89,9 @@ export class Mpirun {
     this.child.stdin?.on('error', () => {})
     // Forward the ranks' output to standard error, because standard output is reserved for the command's result (--json).
     this.child.stdout?.on('data', (chunk: Buffer) => {
-      if (!this.quiet) process.stderr.write(chunk)
+      // Open MPI 5 prints this notice here, also if the daemon had worked for hours.
+      if (chunk.includes('A daemon failed to report back')) this.#errors(String(chunk))
+      else if (!this.quiet) process.stderr.write(chunk)
     })
     this.child.stderr?.setEncoding('utf8').on('data', (chunk: string) => this.#errors(chunk))
     // The last line may have no newline.
@@ -107,6 +112,11 @@ export class Mpirun {
         .trim()
         .slice(0, 600)
     )
+  }
+
+  /** The host whose daemon mpirun has reported as lost. */
+  get lostHost(): string | undefined {
+    return /(?:Remote daemon: \S+ on node|Remote host:)\s+(\S+)/.exec(this.#notices)?.[1]
   }
 
   /** How mpirun ended and its last line. Undefined if it has reported a problem, such as a lost daemon. */

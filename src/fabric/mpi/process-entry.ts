@@ -13,7 +13,10 @@ import type { JobFrame } from './job-frame.ts'
 import { endDaemon } from './leftovers.ts'
 import type { LifelineSpec } from './lifelines.ts'
 import { controlRun, join } from './process-control.ts'
-import { shieldProcess } from './shield.ts'
+import { shieldProcess, suspendAborts } from './shield.ts'
+
+/** Time for the daemon to forward the last line of a process that cannot reach the driver, in ms. */
+const forwardMs = 500
 
 const at = process.argv.indexOf('--module')
 const moduleUrl = process.argv[at + 1]
@@ -29,7 +32,13 @@ shieldProcess()
 const leader = startThread()
 const driverLost = new AbortController()
 const lifeline = new Worker(new URL('./lifeline-thread.js', import.meta.url), { workerData, execArgv: [] })
-lifeline.on('error', (error) => abandonStart(error.message))
+lifeline.on('error', (error) => {
+  process.stderr.write(`tutti: ${error.message}\n`)
+  setTimeout(() => {
+    endDaemon(true)
+    abandonStart()
+  }, forwardMs)
+})
 lifeline.on('message', (message: number | 'lost') => (message === 'lost' ? driverLost.abort() : limitRetries(message)))
 
 // Only the first process of the world has a standard input.
@@ -37,6 +46,7 @@ const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await readJob() : unde
 // The module loads while MPI starts. If it fails, the run reports the error later.
 import(moduleUrl).catch(() => {})
 const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
+suspendAborts()
 const spec = deserialize(joined.job) as JobFrame
 await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
   keepLeader: false,

@@ -21,5 +21,13 @@ export function shieldProcess(): void {
   koffi.load(null).func('int setpgid(int, int)')(0, 0)
   // The MPI library ends its process when it learns that the daemon is gone. PMIx delays that event by this many seconds.
   tellNativeCode({ PMIX_MCA_pmix_event_caching_window: '100000000' })
+  // Open MPI's handlers for crashes would also wait in `suspendAborts`.
+  tellNativeCode({ OMPI_MCA_opal_signal: '' })
   for (const output of [process.stdout, process.stderr]) output.on('error', () => {})
+}
+
+/** Open MPI 5 aborts a process whose peer dies in the middle of a message. Once MPI has started, this makes the aborting thread sleep instead. */
+export function suspendAborts(): void {
+  const delay = koffi.load(null).func('void *dlsym(void *, const char *)')(null, 'opal_abort_delay')
+  if (delay !== null) koffi.encode(delay, 'int', -1)
 }
