@@ -17,6 +17,7 @@ import { inRowOrder, largestBlock } from '../engine/rows/row-plan.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
 import { built } from './prepare/build-program.ts'
 import { type Count, type NotNegative, requireOptions, shown } from '../base/option-checks.ts'
+import { withAutoResume } from './options/auto-resume.ts'
 import { checkPartition } from './options/check-train-spec.ts'
 import { jobRows } from './prepare/job-rows.ts'
 import { fitOptions } from './options/known-options.ts'
@@ -151,15 +152,19 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
 }
 
 /** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
-export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitRun> {
-  using _ = keepRows(spec?.data ? [spec.data] : [])
+export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
+  requireOptions('fit', given, fitOptions)
+  const spec = await withAutoResume(given)
+  using _ = keepRows(spec.data ? [spec.data] : [])
   await using _threads = threadsAhead(spec)
-  const { job, described } = await planFit(spec, options)
-  const system = findSystem(spec.system)
-  // Systems that accept missing values use trees, and trees can split on category codes.
-  if (spec.data) warnOfCodes(spec.data, system.kind !== 'deep' && (codeOf(system).takesMissing || codeOf(system).takesCodes) === true)
-  const { record, results } = await runJob(job, described, spec, options)
-  const { rows } = job
+  const { record, results, plan } = await runJob<RolePlan>(spec, options, async (changes) => {
+    const planned = await planFit({ ...spec, ...changes }, options)
+    const { takesMissing, takesCodes } = codeOf(planned.system)
+    // Systems that accept missing values use trees, and trees can split on category codes.
+    if (spec.data) warnOfCodes(spec.data, (takesMissing || takesCodes) === true)
+    return planned
+  })
+  const { rows } = plan.job
   const names = Object.keys(results[0]?.ofRows ?? {})
   const ofRows = Object.fromEntries(
     names.map((name) => [name, inRowOrder(joined(results.map((result) => result?.ofRows?.[name] ?? new Int32Array(0))), rows)]),

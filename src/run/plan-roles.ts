@@ -13,7 +13,7 @@ import { largestBlock, noRows, type RowPlan } from '../engine/rows/row-plan.ts'
 import { type ClassicalSystem, codeOf } from '../systems/define.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { planMemory } from './launch/plan-memory.ts'
-import type { Described } from './launch/run-job.ts'
+import type { Described } from './launch/run-config.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
 import type { Spread } from './launch/spread.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
@@ -38,6 +38,7 @@ export interface RoleRequest
 
 /** Everything that is decided before the workers start. */
 export interface RolePlan {
+  readonly system: ClassicalSystem
   readonly job: RoleJob
   readonly described: Described
 }
@@ -99,6 +100,7 @@ export async function planRoles(
   const { network, faults } = spec
   const length = code.statisticLength?.(shapeOf(planned, p)) ?? 0
   return {
+    system,
     job,
     described: {
       system: system.id,

@@ -20,7 +20,7 @@ import { checkBatch, checkLineSearch } from './prepare/check-combination.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { jobRows, networkRows } from './prepare/job-rows.ts'
 import { runJob } from './launch/run-job.ts'
-import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
+import { automatic, type RunOptions, type SpreadOptions, type TrainSpec } from './options/spec.ts'
 import { spreadOf } from './launch/spread.ts'
 import { type TrainRun, trainRunOf } from './train-result.ts'
 import { type ModelAndRows, objectiveOf, prepareModelAndRows, recipeOf, virtualSecondsPerRow } from './prepare/train-plan.ts'
@@ -38,12 +38,8 @@ export function roleSystemOf({ system }: TrainSpec): RoleSystem | undefined {
   return found?.kind === 'roles' ? found : undefined
 }
 
-/** Checks the options and plans the job, without starting it. @throws {ConfigError} if an option is invalid */
-export async function describeTrainingByRoles(
-  system: RoleSystem,
-  given: TrainSpec,
-  { workload }: RunOptions = {},
-): Promise<RolePlan & { readonly plan: ModelAndRows }> {
+/** Prepares the model and the rows. @throws {ConfigError} if the system cannot train a network on rows */
+function prepareFor(system: RoleSystem, given: TrainSpec): ReturnType<typeof prepareModelAndRows> {
   const { id, code } = system
   if (system.learns !== 'network')
     throw new ConfigError(
@@ -51,7 +47,17 @@ export async function describeTrainingByRoles(
     )
   if (code.rows === 'columns' || code.rows === 'stream')
     throw new ConfigError(`${id}: a network needs whole, stored rows — expected rows: own, all or single, got ${code.rows} (use fit)`)
-  const { spec, ...plan } = prepareModelAndRows(given)
+  return prepareModelAndRows(given)
+}
+
+/** Checks the options and plans the job, without starting it. @throws {ConfigError} if an option is invalid */
+export async function describeTrainingByRoles(
+  system: RoleSystem,
+  given: TrainSpec,
+  { workload }: RunOptions = {},
+  { spec, ...plan } = prepareFor(system, given),
+): Promise<RolePlan & { readonly plan: ModelAndRows }> {
+  const { id, code } = system
   const { model, data, table } = plan
   const { until, validation, gradClipNorm, gradClipValue, partition = { kind: 'shared' }, schedule = { kind: 'constant' } } = spec
   const spread = spreadOf(given, system)
@@ -106,10 +112,11 @@ export async function describeTrainingByRoles(
 
 /** `train` for a system with roles. @throws the same errors as `train` */
 export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
-  const { job, described, plan } = await describeTrainingByRoles(system, spec, options)
+  const plan = prepareFor(system, spec)
   using _ = keepRows(plan.rows)
   let trained: TrainedModel | undefined
-  const { record } = await runJob(job, described, spec, options, ([first], hasFailed) => {
+  const planJob = (changes: SpreadOptions) => describeTrainingByRoles(system, { ...spec, ...changes }, options, plan)
+  const { record } = await runJob(spec, options, planJob, ([first], hasFailed) => {
     if (hasFailed) return {}
     const values = Object.entries(first?.state ?? {}).map(([name, tensor]) => [name, tensor.values as Float32Array])
     trained = new TrainedModel(plan.whole, Object.fromEntries(values), plan.table)

@@ -14,13 +14,15 @@ import { trainingNeeds } from '../engine/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { planMemory } from './launch/plan-memory.ts'
 import { chooseSystem } from './plan/choose-system.ts'
-import { type Described, type ModelsOf, runJob } from './launch/run-job.ts'
+import type { JobPlan, PlanJob } from './launch/job-planner.ts'
+import type { Described } from './launch/run-config.ts'
+import { type ModelsOf, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
 import { backendAhead, threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './agents/train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
-import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
+import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
@@ -39,20 +41,29 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
   const roles = roleSystemOf(spec)
   if (roles) return await trainByRoles(roles, spec, options)
 
-  const { plan, described: planned } = await describeTraining(spec, options)
-  const job = await withFastestBackend(spec, plan.job, plan.spread.workers)
-  backendAhead(plan.spread)
-  const { driver, precision } = job.driverPlan
-  const described = { ...planned, options: { ...planned.options, driver, ...(precision && { precision }) } }
-  using _ = keepRows(plan.rows)
+  const prepared = prepareModelAndRows(spec)
+  using _ = keepRows(prepared.rows)
+  const planJob: PlanJob<TrainPlan & JobPlan> = async (placement, first) => {
+    // The default system depends on the number of workers, which may change.
+    const system = first?.system ?? spec.system ?? ((spec.hostsFrom ?? spec.minWorkers) === undefined ? undefined : 'bsp')
+    const changes = { ...placement, ...(system && { system }) }
+    const placed = { ...spec, ...changes }
+    const again = planTraining(placed, { ...prepared, spec: { ...prepared.spec, ...changes } }, first?.spread.workers)
+    const { plan, described } = await describeTraining(placed, options, again)
+    const { driverPlan } = first?.job ?? (await withFastestBackend(spec, plan.job, plan.spread.workers))
+    backendAhead(plan.spread)
+    const { driver, precision } = driverPlan
+    const recorded = { ...described.options, driver, ...(precision && { precision }) }
+    return { ...plan, job: { ...plan.job, driverPlan }, described: { ...described, options: recorded } }
+  }
   const models: Models = {}
-  const modelsOf: ModelsOf = (results, hasFailed) => {
+  const modelsOf: ModelsOf<TrainPlan> = (results, hasFailed, plan) => {
     if (!hasFailed) models.model = assembleModel(plan, results, ({ parameters }) => parameters)
     const best = bestModel(plan, results)
     if (best) models.best = best
     return { 'model.onnx': models.model, 'best.onnx': models.best?.model }
   }
-  const { record } = await runJob(job, described, spec, options, modelsOf).catch((error: unknown) => {
+  const { record } = await runJob(spec, options, planJob, modelsOf).catch((error: unknown) => {
     // If all disks are full, these are the only copies of the models.
     if (error instanceof TuttiError) Object.assign(error, models)
     throw error
@@ -72,8 +83,8 @@ type Models = { model?: TrainedModel; best?: NonNullable<TrainRun['best']> }
 export async function describeTraining(
   spec: TrainSpec,
   options: RunOptions = {},
+  plan = planTraining(spec),
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
-  const plan = planTraining(spec)
   const { model, spread, data } = plan
   // This check comes first, because `expectedBytesPerStep` allocates memory of the size of the model.
   requireModelFits(plan)

@@ -104,7 +104,7 @@ function nextBytes({ buffer, byteOffset, byteLength }: ArrayBufferView, done: nu
 const tmpfs = 0x01021994
 
 /** Returns `TUTTI_SCRATCH` or the system's temporary folder. If the temporary folder is on tmpfs, returns `/var/tmp` instead. */
-function scratchFolder(): string {
+export function scratchFolder(): string {
   const isOnDisk = (folder: string): boolean => (fileSystemOf(folder)?.type ?? tmpfs) !== tmpfs
   return process.env['TUTTI_SCRATCH'] || ([tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir())
 }

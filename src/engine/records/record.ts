@@ -196,6 +196,8 @@ export interface RunSummary {
   /** Time on the train clock. `totalSeconds` is the time since the command started. */
   readonly trainSeconds: number
   readonly totalSeconds: number
+  /** The time that the last workers spent on checkpoints. */
+  readonly savingSeconds?: number
   readonly samplesPerSecond: number
   readonly cpuSeconds: number
   readonly peakRssBytes: number

@@ -6,13 +6,13 @@ import type { RunRecord } from '../../engine/records/record.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { animationFile } from '../../engine/records/run-folder.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
-import { checkReturns, scalingOf } from './agent-scales.ts'
+import { checkReturns, type Scaling, scalingOf } from './agent-scales.ts'
 import { scaledModel } from './scaled-model.ts'
 import { BestKeeper, type BestPolicy, bestFile } from './best-policy.ts'
 import { runJob } from '../launch/run-job.ts'
 import type { RunEvent } from '../options/events.ts'
-import type { RunOptions } from '../options/spec.ts'
-import { type AgentSpec, planAgent } from './plan-agent.ts'
+import type { RunOptions, SpreadOptions } from '../options/spec.ts'
+import { type AgentPlan, type AgentSpec, planAgent } from './plan-agent.ts'
 
 export { type AgentSpec, planAgent }
 
@@ -38,19 +38,25 @@ export function isAgentSpec(spec: object): spec is AgentSpec {
 
 /** `train` with an environment. */
 export async function trainAgent(spec: AgentSpec, options: RunOptions = {}): Promise<AgentRun> {
-  const plan = await planAgent(spec, options)
-  const { described, environment, agent } = plan
-  const scaling = await scalingOf(plan, spec, options)
-  const { scales } = scaling
-  const { input, remembered } = plan.job
-  const job = scales ? { ...plan.job, input: { ...input, scales }, remembered: { ...remembered, scales } } : plan.job
-  const planned = scaledModel(plan.model, scales)
-  const keeper = new BestKeeper(planned, environment, spec)
-  const seen = (event: RunEvent): RunEvent => keeper.take(event)
+  let scaling: Scaling | undefined
+  let keeper: BestKeeper | undefined
+  const planJob = async (changes: SpreadOptions, first: AgentPlan | undefined): Promise<AgentPlan> => {
+    // The default system depends on the number of workers.
+    const plan = await planAgent({ ...spec, ...changes, ...(first && { system: first.system }) }, options)
+    scaling ??= await scalingOf(plan, spec, options)
+    const { scales } = scaling
+    const { input, remembered } = plan.job
+    const job = scales ? { ...plan.job, input: { ...input, scales }, remembered: { ...remembered, scales } } : plan.job
+    const model = scaledModel(plan.model, scales)
+    keeper ??= new BestKeeper(model, plan.environment, spec)
+    return { ...plan, job, model }
+  }
+  const seen = (event: RunEvent): RunEvent => keeper?.take(event) ?? event
   let learned: AgentRun['learned'] = {}
   let policy: Policy | undefined
-  const { record } = await runJob(job, described, spec, { ...options, seen }, ([first], hasFailed) => {
-    const best = { [bestFile]: keeper.best?.policy }
+  const { record, plan } = await runJob(spec, { ...options, seen }, planJob, ([first], hasFailed, last) => {
+    const { agent, environment, model: planned } = last
+    const best = { [bestFile]: keeper?.best?.policy }
     if (hasFailed) return best
     learned = first?.state ?? {}
     const model = agent.grownModel?.(environment, learned) ?? planned
@@ -58,10 +64,10 @@ export async function trainAgent(spec: AgentSpec, options: RunOptions = {}): Pro
     policy = new Policy(new TrainedModel(model, Object.fromEntries(values)), environment)
     return { 'model.onnx': policy, ...best }
   }).catch((error: unknown) => {
-    throw keeper.best && error instanceof Error ? Object.defineProperty(error, 'best', { value: keeper.best }) : error
+    throw keeper?.best && error instanceof Error ? Object.defineProperty(error, 'best', { value: keeper.best }) : error
   })
-  checkReturns(plan, scaling, record)
-  const run = { ...record, policy: policy as Policy, learned, ...(keeper.best && { best: keeper.best }) }
+  checkReturns(plan, scaling ?? {}, record)
+  const run = { ...record, policy: policy as Policy, learned, ...(keeper?.best && { best: keeper.best }) }
   return spec.out === undefined ? run : { ...run, ...(await writeAnimation(run.policy, spec.out)), dir: spec.out }
 }
 

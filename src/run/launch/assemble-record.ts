@@ -4,6 +4,7 @@ import type {
   MetricRow,
   RankRecord,
   Replacement,
+  Restart,
   RunConfig,
   RunRecord,
   RunSummary,
@@ -11,6 +12,9 @@ import type {
   TrafficRecord,
 } from '../../engine/records/record.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
+
+/** The outcome of one start of the workers. */
+export type Launched = LaunchResult<RankResult>
 
 /** The driver's own observations of a run. */
 export interface Observed {
@@ -20,6 +24,13 @@ export interface Observed {
   readonly before: { readonly step: number; readonly seconds: number; readonly totalSeconds: number; readonly cpuSeconds: number }
   readonly checkpoint: string | undefined
   readonly replaced: readonly Replacement[]
+  readonly restarts: readonly Restart[]
+  /** The reports of the workers before each restart. */
+  readonly earlier: readonly Pick<Launched, 'traffic' | 'usage'>[]
+  /** The training time at which the last workers began. */
+  readonly clockSeconds: number
+  /** The user stopped the run during a restart. */
+  readonly isInterrupted: boolean
   readonly totalSeconds: number
   /** Undefined if the steps differ in size. The metrics then give the samples. */
   readonly samplesPerStep: number | undefined
@@ -28,7 +39,7 @@ export interface Observed {
 }
 
 /** Combines the results of all workers into one record. */
-export function assembleRecord(observed: Observed, launched: LaunchResult<RankResult>): RunRecord {
+export function assembleRecord(observed: Observed, launched: Launched): RunRecord {
   const { config, metrics } = observed
   const split = splitExchange(launched.results)
   const ranks = launched.usage.map((usage, rank): RankRecord => {
@@ -54,7 +65,8 @@ export function assembleRecord(observed: Observed, launched: LaunchResult<RankRe
     }
   })
   const trace = splitTrace(launched.results.map((result) => result?.trace ?? []))
-  return { config, summary: summarise(observed, launched, ranks), metrics, ranks, traffic: sumTraffic(launched.traffic), trace }
+  const traffic = sumTraffic([...observed.earlier, launched].flatMap((each) => each.traffic))
+  return { config, summary: summarise(observed, launched), metrics, ranks, traffic, trace }
 }
 
 /**
@@ -146,23 +158,23 @@ function sumTraffic(traffic: LaunchResult<unknown>['traffic']): TrafficRecord {
   return { links: [...links.values()], phases }
 }
 
-function summarise(observed: Observed, launched: LaunchResult<RankResult>, ranks: readonly RankRecord[]): RunSummary {
+function summarise(observed: Observed, launched: Launched): RunSummary {
   const done = launched.results.filter((result): result is RankResult => result !== undefined)
-  const failed: ErrorJSON | undefined = launched.error
-  const interrupted = done.some((result) => result.interrupted)
+  const failed: ErrorJSON | undefined = observed.isInterrupted ? undefined : launched.error
+  const interrupted = observed.isInterrupted || done.some((result) => result.interrupted)
   const lastRow = observed.metrics.at(-1)
   const steps = Math.max(0, ...done.map((result) => result.steps), lastRow?.step ?? 0)
   const { before } = observed
-  const ownSeconds = Math.max(0, ...done.map((result) => result.trainSeconds), (lastRow?.time ?? 0) - before.seconds)
+  const usage = [...observed.earlier, launched].flatMap((each) => each.usage)
+  const earlierSeconds = observed.clockSeconds - before.seconds
+  const ownSeconds = Math.max(0, ...done.map((result) => earlierSeconds + result.trainSeconds), (lastRow?.time ?? 0) - before.seconds)
   const scores = observed.metrics.filter((row) => row.kind === 'evaluation')
   const score = scores.at(-1)
   const lastStep = observed.metrics.filter((row) => row.kind === 'step').at(-1)
   // A run without rows has no loss, because the steps of an agent report its return.
   const hasLoss = observed.config.rows > 0
   const finalLoss = score?.loss ?? (lastStep?.kind === 'step' && hasLoss ? lastStep.loss : undefined)
-  const privacy = launched.results[0]?.privacy
-  // Threads of one process report the same peak, so each process counts once.
-  const processes = new Map(ranks.map(({ pid, host, peakRssBytes }) => [`${host} ${pid}`, peakRssBytes]))
+  const { privacy, savingSeconds } = launched.results[0] ?? {}
   const samplesBefore = observed.metrics.filter(({ step }) => step <= before.step).at(-1)?.samples ?? 0
   const samples =
     observed.samplesPerStep === undefined ? (lastRow?.samples ?? 0) - samplesBefore : (steps - before.step) * observed.samplesPerStep
@@ -173,13 +185,15 @@ function summarise(observed: Observed, launched: LaunchResult<RankResult>, ranks
     epochs: lastRow?.epoch ?? 0,
     ...(before.step > 0 ? { resumedAt: before.step } : {}),
     ...(observed.replaced.length > 0 && { replaced: observed.replaced }),
+    ...(observed.restarts.length > 0 && { restarts: observed.restarts }),
     trainSeconds: before.seconds + ownSeconds,
-    totalSeconds: before.totalSeconds + observed.totalSeconds,
+    totalSeconds: observed.totalSeconds,
     samplesPerSecond: ownSeconds > 0 ? Math.max(0, samples) / ownSeconds : 0,
-    cpuSeconds: before.cpuSeconds + (observed.cpuSeconds ?? ranks.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)),
-    peakRssBytes: Math.max(0, ...processes.values()),
+    cpuSeconds: before.cpuSeconds + (observed.cpuSeconds ?? usage.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)),
+    peakRssBytes: usage.reduce((most, { peakRssBytes }) => Math.max(most, peakRssBytes), 0),
     ...(score ? { finalMetric: score.metric } : {}),
     ...(finalLoss === undefined || Number.isNaN(finalLoss) ? {} : { finalLoss }),
+    ...(savingSeconds && observed.checkpoint !== undefined ? { savingSeconds } : {}),
     ...(privacy && { privacy }),
     ...(observed.checkpoint === undefined ? {} : { checkpoint: observed.checkpoint }),
   }

@@ -1,79 +1,87 @@
-/**
- * MPI cannot continue without one of its processes. If such a process had only replaceable workers, all workers restart from the state
- * that rank 0 saved when it noticed the loss.
- */
-import { errorFromJSON, PeerLostError } from '../../base/errors.ts'
+/** Decides whether the workers start again after a failure. */
+import type { ErrorJSON } from '../../base/errors.ts'
+import { counted } from '../../base/text/format.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import type { FaultSpec } from '../../fabric/launch.ts'
 import { FailureLimit } from '../../fabric/launchers/failure-limit.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
-import type { Replacement, RunRecord } from '../../engine/records/record.ts'
-import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
-import type { Job } from '../../engine/job/job.ts'
-import type { RunEvent } from '../options/events.ts'
-import type { RunOptions, SpreadOptions } from '../options/spec.ts'
-import type { Spread } from './spread.ts'
+import type { SpreadOptions } from '../options/spec.ts'
+import type { Launched } from './assemble-record.ts'
+import type { JobPlan } from './job-planner.ts'
 
-/** The settings of the next start of a run. */
-export class Restarts<Spec extends SpreadOptions, Options extends RunOptions> {
-  job: Job
-  spec: Spec
-  readonly options: Options
-  /** All replacements so far; undefined before the first restart. */
-  replaced: readonly Replacement[] | undefined
-  /** The ranks whose loss leads to a restart. */
-  readonly #ranks: readonly number[]
-  readonly #listener: RunOptions['onEvent']
-  readonly #limit = new FailureLimit()
-  /** The event of a failed start. It is passed on only if the run ends. */
-  #lost: RunEvent | undefined
+/** Without the option `restarts`, a run ends after this many restarts in a row that reach no new step. */
+const mostFruitless = 3
+/** It also ends after this many restarts within `recentMinutes`. */
+const mostRecent = 10
+const recentMinutes = 5
 
-  constructor(job: Job, { fabric }: Spread, spec: Spec, options: Options) {
-    this.job = job
-    this.spec = spec
-    const canRestart = (fabric === 'mpi' || fabric === 'hybrid') && residentWorld() === undefined
-    this.#ranks = (canRestart && job.kind === 'roles' && job.replaces) || []
-    const { onEvent } = options
-    this.#listener = onEvent
-    const passOn = (event: RunEvent): void => {
-      if (event.type === 'lost') this.#lost = event
-      else if (event.type !== 'preflight' || this.replaced === undefined) onEvent?.(event)
+const residentText = 'a script that mpirun or srun has started cannot restart its workers'
+
+export class Restarts {
+  /** If restarts are off, only the lost process of an actor still leads to one. */
+  readonly areOn: boolean
+  /** The injected faults that have not happened yet. */
+  faults: readonly FaultSpec[]
+  readonly #limit: number | undefined
+  readonly #hasProcesses: boolean
+  readonly #isResident: boolean
+  readonly #actorLimit = new FailureLimit()
+  /** The times of all restarts after losses, in minutes. */
+  readonly #times: number[] = []
+  #furthestStep = 0
+  #fruitless = 0
+
+  constructor(spec: SpreadOptions) {
+    const { fabric, faults = [], restarts = faults.length > 0 || fabric === 'virtual' ? 0 : undefined } = spec
+    this.faults = faults
+    this.#limit = restarts
+    this.#hasProcesses = fabric === 'mpi' || fabric === 'hybrid'
+    this.#isResident = this.#hasProcesses && residentWorld() !== undefined
+    this.areOn = restarts !== 0 && !this.#isResident
+    const unused = (['restarts', 'minWorkers', 'hostsFrom'] as const).find((name) => spec[name])
+    if (unused && !this.areOn)
+      warn(`${unused} has no effect during the run, because ${this.#isResident ? residentText : 'restarts are off (set restarts above 0)'}`)
+  }
+
+  /** Uses up the earliest fault of workers that have failed together. */
+  spendFault(ranks: readonly number[]): void {
+    const own = this.faults.filter(({ rank, kind }) => kind !== 'slow' && ranks.includes(rank))
+    const earliest = Math.min(...own.map(({ afterOperations }) => afterOperations))
+    const spent = ranks.map((rank) => own.find((fault) => fault.rank === rank && fault.afterOperations === earliest))
+    this.faults = this.faults.filter((fault) => !(this.areOn ? spent : own).includes(fault))
+  }
+
+  /** The lost ranks, if their process had only workers that the system can replace. */
+  lostActors({ job }: JobPlan, { loss }: Launched): readonly number[] {
+    const actors = (this.#hasProcesses && !this.#isResident && job.kind === 'roles' && job.replaces) || []
+    return loss?.ranks.every((rank) => actors.includes(rank)) ? loss.ranks : []
+  }
+
+  /**
+   * Counts a failure.
+   * @param run - `mayIdle` is true for a stream, which takes no steps while its source is silent
+   * @returns The error that ends the run, or undefined if it restarts
+   */
+  count(plan: JobPlan, ended: Launched, run: { step: number; attempt: number; isSaved: boolean; mayIdle: boolean }): ErrorJSON | undefined {
+    const error = ended.error as ErrorJSON
+    const endWith = (text: string): ErrorJSON => ({ ...error, message: `${error.message}; ${text}` })
+    // At the first start, a host that cannot be reached is more likely a wrong name.
+    const isLoss = ended.loss !== undefined || (run.attempt > 0 && error.code === 'TRANSPORT')
+    if (!isLoss || error.details['failures'] !== undefined) return error
+    if (this.#isResident && this.#limit !== 0) return endWith(residentText)
+    const minutes = performance.now() / 60_000
+    if (!this.areOn) {
+      const [actor] = this.lostActors(plan, ended)
+      return actor === undefined || !run.isSaved ? error : this.#actorLimit.count(actor, error, 60 * minutes, true)
     }
-    this.options = this.#ranks.length === 0 || onEvent === undefined ? options : { ...options, onEvent: passOn }
-  }
-
-  /** Prepares the next start after `error` has ended one. @throws the error of the run if it does not restart */
-  prepareAfter(error: unknown): void {
-    const record = (error as { readonly record?: RunRecord } | undefined)?.record
-    const ranks = error instanceof PeerLostError ? this.#lostRanks(error) : []
-    const [{ checkpoint }, folder] = [this.job, this.spec.out ?? this.spec.resume]
-    const isSaved = record?.summary.checkpoint !== undefined || this.replaced !== undefined
-    if (ranks.length === 0 || !record || !checkpoint || !isSaved || this.options.signal?.aborted) throw this.#end(error)
-    const { steps: step, totalSeconds: seconds, replaced = this.replaced ?? [] } = record.summary
-    const cause = (error as PeerLostError).toJSON()
-    const last = this.#limit.count(ranks[0] as number, cause, performance.now() / 1000, true)
-    if (last !== undefined) throw this.#end(Object.defineProperty(errorFromJSON(last), 'record', { value: record }))
-    const restartedAt = readManifest(checkpoint.dir).step
-    const added = ranks.map((rank) => ({ rank, step, seconds, cause: 'its process ended', restartedAt }))
-    for (const each of added) this.#listener?.({ type: 'replaced', ...each })
-    this.replaced = [...replaced, ...added]
-    this.job = { ...this.job, checkpoint: { ...checkpoint, resume: checkpoint.dir } }
-    this.spec = {
-      ...this.spec,
-      resume: folder,
-      faults: this.spec.faults?.filter(({ rank, kind }) => kind === 'slow' || !ranks.includes(rank)),
-    }
-    this.#lost = undefined
-  }
-
-  /** The lost ranks if all of them are replaceable, and if they have not failed too often in their process. */
-  #lostRanks({ details }: PeerLostError): readonly number[] {
-    const ranks = (details['ranks'] ?? []) as readonly number[]
-    // If mpirun itself was ended, the user or a scheduler wanted the run to end.
-    const isFinal = details['failures'] !== undefined || details['mpirun'] !== undefined
-    return !isFinal && ranks.every((rank) => this.#ranks.includes(rank)) ? ranks : []
-  }
-
-  #end(error: unknown): unknown {
-    if (this.#lost !== undefined) this.#listener?.(this.#lost)
-    return error
+    const recent = this.#times.filter((time) => minutes - time < recentMinutes).length
+    if (run.step > this.#furthestStep || (run.mayIdle && recent === 0)) this.#fruitless = 0
+    this.#furthestStep = Math.max(this.#furthestStep, run.step)
+    if (this.#times.length === this.#limit) return endWith(`the run has reached its limit of ${counted(this.#limit, 'restart')}`)
+    if (this.#limit === undefined && this.#fruitless === mostFruitless) return endWith(`${mostFruitless} restarts reached no new step`)
+    if (this.#limit === undefined && recent === mostRecent) return endWith(`the run had ${recent} restarts within ${recentMinutes} minutes`)
+    this.#fruitless++
+    this.#times.push(minutes)
+    return undefined
   }
 }

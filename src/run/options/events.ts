@@ -1,5 +1,5 @@
 import type { ErrorJSON } from '../../base/errors.ts'
-import { formatBytes } from '../../base/text/format.ts'
+import { counted, formatBytes } from '../../base/text/format.ts'
 import type { MetricRow, Preflight, Replacement, Restart } from '../../engine/records/record.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 
@@ -26,10 +26,23 @@ export type RunEvent =
   /** A failure ends the run. */
   | { readonly type: 'lost'; readonly error: ErrorJSON }
 
+/** Passes an event to the listener. Without one, the events that the user must not miss become warnings. */
+export function tell(event: RunEvent, { onEvent }: { readonly onEvent?: (event: RunEvent) => void }): void {
+  if (onEvent) onEvent(event)
+  else for (const note of notesOf(event)) process.emitWarning(note, 'TuttiWarning')
+}
+
+/** The lines that the user must see about an event. */
+export function notesOf(event: RunEvent): string[] {
+  if (event.type === 'preflight') return memoryNotes(event.preflight)
+  if (event.type === 'unsaved') return [unsavedText(event)]
+  if (event.type === 'restarted') return [restartText(event)]
+  return event.type === 'waiting' ? [event.message] : []
+}
+
 /** Formats a restart as one line. */
 export function restartText({ cause, step, workers, repeatedSteps, delaySeconds }: Restart): string {
-  const cost = `${repeatedSteps} step${repeatedSteps === 1 ? '' : 's'} repeated, ${delaySeconds.toFixed(1)} s`
-  return `${cause} at step ${step}; continuing with ${workers} worker${workers === 1 ? '' : 's'} (${cost})`
+  return `${cause} at step ${step}; continuing with ${counted(workers, 'worker')} (${counted(repeatedSteps, 'step')} repeated, ${delaySeconds.toFixed(1)} s)`
 }
 
 /** Formats an {@link UnsavedEvent} as one line. */

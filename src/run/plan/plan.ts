@@ -122,7 +122,8 @@ export function trainsNetworks({ isSerial, kind, learns }: AnySystem): boolean {
 
 /** Plans the short job that is simulated for a system. @throws {ConfigError} if the system cannot train the model */
 export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, workers: number): TrainPlan {
-  const { fabric, hosts, threadsPerProcess, mpirunArgs, network, faults, out, overwrite, resume, systemOptions, ...learned } = spec
+  const { fabric, hosts, threadsPerProcess, mpirunArgs, network, faults, out, overwrite, resume, systemOptions, ...others } = spec
+  const { restarts, minWorkers, hostsFrom, ...learned } = others
   const until = { ...(spec.until?.metric === undefined ? {} : { metric: spec.until.metric }), steps: simulatedSteps }
   const own = {
     ...learned,

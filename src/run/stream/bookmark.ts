@@ -38,6 +38,7 @@ export function rememberedOf(spec: StreamSpec, systemId: string): StreamSpec {
   return {
     ...plain,
     system: systemId,
+    ...(spec.hostsFrom !== undefined && { hostsFrom: resolve(spec.hostsFrom) }),
     ...(spec.systemOptions && { systemOptions: withoutLogins(spec.systemOptions) }),
     ...(typeof source === 'string' && !isBrokerUrl(source) && { source: source === '-' ? source : resolve(source) }),
     ...(typeof output === 'string' && { output: resolve(output), ...(format && { format }) }),

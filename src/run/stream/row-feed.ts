@@ -48,6 +48,7 @@ export class RowFeed {
     this.#reader = reader
     this.hasNews = reader !== undefined && reader.batch.rows > 0
     this.opened = reader ? Promise.resolve(reader) : new Promise((resolve) => (this.#resolveOpened = resolve))
+    this.hasEnded = reader?.batch.isComplete === true
     this.#pumped = this.#pump().catch((error: unknown) => this.interrupt(error))
   }
 

@@ -13,6 +13,7 @@ import type { RowFeed } from './row-feed.ts'
 import type { PieceReader } from './rows/piece-reader.ts'
 import type { LabelledRows } from './rows/row-batch.ts'
 import type { Source } from './sources/source.ts'
+import { type LoggedStep, StepLog } from './step-log.ts'
 import { within } from '../../fabric/within.ts'
 import { extremeText } from '../../systems/streams/parts/extreme-values.ts'
 import { modelFile, StreamModel } from './stream-model.ts'
@@ -55,7 +56,8 @@ export class StreamDriver {
   readonly interruption = new AbortController()
   readonly outbox: Outbox
   readonly #parts: DriverParts
-  #asked: { readonly step: number; readonly delivery: Promise<StepRows> } | undefined
+  readonly #log = new StepLog()
+  #asked: LoggedStep | undefined
   #current: Step | undefined
   /** The last step whose predictions have arrived. */
   #finished: Step | undefined
@@ -82,14 +84,28 @@ export class StreamDriver {
   }
 
   answer = async (question: Question): Promise<unknown> => {
-    if (question.kind === 'results') return this.#finish(question)
-    if (this.#asked?.step !== question.step) this.#asked = { step: question.step, delivery: this.#deliver(question.step + 1) }
-    return await this.#asked.delivery
+    if (question.kind === 'rows') {
+      this.#asked = this.#log.at(question.step, () => this.#deliver(question.step + 1))
+      return await this.#asked.delivery
+    }
+    const step = this.#asked as LoggedStep
+    if (step.bookmark === undefined) {
+      step.bookmark = this.#finish(question)
+      this.#log.count(step, (await step.bookmark).length)
+    }
+    return await step.bookmark
+  }
+
+  /** Call it before workers that may be restarted begin with the checkpoint of `step`. */
+  start(step: number): void {
+    this.saved(step)
+    this.#log.rewind(step)
   }
 
   /** Call it when the workers have written a checkpoint. */
   saved(step: number): void {
-    if (this.#finished?.number !== step) return
+    this.#log.forget(step)
+    if (this.#finished?.number !== step || this.#parts.spec.out === undefined) return
     this.#savedRows = this.#finished.rows
     this.#confirm()
   }
@@ -142,7 +158,8 @@ export class StreamDriver {
     const batch = reader.batch.take()
     feed.taken()
     this.#current = { number, batch, place: { ...reader.place }, ...reader.batch.counts }
-    const saves = spec.out !== undefined && (isIdle || performance.now() >= this.#saveAtMs || source.queue?.needsAcknowledgement === true)
+    const isDue = isIdle || performance.now() >= this.#saveAtMs || source.queue?.needsAcknowledgement === true
+    const saves = (spec.out !== undefined && isDue) || this.#log.isFull
     const seconds = spec.checkpointEverySeconds ?? 10
     if (saves) this.#saveAtMs = performance.now() + 1000 * (source.queue ? Math.min(seconds, queueSaveSeconds) : seconds)
     this.#isUnsaved = spec.out !== undefined && !saves

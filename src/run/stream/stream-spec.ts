@@ -4,6 +4,7 @@ import type { StreamTask } from '../../systems/streams/parts/block.ts'
 import { mostCategories } from '../../systems/streams/parts/running-preparation.ts'
 import { type Kind, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
+import type { RunEvent } from '../options/events.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import type { StreamPrediction } from './predictions.ts'
@@ -107,6 +108,7 @@ export type StreamEvent =
   | { readonly type: 'note'; readonly message: string }
   | { readonly type: 'badRow'; readonly row: number; readonly line?: number; readonly message: string }
   | { readonly type: 'drift'; readonly row: number; readonly action: 'report' | 'reset' }
+  | Extract<RunEvent, { type: 'restarted' | 'waiting' }>
   /** At most one per second. */
   | ({ readonly type: 'progress'; readonly rowsPerSecond: number } & StreamProgress)
   /** The rows up to this number are saved, and their predictions are delivered. */

@@ -17,7 +17,10 @@ import { requireWritable } from '../../base/files/replace-file.ts'
 import { planRoles } from '../plan-roles.ts'
 import { runJob } from '../launch/run-job.ts'
 import { spreadOf } from '../launch/spread.ts'
-import { type RunEvent, unsavedText } from '../options/events.ts'
+import type { JobOptions } from '../launch/job-planner.ts'
+import { withAutoResume } from '../options/auto-resume.ts'
+import { notesOf } from '../options/events.ts'
+import type { SpreadOptions } from '../options/spec.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import { resolveOptions } from '../../systems/define.ts'
 import { isOwnSystem } from '../../systems/index.ts'
@@ -62,9 +65,12 @@ export async function stream(asked: StreamSpec, options: Stoppable = {}): Promis
   }
 }
 
-async function openAndLearn(given: StreamSpec): Promise<StreamRun> {
+async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
+  const given = await withAutoResume(asked)
   const saved = given.resume === undefined ? undefined : readBookmark(given.resume)
-  const spec = saved ? resumedSpec(given, saved) : given
+  // A supervisor repeats the same command, so its limit counts from the first start.
+  const left = saved && asked.resume !== given.resume && given.rows !== undefined && { rows: Math.max(0, given.rows - saved.rows) }
+  const spec = saved ? resumedSpec({ ...given, ...left }, saved) : given
   const { signal, onEvent, onDrift, window } = spec
   const { system, tasks } = chooseSystem(spec)
   const systemOptions = resolveOptions(system, { ...spec.systemOptions, ...(onDrift && { onDrift }), ...(window && { window }) })
@@ -121,8 +127,8 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   const live: RawShape = { task, categories: categoriesOf(table) }
   const how = Object.fromEntries(Object.entries(spec).filter(([option]) => option in spreadOptions))
   // The workers load no rows, because the driver sends them during the run.
-  const { job, described } = await planRoles(system, how, {
-    ...{ spread: spreadOf(spec, system), options: systemOptions, maxSteps: Number.MAX_SAFE_INTEGER },
+  const request = {
+    ...{ options: systemOptions, maxSteps: Number.MAX_SAFE_INTEGER },
     input: { live: { ...live, dates } },
     // The fingerprints of older checkpoints lack `dates`.
     matched: { live },
@@ -132,7 +138,9 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
       metric,
       options: { source: name, task: nameOfTask(task) },
     },
-  })
+  }
+  const planJob = (changes: SpreadOptions) =>
+    planRoles(system, { ...how, ...changes }, { ...request, spread: spreadOf({ ...spec, ...changes }, system) })
   const features = table.features.map((column) => column.name)
   spec.onEvent?.({
     type: 'start',
@@ -144,13 +152,22 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   })
 
   const driver = new StreamDriver(parts)
-  const onEvent = (event: RunEvent): void => {
-    if (event.type === 'checkpoint') driver.saved(event.step)
-    else if (event.type === 'unsaved') warn(spec, unsavedText(event))
+  const options: JobOptions = {
+    signal: driver.interruption.signal,
+    waitSignal: spec.signal,
+    answerRank: (question) => driver.answer(question as Question),
+    onStart: (step) => driver.start(step),
+    seen(event) {
+      if (event.type === 'checkpoint') driver.saved(event.step)
+      return event
+    },
+    onEvent(event) {
+      if (spec.onEvent && (event.type === 'restarted' || event.type === 'waiting')) spec.onEvent(event)
+      else if (event.type !== 'preflight') for (const note of notesOf(event)) warn(spec, note)
+    },
   }
-  const options = { onEvent, signal: driver.interruption.signal, answerRank: (question: unknown) => driver.answer(question as Question) }
   const modelsOf = ([first]: readonly (RankResult | undefined)[]) => ({ [modelFile]: first?.state && driver.modelOf(first.state) })
-  const { record, results } = await runJob(job, described, how, options, modelsOf).finally(() => {
+  const { record, results } = await runJob(how, options, planJob, modelsOf).finally(() => {
     feed.stop()
     return driver.settle()
   })

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { defaultRunFolder } from './run-job.ts'
+import { defaultRunFolder } from './run-config.ts'
 
 it('defaultRunFolder returns a new folder for a second run in the same second', () => {
   process.chdir(mkdtempSync(join(tmpdir(), 'tutti-folder-')))

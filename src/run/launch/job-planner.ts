@@ -1,0 +1,147 @@
+import { resolve } from 'node:path'
+import { MemoryError, TuttiError } from '../../base/errors.ts'
+import { requireOptions } from '../../base/option-checks.ts'
+import { present } from '../../base/present.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { settleCheckpoint } from '../../engine/checkpoint/rescue.ts'
+import type { Job } from '../../engine/job/job.ts'
+import type { Restart } from '../../engine/records/record.ts'
+import { closeCopies } from '../../engine/rows/data-reference.ts'
+import { residentWorld } from '../../fabric/mpi/resident.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import { recoveryOf } from '../../systems/recovery.ts'
+import { type RunEvent, tell } from '../options/events.ts'
+import { spreadOptions } from '../options/known-options.ts'
+import type { RunOptions, SpreadOptions } from '../options/spec.ts'
+import type { Launched } from './assemble-record.ts'
+import { HostPool, type Placement } from './host-pool.ts'
+import type { Described } from './run-config.ts'
+
+export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number }
+
+/** The options of `runJob`. */
+export interface JobOptions extends RunOptions {
+  /** Answers `site.askDriver`. Such a run may never end, so its history has a limited length. */
+  readonly answerRank?: (question: unknown) => Promise<unknown>
+  /** Sees each event of the workers first, and returns the event to record and pass on. */
+  readonly seen?: (event: RunEvent) => RunEvent
+  /** Called before each start of workers that may be restarted, with the step that they begin with. */
+  readonly onStart?: (step: number) => void
+  /** Ends a wait for hosts (default: `signal`). */
+  readonly waitSignal?: AbortSignal | undefined
+}
+
+/** Everything that is decided before the workers start. */
+export interface JobPlan {
+  readonly system: AnySystem
+  readonly job: Job
+  readonly described: Described
+}
+
+/** Plans the user's options with `changes`. For a restart, `first` is the plan of the first start. */
+export type PlanJob<Plan> = (changes: SpreadOptions, first: Plan | undefined) => Promise<Plan>
+
+/** The reason for a restart. */
+export type Change = Pick<Restart, 'kind' | 'cause'>
+
+/** Plans each start of a run for as many workers as the hosts and the system allow. */
+export class JobPlanner<Plan extends JobPlan> {
+  readonly pool: HostPool
+  readonly #spec: JobSpec
+  readonly #options: JobOptions
+  readonly #plan: PlanJob<Plan>
+  #first: Plan | undefined
+  #current: Plan | undefined
+  /** Undefined if the user's options are used as they are. */
+  placement: Placement | undefined
+
+  constructor(spec: JobSpec, options: JobOptions, plan: PlanJob<Plan>) {
+    const { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs } = spec
+    // The pool reads these options before planning checks them.
+    if (minWorkers !== undefined || hostsFrom !== undefined)
+      requireOptions('hosts', { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs }, spreadOptions)
+    this.pool = new HostPool(residentWorld() ? present({ workers }) : spec)
+    this.#spec = spec
+    this.#options = options
+    this.#plan = plan
+  }
+
+  /**
+   * @param resume - The run folder whose checkpoint the workers begin with
+   * @param savedIn - The run folder of the last workers
+   */
+  async next(resume: string | undefined, savedIn = resume, loss?: Launched['loss']): Promise<Plan> {
+    const { pool } = this
+    const current = this.#current
+    const isFixed = current && recoveryOf(current.system).fixedWorkers !== undefined
+    const request = {
+      signal: this.#options.waitSignal ?? this.#options.signal,
+      ...(isFixed && { fixedWorkers: current.described.spread.workers }),
+      onWaiting: (event: RunEvent) => tell(event, this.#options),
+    }
+    const lost = loss && { lostHosts: loss.hosts, silentHosts: loss.silentHosts }
+    let placements = current || pool.isElastic ? await pool.next({ ...request, ...lost }) : [undefined]
+    // Only a Program depends on its first step.
+    if (current?.job.kind === 'roles' && !pool.isElastic) return current
+    if (current) closeCopies(current.job)
+    for (;;) {
+      const refusals: TuttiError[] = []
+      for (const placement of placements) {
+        let plan = await this.#tryPlan(placement, resume)
+        // With another number of workers, the state of the survivors may replace the checkpoint.
+        if (
+          !(plan instanceof TuttiError) &&
+          savedIn !== undefined &&
+          settleCheckpoint(resolve(savedIn, 'checkpoint'), plan.described.spread.workers)
+        ) {
+          closeCopies(plan.job)
+          plan = await this.#tryPlan(placement, savedIn)
+        }
+        if (plan instanceof TuttiError) refusals.push(plan)
+        else return this.#use(plan, placement)
+      }
+      // More hosts cannot help if a number of workers is refused that has worked before.
+      if (!current || placements.some((each) => each?.workers === current.described.spread.workers)) throw refusals[0]
+      placements = await pool.next({ ...request, needsMore: true })
+    }
+  }
+
+  /** Reports when the run must leave a host, or can use more workers. */
+  watch(onChange: (change: Change) => void): Disposable | undefined {
+    const [{ placement }, current] = [this, this.#current]
+    if (!placement || !current || !this.pool.isElastic) return undefined
+    const { state, fixedWorkers } = recoveryOf(current.system)
+    return this.pool.watch(placement, async ({ kind, cause, placements }) => {
+      if (kind === 'shrunk') return onChange({ kind, cause })
+      if (state === 'none' || fixedWorkers !== undefined) return
+      for (const larger of placements.filter(({ workers }) => workers > placement.workers)) {
+        const plan = await this.#tryPlan(larger, undefined).catch((error: Error) => error)
+        if (!(plan instanceof Error)) closeCopies(plan.job)
+        // The current workers still hold their memory.
+        if (!(plan instanceof Error) || plan instanceof MemoryError) return onChange({ kind, cause })
+      }
+    })
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#current) closeCopies(this.#current.job)
+    this.pool.close()
+  }
+
+  #use(plan: Plan, placement: Placement | undefined): Plan {
+    this.#first ??= plan
+    this.#current = plan
+    this.placement = placement
+    return plan
+  }
+
+  async #tryPlan(placement: Placement | undefined, resume: string | undefined): Promise<Plan | TuttiError> {
+    const faults = placement && this.#first && this.#spec.faults?.filter(({ rank }) => rank < placement.workers)
+    try {
+      return await this.#plan({ ...placement, ...present({ resume, faults }) }, this.#first)
+    } catch (error) {
+      if (error instanceof TuttiError) return error
+      throw error
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/** Describes and names a run for its record. */
+import { join } from 'node:path'
+import { unusedPath } from '../../base/files/unused-path.ts'
+import { machineMemory } from '../../base/memory/machine.ts'
+import { present } from '../../base/present.ts'
+import type { Job } from '../../engine/job/job.ts'
+import { machineInfo } from '../../engine/records/machine-info.ts'
+import { recordVersion, type RunConfig } from '../../engine/records/record.ts'
+import { withoutLogins } from '../../fabric/broker/broker-url.ts'
+import { mpirunVersion } from '../../fabric/requirements.ts'
+import type { MemoryPlan } from './plan-memory.ts'
+import type { Spread } from './spread.ts'
+
+/** The names and settings of a run, for its record. */
+export interface Described
+  extends MemoryPlan,
+    Pick<RunConfig, 'system' | 'workload' | 'systemOptions' | 'rows' | 'globalBatchSize' | 'metric'> {
+  readonly spread: Spread
+  /** Undefined if the steps differ in size. */
+  readonly samplesPerStep: number | undefined
+  readonly steps: number
+  /** The bytes that one worker sends per step, as far as they are known before the start. */
+  readonly bytesPerStep: number
+  /** The estimated training time, in seconds. It is absent if the work of a step is unknown. */
+  readonly expectedSeconds?: number
+  readonly origin?: NonNullable<RunConfig['origin']>
+  /** Further settings for the record, under the names of the library's options. */
+  readonly options: Readonly<Record<string, unknown>>
+}
+
+let asked: Promise<Record<string, string>> | undefined
+/** The MPI version of this machine, if it has MPI. The result is cached for the process. */
+export function mpiVersion(): Promise<Record<string, string>> {
+  asked ??= mpirunVersion().then(
+    (version) => ({ mpi: version }),
+    () => ({}),
+  )
+  return asked
+}
+
+/** The configuration of a job, as its record stores it. */
+export function runConfig(job: Job, described: Described, startedAt: Date, versions: Readonly<Record<string, string>>): RunConfig {
+  const { spread, globalBatchSize } = described
+  const stamp = startedAt.toISOString().replace(/[:.]/g, '-').slice(0, 23)
+  const memory = machineMemory()
+  return {
+    recordVersion,
+    id: `${stamp}-${described.system}-${slugOf(described.workload)}-${spread.fabric}-${spread.workers}-s${job.seed}`,
+    system: described.system,
+    workload: described.workload,
+    ...(described.origin && { origin: described.origin }),
+    fabric: spread.fabric,
+    paradigm: spread.paradigm,
+    workers: spread.workers,
+    processes: spread.processes,
+    threadsPerProcess: spread.threadsPerProcess,
+    hosts: spread.hosts,
+    seed: job.seed,
+    rows: described.rows,
+    ...(globalBatchSize === undefined ? {} : { globalBatchSize }),
+    systemOptions: withoutLogins(described.systemOptions),
+    options: { ...described.options, ...(job.rows.windowRows !== undefined && { inPasses: true }) },
+    programHash: job.programHash,
+    dataHash: job.data.hash,
+    metric: described.metric,
+    preflight: {
+      ranks: spread.workers,
+      threads: spread.workers,
+      memoryBytes: described.memoryBytes,
+      ...present({ rowBytes: described.rowBytes, limitBytes: spread.memory, inMemoryBytes: described.inMemoryBytes }),
+      freeBytes: memory.freeBytes,
+      bytesPerStep: described.bytesPerStep,
+      steps: described.steps,
+      ...(described.expectedSeconds === undefined ? {} : { expectedSeconds: described.expectedSeconds }),
+    },
+    machine: machineInfo(versions, memory),
+    startedAt: startedAt.toISOString(),
+    version: job.version,
+  }
+}
+
+/** A name as part of a file name. The name of a workload may be the path or the id of an environment. */
+export function slugOf(name: string): string {
+  return name
+    .replaceAll(/\.*[/\\:]/g, '-')
+    .replaceAll(/-+/g, '-')
+    .replace(/^-/, '')
+}
+
+/**
+ * The default run folder, `runs/<stamp>-<name>` in the working directory. A number is appended if another run started in the same second.
+ */
+export function defaultRunFolder(name: string, now: Date): string {
+  const stamp = now.toISOString().replace(/[:.]/g, '-').slice(0, 19)
+  return unusedPath(join('runs', `${stamp}-${slugOf(name)}`))
+}

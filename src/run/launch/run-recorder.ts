@@ -1,0 +1,198 @@
+import { join, resolve } from 'node:path'
+import { asMidRun, ConfigError, errorFromJSON } from '../../base/errors.ts'
+import { writeFailure } from '../../base/files/replace-file.ts'
+import { installedVersions } from '../../base/files/versions.ts'
+import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import type { Job } from '../../engine/job/job.ts'
+import { lockFolder } from '../../engine/records/folder-lock.ts'
+import type { MetricRow, Replacement, Restart, RunConfig, RunRecord } from '../../engine/records/record.ts'
+import { readMetrics, readRun, readSummary, removeIncomplete, RunFolder } from '../../engine/records/run-folder.ts'
+import { saveSomewhere } from '../../engine/records/save-somewhere.ts'
+import { type RunEvent, tell } from '../options/events.ts'
+import { assembleRecord, inOrder, type Launched, type Observed, thinHistory } from './assemble-record.ts'
+import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
+import { runConfig } from './run-config.ts'
+import { givenHashOf, requireSameRows, resumesLegacyPreparation } from './same-rows.ts'
+
+/** The models that are saved in the run folder, by their file names. */
+export type KeptModels = Readonly<Record<string, { save(path: string): void } | undefined>>
+
+/** Keeps one record over all starts of the workers, and holds the lock of the run folder. */
+export class RunRecorder {
+  readonly config: RunConfig
+  readonly lock: ReturnType<typeof lockFolder> | undefined
+  /** The folder of the last checkpoint that the user can resume from. */
+  checkpoint: string | undefined
+  /** The last step that the current workers have reported, or else the one that they began with. */
+  step: number
+  readonly #started = performance.now()
+  readonly #cpuAtStart = process.cpuUsage()
+  readonly #options: JobOptions
+  readonly #samplesPerStep: number | undefined
+  readonly #folder: RunFolder | undefined
+  #before: Observed['before']
+  readonly #replaced: Replacement[]
+  readonly #restarts: Restart[]
+  readonly #earlier: Observed['earlier'][number][] = []
+  #metrics: MetricRow[]
+  #clockSeconds: number
+  /** Workers may reject a checkpoint or have nothing left to do. So the old record stays unchanged until a worker reports a new step. */
+  #hasBegun = false
+
+  constructor({ job, described }: JobPlan, spec: JobSpec, options: JobOptions, mpiVersion: Readonly<Record<string, string>>) {
+    const savesTo = spec.out ?? spec.resume
+    const forResume = savesTo !== undefined && {
+      ...givenHashOf(spec.data),
+      preparationVersion: resumesLegacyPreparation(spec.resume) ? 1 : 2,
+    }
+    this.config = { ...runConfig(job, described, new Date(), { ...installedVersions(), ...mpiVersion }), ...forResume }
+    const { metrics, replaced, restarts, ...before } = beforeResume(job, spec)
+    this.#options = options
+    this.#samplesPerStep = described.samplesPerStep
+    this.#before = before
+    this.#metrics = [...metrics]
+    this.#replaced = [...replaced]
+    this.#restarts = [...restarts]
+    this.#clockSeconds = before.seconds
+    this.step = before.step
+    if (spec.resume !== undefined) requireSameRows(spec.resume, this.config, spec.data)
+    this.#folder = spec.out === undefined ? undefined : new RunFolder(spec.out)
+    this.lock = savesTo === undefined ? undefined : lockFolder(savesTo)
+  }
+
+  /** Prepares the run folder. No worker has started yet, so an error loses nothing. */
+  open({ out, resume, overwrite }: JobSpec): void {
+    const savesTo = out ?? resume
+    if (savesTo !== undefined) removeIncomplete(savesTo)
+    if (out === undefined || (resume !== undefined && resolve(resume) === resolve(out))) return
+    this.#folder?.clear(overwrite === true ? 'remove' : 'keep')
+    const full = this.#rewrite()
+    if (full) throw new ConfigError(full.message, { ...full.details })
+  }
+
+  /** The time since the run started. */
+  get seconds(): number {
+    return this.#before.totalSeconds + (performance.now() - this.#started) / 1000
+  }
+
+  /** Records an event, and passes it on unless the listener `hasSeen` it before a restart. */
+  add(event: RunEvent, hasSeen = false): void {
+    if (event.type === 'step' || event.type === 'evaluation') {
+      this.#addRow({ ...metricRow(event), time: event.time + this.#clockSeconds })
+      if (!hasSeen) tell({ ...event, time: event.time + (this.#clockSeconds - this.#before.seconds) }, this.#options)
+      return
+    }
+    if (event.type === 'checkpoint') this.checkpoint = event.dir
+    else if (event.type === 'replaced') this.#replaced.push(withoutType(event))
+    else if (event.type === 'restarted') this.#restarts.push(withoutType(event))
+    tell(event, this.#options)
+  }
+
+  /**
+   * Keeps what the old workers have used, and removes the metrics that the new ones will report again.
+   * @param isResume - The record shows a resume instead of a restart
+   */
+  rewind(step: number, { traffic, usage }: Launched, isResume: boolean): void {
+    this.#earlier.push({ traffic: isResume ? [] : traffic, usage })
+    this.#metrics = this.#metrics.filter((row) => step > 0 && row.step <= step)
+    this.#clockSeconds = lastTime(this.#metrics)
+    this.step = step
+    if (isResume) this.#before = { ...this.#before, step, seconds: this.#clockSeconds }
+    if (this.#hasBegun) this.#rewrite()
+  }
+
+  /** Writes the configuration and the metrics so far beside a temporary checkpoint, so that its folder can be resumed like any other. */
+  copyTo(dir: string): void {
+    writeFailure(() => new RunFolder(dir).begin({ ...this.config, preparationVersion: 2 }, this.#metrics))
+  }
+
+  /** Writes the models and the record. @throws the error of the run, with its `record` */
+  finish(ended: Launched, models: KeptModels, known: Pick<Observed, 'isInterrupted'>): RunRecord {
+    const [folder, before, { config, checkpoint }] = [this.#folder, this.#before, this]
+    const written: string[] = []
+    const launched = withModels(ended, folder?.dir, models, written)
+    const { user, system } = process.cpuUsage(this.#cpuAtStart)
+    const observed: Observed = {
+      ...{ config, before, checkpoint, metrics: inOrder(this.#metrics), samplesPerStep: this.#samplesPerStep, ...known },
+      ...{ replaced: this.#replaced, restarts: this.#restarts, earlier: this.#earlier, clockSeconds: this.#clockSeconds },
+      totalSeconds: this.seconds,
+      cpuSeconds: config.fabric === 'threads' || config.fabric === 'virtual' ? (user + system) / 1e6 : undefined,
+    }
+    const record = assembleRecord(observed, launched)
+    if (written.length > 0 || record.summary.status === 'done') folder?.removeReplaced(written)
+    if (folder && !this.#hasBegun && !launched.error && readSummary(folder.dir)?.status === 'done') return readRun(folder.dir)
+    const unwritten = this.#hasBegun || !launched.error ? writeFailure(() => folder?.finish(record)) : undefined
+    if (launched.error) {
+      const error = Object.defineProperty(errorFromJSON(launched.error), 'record', { value: record })
+      throw this.step > before.step || this.#earlier.length > 0 ? asMidRun(error) : error
+    }
+    // Throwing here would make the caller lose the trained model, too.
+    if (unwritten) this.add({ type: 'unsaved', what: 'record', step: record.summary.steps, error: unwritten.toJSON() })
+    return record
+  }
+
+  [Symbol.dispose](): void {
+    this.lock?.[Symbol.dispose]()
+  }
+
+  #addRow(row: MetricRow): void {
+    this.#metrics.push(row)
+    this.step = Math.max(this.step, row.step)
+    if (this.lock?.lost.aborted) return
+    const isThinned = this.#options.answerRank !== undefined && thinHistory(this.#metrics)
+    // If the disk is full now, the record is written at the end of the run.
+    if (this.#hasBegun ? isThinned : row.step > this.#before.step) this.#rewrite()
+    else if (this.#hasBegun) this.#folder?.append(row)
+  }
+
+  #rewrite(): ReturnType<typeof writeFailure> {
+    this.#hasBegun = true
+    return writeFailure(() => this.#folder?.begin(this.config, this.#metrics))
+  }
+}
+
+const withoutType = <Event extends RunEvent>({ type: _, ...fields }: Event): Omit<Event, 'type'> => fields
+const lastTime = (metrics: readonly MetricRow[]): number => metrics.reduce((most, { time }) => Math.max(most, time), 0)
+
+/**
+ * Writes the models of a run. If the run or a write failed, the error of the result gives their paths.
+ * @param written - Receives the names of the files that were written to the run folder
+ */
+function withModels(launched: Launched, out: string | undefined, models: KeptModels, written: string[]): Launched {
+  let { error } = launched
+  for (const [name, model] of Object.entries(models)) {
+    if (model === undefined || out === undefined) continue
+    const path = join(out, name)
+    const rescued = saveSomewhere(path, (to) => model.save(to))
+    if (!rescued) written.push(name)
+    if (error === undefined) error = rescued?.error.toJSON()
+    else {
+      const message = `${error.message}; ${rescued?.error.message ?? `the best model until then is ${path}`}`
+      error = { ...error, message, details: { ...error.details, [name]: rescued ? rescued.path : path } }
+    }
+  }
+  return error === undefined ? launched : { ...launched, error }
+}
+
+/** The measurements of a resumed run up to its checkpoint. The new record continues them. */
+function beforeResume(job: Job, { resume }: JobSpec): Observed['before'] & Pick<Observed, 'metrics' | 'replaced' | 'restarts'> {
+  if (resume === undefined || job.checkpoint?.resume === undefined)
+    return { step: 0, seconds: 0, totalSeconds: 0, cpuSeconds: 0, metrics: [], replaced: [], restarts: [] }
+  const { step } = readManifest(job.checkpoint.resume)
+  const metrics = readMetrics(resume).filter((row) => row.step <= step)
+  const seconds = lastTime(metrics)
+  // A killed driver leaves no summary, so only its training time is known.
+  const { totalSeconds = seconds, cpuSeconds = 0, replaced = [], restarts = [] } = readSummary(resume) ?? {}
+  return { step, seconds, totalSeconds, cpuSeconds, metrics, replaced, restarts }
+}
+
+function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): MetricRow {
+  const { step, epoch, samples, time, loss } = event
+  const moment = { step, epoch, samples, time }
+  if (event.type === 'step') {
+    const { learningRate, acting } = event
+    return { kind: 'step', ...moment, loss: event.loss, ...(learningRate !== undefined && { learningRate }), ...(acting && { acting }) }
+  }
+  const played = event.episodes !== undefined && { episodes: event.episodes, seconds: event.seconds ?? 0 }
+  return { kind: 'evaluation', split: event.split, ...moment, ...(loss !== undefined && { loss }), metric: event.metric, ...played }
+}

@@ -1,0 +1,109 @@
+/** A run that loses a worker starts all workers again, and ends like an unbroken one. */
+import { existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { fit, optim, readRun, type RunEvent, type RunRecord, stream, train, type TrainSpec, type TuttiError } from '../../dist/index.js'
+import { hasMpi } from '../contracts/built.ts'
+import { slow, slowExcept } from '../slow.ts'
+import { header, linesOf, rowsOf } from '../stream/rows.ts'
+import { perceptron, waveform } from '../systems/small-run.ts'
+
+const folder = () => mkdtempSync(join(tmpdir(), 'tutti-restarts-'))
+const crash = (rank: number, afterOperations: number) => ({ rank, kind: 'crash', afterOperations }) as const
+const quiet = { onEvent() {} }
+const base: TrainSpec = {
+  model: perceptron,
+  data: waveform,
+  optimizer: optim.adam(),
+  globalBatchSize: 48,
+  evaluateEvery: 20,
+  until: { steps: 60 },
+  workers: 2,
+  reproducible: true,
+}
+const scoresOf = ({ metrics }: RunRecord) => metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, row.metric]] : []))
+const failureOf = (run: Promise<unknown>) =>
+  run.then(
+    () => expect.unreachable('the run should have failed'),
+    (error: TuttiError & { readonly record: RunRecord }) => error,
+  )
+
+let scratch: string
+beforeEach(() => {
+  scratch = folder()
+  vi.stubEnv('TUTTI_SCRATCH', scratch)
+})
+afterEach(() => vi.unstubAllEnvs())
+
+const fabrics = hasMpi ? (['threads', 'hybrid'] as const) : (['threads'] as const)
+
+it.each(fabrics)('continues without a run folder on %s, and leaves no trace of its checkpoints', slowExcept(0), async (fabric) => {
+  const types: string[] = []
+  const whole = await train(base)
+  const run = await train({ ...base, fabric, faults: [crash(0, 30)], restarts: 1 }, { onEvent: ({ type }) => types.push(type) })
+  expect(run.model.values).toEqual(whole.model.values)
+  expect(scoresOf(run)).toEqual(scoresOf(whole))
+  expect(run.summary.restarts).toMatchObject([{ kind: 'lost', cause: 'rank 0 lost', workersBefore: 2, workers: 2 }])
+  expect(types.filter((type) => type !== 'step' && type !== 'evaluation')).toEqual(['preflight', 'restarted'])
+  expect([whole.summary.checkpoint, whole.summary.restarts, run.summary.checkpoint]).toEqual([undefined, undefined, undefined])
+  expect(readdirSync(scratch)).toEqual([])
+})
+
+it('keeps one record and the lock over losses before and after the first step', slow, async () => {
+  const out = folder()
+  const onEvent = () => expect(existsSync(join(out, 'running.json'))).toBe(true)
+  const run = await train({ ...base, out, faults: [crash(1, 0), crash(1, 0), crash(0, 30)], restarts: 9 }, { onEvent })
+  expect(run.summary.restarts?.map(({ step }) => step > 0)).toEqual([false, false, true])
+  expect(readRun(out).summary).toEqual(run.summary)
+  expect(scoresOf(run)).toEqual(scoresOf(await train(base)))
+})
+
+it('keeps and names its temporary checkpoint when it reaches its limit', slow, async () => {
+  const { message, details } = await failureOf(train({ ...base, faults: [crash(1, 20), crash(1, 20)], restarts: 1 }, quiet))
+  expect(message).toContain(`limit of 1 restart (to continue, set resume to ${details['dir']})`)
+  const resumed = await train({ ...base, resume: details['dir'] as string })
+  expect(resumed.model.values).toEqual((await train(base)).model.values)
+})
+
+it('does not restart after an error, or after a fault without the option restarts', slow, async () => {
+  for (const options of [{ faults: [crash(1, 20)] }, { faults: [{ ...crash(1, 20), kind: 'throw' as const }], restarts: 3 }])
+    expect((await failureOf(train({ ...base, ...options }))).record.summary.restarts).toBeUndefined()
+  expect(readdirSync(scratch)).toEqual([])
+})
+
+it('gives up by default if restarts reach no new step', slow, async () => {
+  const environment = join(folder(), 'exits.mjs')
+  const create = '() => ({ reset: () => [0], step: () => process.exit(1) })'
+  writeFileSync(environment, `export default { id: 'exits', observations: 1, actions: 2, rescale: false, create: ${create} }`)
+  const { message } = await failureOf(train({ environment, system: 'rl-ppo', workers: 1 }, quiet))
+  expect(message).toMatch(/rank 0 lost.*3 restarts reached no new step/)
+})
+
+it('leaves a record and a checkpoint if it is interrupted during a restart', slow, async () => {
+  const [out, stop] = [folder(), new AbortController()]
+  const onEvent = ({ type }: RunEvent) => type === 'checkpoint' && stop.abort()
+  const { code } = await failureOf(train({ ...base, out, faults: [crash(1, 30)], restarts: 1 }, { onEvent, signal: stop.signal }))
+  expect(code).toBe('ABORT')
+  expect(readRun(out).summary).toMatchObject({ status: 'interrupted', checkpoint: join(out, 'checkpoint') })
+})
+
+it('restarts a classical system', slow, async () => {
+  const spec = { system: 'km-lloyd', data: waveform, workers: 2, maxSteps: 20 }
+  const [whole, run] = [await fit(spec), await fit({ ...spec, faults: [crash(0, 12)], restarts: 1 }, quiet)]
+  expect(run.summary.restarts).toHaveLength(1)
+  expect([run.state, run.ofRows, scoresOf(run)]).toEqual([whole.state, whole.ofRows, scoresOf(whole)])
+})
+
+it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', slow, async (kind) => {
+  const rows = rowsOf(13_000)
+  const file = join(folder(), 'rows.csv')
+  writeFileSync(file, header + linesOf(rows).trimEnd())
+  const learn = async (options: object) => {
+    const predictions: unknown[] = []
+    const from = kind === 'a file' ? { source: file, out: folder() } : { source: rows.values() }
+    const run = await stream({ ...from, ...quiet, target: 'y', workers: 2, onPrediction: (each) => predictions.push(each), ...options })
+    return { predictions, rows: run.rows, score: run.score, restarts: run.summary.restarts?.length }
+  }
+  expect(await learn({ faults: [crash(0, 40), crash(1, 45)], restarts: 2 })).toEqual({ ...(await learn({})), restarts: 2 })
+})
