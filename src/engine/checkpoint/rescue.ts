@@ -104,9 +104,9 @@ export function cleanHost({ dir, isRemote, ownsFolder }: Attempt): void {
 const undecided = '0'.repeat(16)
 
 /**
- * Makes the survivors' highest step the checkpoint, if it is newer. State per rank is inexact if ranks are missing. So it is used only if
+ * Makes the survivors' highest step the checkpoint, if it is newer. State per rank is from the middle of a step. So it is used only if
  * the number of workers changes anyway, and `state.ranks` then says whose the files are.
- * @param workers - The workers of the next attempt. Without it, inexact state is kept for a later call.
+ * @param workers - The workers of the next attempt. Without it, state per rank is kept for a later call.
  * @returns the step of the new checkpoint
  */
 export function settleCheckpoint(dir: string, workers?: number): number | undefined {
@@ -120,8 +120,7 @@ export function settleCheckpoint(dir: string, workers?: number): number | undefi
   }
   if (chosen[0] === undefined) return undefined
   const { step, manifest } = chosen[0]
-  const isInexact = manifest.perRank && chosen.length < manifest.worldSize
-  const isUsed = !isInexact || (workers ?? manifest.worldSize) !== manifest.worldSize
+  const isUsed = !manifest.perRank || (workers ?? manifest.worldSize) !== manifest.worldSize
   try {
     for (const { path, rank } of chosen) renameSync(path, join(dir, isUsed ? fileName(step, rank) : rescueName(undecided, step, rank)))
   } catch (cause) {
@@ -129,7 +128,7 @@ export function settleCheckpoint(dir: string, workers?: number): number | undefi
   }
   if (!isUsed) return undefined
   disk.remove(join(dir, notesName(step)))
-  publishCheckpoint(dir, { ...manifest, state: { ...manifest.state, ...(isInexact && { ranks: chosen.map(({ rank }) => rank) }) } })
+  publishCheckpoint(dir, { ...manifest, state: { ...manifest.state, ...(manifest.perRank && { ranks: chosen.map(({ rank }) => rank) }) } })
   return step
 }
 
