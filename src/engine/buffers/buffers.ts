@@ -42,7 +42,8 @@ export interface TrainBuffers extends Replica {
   readonly sums: F64
   /** The {@link ScoreState}, for a checkpoint that is saved from memory after a worker was lost. */
   readonly score: F64
-
+  /** The words of the rank's `StateMark`. */
+  readonly mark: I32
   /** The flags to stop and to save, for a small all-reduce. */
   readonly wishes: I32
 }
@@ -75,7 +76,7 @@ export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: nu
     blocks: Object.fromEntries(blocks),
     arrays: Object.fromEntries(
       Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
-        inFrames ? [] : [[name, allocate('float32', layout.wholeLength, name)]],
+        inFrames ? [] : [[name, allocate('float32', layout.wholeLength, `array ${name}`)]],
       ),
     ),
     scored: allocate('float32', scoredLength, 'scored parameters'),
@@ -84,6 +85,7 @@ export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: nu
     tally: allocate('float32', tallies, 'tally'),
     sums: allocate('float64', 2 + tallies, 'sums'),
     score: allocate('float64', 4, 'score'),
+    mark: allocate('int32', 4, 'state mark'),
     wishes: allocate('int32', 16, 'wishes'),
   }
 }

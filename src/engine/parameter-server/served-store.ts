@@ -137,7 +137,7 @@ export class ServedStore implements StoreClient {
     const received = answers.map(({ values }, from) => receive(values, from, tags.snapshot))
     // All servers have the same clocks, so only server 0 sends them.
     received.push(receive(into.clocks, 0, tags.clocks))
-    yield* this.#say(kinds.snapshot, 0, 'store')
+    yield* this.#say(kinds.snapshot, 0, 'checkpoint')
     for (const request of received) yield request
     for (const { start, length, values } of answers) {
       for (const [index, flat] of [into.parameters, ...into.slots].entries())

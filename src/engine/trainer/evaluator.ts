@@ -8,6 +8,7 @@ import { wait } from '../program/executor.ts'
 import { exchangedPart } from '../parameters/layout.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { placeOf, visibleRows } from '../rows/row-window.ts'
+import type { StateMark } from './state-mark.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
 /** The point in a run that a score belongs to. */
@@ -38,12 +39,14 @@ export function readScoreState(score: Float64Array): ScoreState {
 export class Evaluator {
   readonly #parts: TrainerParts
   readonly #kernels: Kernels
+  readonly #mark: StateMark
   readonly #snapshots: { readonly moment: Moment; readonly parameters: Float32Array }[] = []
   #lastStep = -1
   /** The step of the checkpoint that the run resumed from. Scoring that step again does not count against `patience`. */
   resumedAt = -1
 
-  constructor(parts: TrainerParts, kernels: Kernels) {
+  constructor(parts: TrainerParts, kernels: Kernels, mark: StateMark) {
+    this.#mark = mark
     this.#parts = parts
     this.#kernels = kernels
   }
@@ -136,11 +139,14 @@ export class Evaluator {
     if (scored === undefined) return
     const metric = (yield* this.#measure(parameters, scored, job.validation ? 'validation' : 'test', moment)) as number
     const { best, sinceBest, ...state } = this.state
+    this.#mark.begin()
     // A model that has diverged is not the best one, even if it is the first to be scored.
     if (best === undefined ? !Number.isNaN(metric) : isBetter(job.metric, metric, best)) {
       this.state = { best: metric, bestStep: moment.step, sinceBest: 0 }
       if (buffers.best) this.#parts.shard.copy(parameters, buffers.best, buffers.scored)
     } else if (moment.step !== this.resumedAt) this.state = { ...state, best, sinceBest: sinceBest + 1 }
+    this.#mark.set('scoredStep', moment.step)
+    this.#mark.end()
   }
 
   /** Computes the loss and the metric over `rows`. Each rank evaluates its block. */

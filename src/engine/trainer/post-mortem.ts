@@ -1,47 +1,69 @@
-import type { ErrorJSON } from '../../base/errors.ts'
+import { sliceOf } from '../../fabric/collectives/blocks.ts'
 import type { LostProcess } from '../../fabric/launch.ts'
-import type { F32 } from '../../base/memory/dtype.ts'
+import { kernelsFor } from '../../base/kernels/load.ts'
+import type { ArrayOf, DType, F32 } from '../../base/memory/dtype.ts'
+import type { Handle } from '../../base/memory/handle.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
-import { publishCheckpoint, writeTensors } from '../checkpoint/checkpoint.ts'
-import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
+import { learningRateAt } from '../../nn/schedule.ts'
+import { writeRescue } from '../checkpoint/rescue.ts'
 import type { TrainJob } from '../job/job.ts'
+import { applyRule } from '../parameters/update-rule.ts'
 import { readScoreState } from './evaluator.ts'
-import { isSavedFromMemory, manifest, namedTensors } from './saver.ts'
+import { manifest, namedTensors } from './saver.ts'
+import { StateMark } from './state-mark.ts'
+import { rescuedState } from './surviving-state.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /**
- * Saves a checkpoint after a worker was lost and the rank threads can no longer run. The control thread of the lowest surviving rank writes
- * the last committed step from memory, if {@link isSavedFromMemory} allows it.
+ * Saves the newest whole state of a process after a worker or the driver was lost. It runs in the control thread, because the rank threads
+ * may be stuck. Every process saves, because none knows which others are still alive.
  */
-export function saveFromMemory(job: TrainJob, process: LostProcess, error: ErrorJSON): void {
+export async function saveFromMemory(job: TrainJob, process: LostProcess): Promise<void> {
   const { checkpoint } = job
-  if (
-    checkpoint === undefined ||
-    !isSavedFromMemory(job, process.worldSize) ||
-    // A rank that was lost during an update may have left the shared replica half written.
-    (job.sharesReplica && process.ranks.length < process.worldSize)
-  )
-    return
-  const lost = new Set((error.details.ranks ?? []) as readonly number[])
-  const saver = upTo(process.worldSize).find((rank) => !lost.has(rank))
-  const step = saver === undefined ? 0 : (process.steps[saver] ?? 0)
-  if (saver === undefined || !process.ranks.includes(saver) || step === 0) return
-  const segment = process.segments.model as Segment
-  const flat = (label: string): F32 | undefined => {
-    const handle = process.handles[`${saver}/${label}`] ?? process.handles[`shared/${label}`]
-    return handle && segment.view({ ...handle, dtype: 'float32' })
+  const { worldSize } = process
+  const kind = rescuedState(job, worldSize)
+  if (checkpoint === undefined || kind === 'checkpoint') return
+  const ranks = upTo(worldSize).flatMap((rank) => freezeRank(job, process, rank) ?? [])
+  const step = Math.max(0, ...ranks.map((each) => each.step))
+  const newest = ranks.filter((each) => each.step === step)
+  // A thread that was lost during its update has left the shared replica half written.
+  if (step === 0 || (job.sharesReplica && ranks.length < worldSize)) return
+  if (job.sharesReplica) for (const late of ranks) if (late.step < step) updateSlice(job, process, late.rank, newest[0] as FrozenRank)
+
+    for (const { rank, parameters, slots, best, declared, score, scoredStep } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
+      const described = manifest(job, step, worldSize, score, step % job.evaluateEvery === 0 && scoredStep !== step)
+      const tensors = namedTensors(job.layout, parameters, slots, best, declared)
+      await writeRescue(checkpoint.dir, described.perRank ? rank : undefined, described, tensors)
+    }
+}
+
+type FrozenRank = NonNullable<ReturnType<typeof freezeRank>>
+
+/** The arrays of a rank; undefined if it is in another process, or was stopped while it wrote them. */
+function freezeRank(job: TrainJob, { segments, handles }: LostProcess, rank: number) {
+  const segment = segments.model as Segment
+  const view = <D extends DType>(dtype: D, label: string): ArrayOf[D] =>
+    segment.view({ ...((handles[`${rank}/${label}`] ?? handles[`shared/${label}`]) as Handle), dtype })
+  const flat = (label: string): F32 => view('float32', label)
+  const marked = handles[`${rank}/state mark`] && new StateMark(segment, view('int32', 'state mark')).freeze()
+  if (marked === undefined) return undefined
+  return {
+    ...marked,
+    rank,
+    parameters: flat(marked.isCopied ? 'scored parameters' : 'parameters'),
+    gradients: flat('gradients'),
+    slots: slotNames(job.optimizer).map(flat),
+    best: job.keepBest ? flat('best parameters') : undefined,
+    declared: Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) => (inFrames ? [] : [[name, flat(`array ${name}`)] as const])),
+    score: readScoreState(view('float64', 'score')),
   }
-  const parameters = flat('parameters')
-  const best = flat('best parameters')
-  const scores = process.handles[`${saver}/score`]
-  const slots = slotNames(job.optimizer).map(flat)
-  if (parameters === undefined || scores === undefined || slots.includes(undefined)) return
-  const tensors = namedTensors(job.layout, parameters, slots as F32[], best)
-  const score = readScoreState(segment.view({ ...scores, dtype: 'float64' }))
-  const isSaved = new CheckpointWrites((event) => process.emit(event)).attempt(step, () => {
-    writeTensors(checkpoint.dir, step, undefined, tensors)
-    publishCheckpoint(checkpoint.dir, manifest(job, step, process.worldSize, score))
-  })
-  if (isSaved) process.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
+}
+
+/** Updates the slice of the shared replica that `rank` did not reach. A rank that is `ahead` still has the whole summed gradient. */
+function updateSlice({ optimizer, layout, schedule, steps }: TrainJob, process: LostProcess, rank: number, ahead: FrozenRank): void {
+  const { parameters, gradients, slots, step } = ahead
+  const { start, end } = sliceOf(layout.length, process.worldSize, rank)
+  const rate = learningRateAt(schedule, optimizer.learningRate, step - 1, steps)
+  applyRule(kernelsFor(process.segments.model as Segment), optimizer, layout, parameters, gradients, slots, rate, step, start, end)
 }

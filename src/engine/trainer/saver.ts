@@ -18,8 +18,9 @@ import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import type { Evaluator, ScoreState } from './evaluator.ts'
 import { wait } from '../program/executor.ts'
-import { isSpread } from '../sharding/parameter-shard.ts'
-import type { TrainJob } from '../job/job.ts'
+import { neighbourArrays, regroup } from './regroup.ts'
+import { rescuedState } from './surviving-state.ts'
+import type { CheckpointSpec, TrainJob } from '../job/job.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import type { NumericArray, F32 } from '../../base/memory/dtype.ts'
 import { isBetter } from '../../nn/metrics.ts'
@@ -31,6 +32,15 @@ import { formsOf, type NamedTensor, type TensorForm } from '../../base/files/saf
 import { retired, type StoreState } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { makeStoreSlots, storeRule } from '../parameter-server/store-rule.ts'
+
+/** The point from which a rank resumes. */
+export interface Restored {
+  readonly step: number
+  /** The state for the parameter server, if there is one. */
+  readonly state?: StoreState
+  /** A worker was lost before the evaluation of this step was complete. */
+  readonly isUnscored?: boolean
+}
 
 /**
  * Saves and restores checkpoints: the parameters, the optimiser state and the recurrent state, of one replica, of every rank, or of the
@@ -52,8 +62,15 @@ export class Saver {
     this.#writes = new CheckpointWrites((event) => parts.rank.emit(event))
     this.#bestWrites = new CheckpointWrites((event) => parts.rank.emit(event))
     this.#evaluator = evaluator
-    const { job, rank } = parts
-    this.#clock = new CheckpointClock(job.checkpoint?.everySeconds ?? 0, rank.now(), isSavedFromMemory(job, rank.worldSize))
+    const { job, rank, buffers, shard } = parts
+    const arrays = 1 + slotNames(job.optimizer).length + Object.keys(buffers.arrays).length
+    const sizeBytes = 4 * shard.whole.wholeLength * arrays * (savesEveryRank(job.program) ? rank.worldSize : 1)
+    this.#clock = new CheckpointClock(job.checkpoint, rank.now(), rescuedState(job, rank.worldSize) === 'replicas', sizeBytes)
+  }
+
+  /** The duration of all saves so far. */
+  get seconds(): number {
+    return this.#clock.savingSeconds
   }
 
   /** Whether a checkpoint is due. Rank 0's clock decides for all ranks. */
@@ -63,11 +80,16 @@ export class Saver {
   }
 
   *save(at: { readonly step: number }): RankTask {
-    const { job, rank, store, buffers, shard } = this.#parts
-    const { checkpoint } = job
-    if (checkpoint === undefined) return
+    const { job, rank } = this.#parts
+    if (job.checkpoint === undefined) return
     this.wanted = false
     this.#clock.saved(rank.now())
+    yield* this.#write(job.checkpoint, at)
+    this.#clock.finished(rank.now())
+  }
+
+  *#write(checkpoint: CheckpointSpec, at: { readonly step: number }): RankTask {
+    const { job, rank, store, buffers, shard } = this.#parts
     const perRank = savesEveryRank(job.program)
     const carried = this.#goTogether ? yield* this.#gatherCarried() : {}
     let isWritten = true
@@ -108,7 +130,7 @@ export class Saver {
     const { job, rank, buffers, shard } = this.#parts
     const { best: metric, bestStep: step } = this.#evaluator.state
     const { checkpoint } = job
-    if (checkpoint === undefined || buffers.best === undefined || metric === undefined || step === this.#bestStep) return
+    if (!checkpoint || checkpoint.isTemporary || !buffers.best || metric === undefined || step === this.#bestStep) return
     this.#bestStep = step
     const { dir, resume } = checkpoint
     const begin = (forms: Readonly<Record<string, TensorForm>>): Replacement | undefined => {
@@ -202,31 +224,40 @@ export class Saver {
     return whole.subarray(start * width, end * width)
   }
 
-  /** Loads a checkpoint into this rank's buffers, and returns the state for the parameter server if there is one. */
-  restore(dir: string): { readonly step: number; readonly state: StoreState | undefined } {
+  /** Loads a checkpoint into this rank's buffers. It may come from another number of ranks. */
+  restore(dir: string): Restored {
     const { job, rank, buffers, store, carried, shard } = this.#parts
     const saved = readManifest(dir)
-    checkFits(saved, job, rank.worldSize, dir)
-    using tensors = openTensors(dir, saved, rank.rank)
+    checkFits(saved, job, dir)
+    using tensors = openTensors(dir, saved, rank.rank % saved.files.length)
+    const isRegrouped = saved.perRank && (saved.worldSize !== rank.worldSize || saved.files.length !== rank.worldSize)
     const state = store && storeState(job, rank.worldSize, buffers.parameters)
     const { parameters, slots } = state ?? buffers
-    const best = tensors.names.some((name) => name.startsWith(bestPrefix)) ? buffers.best : undefined
+    // Of the files per rank, only the first has the best parameters.
+    using first = saved.perRank && buffers.best ? openTensors(dir, saved, 0) : undefined
+    const withBest = first ?? tensors
+    const best = withBest.names.some((name) => name.startsWith(bestPrefix)) ? buffers.best : undefined
     const read = (name: string, into: F32): F32 => {
-      const length = tensors.readInto(name, into)
+      const length = (name.startsWith(bestPrefix) ? withBest : tensors).readInto(name, into)
       if (length === into.length) return into
       const what = /^slot\d+\//.test(name) ? 'optimiser' : 'model'
       throw new CheckpointError(
         `resume: ${dir} was written with another ${what} — expected ${into.length} elements of ${name}, got ${length} (use the same ${what})`,
       )
     }
-    const declared = shard.isWhole && state === undefined ? Object.entries(buffers.arrays) : []
+    const renewed = isRegrouped ? neighbourArrays(job.program, buffers) : undefined
+    const declared = shard.isWhole && state === undefined ? Object.entries(buffers.arrays).filter(([name]) => !renewed?.has(name)) : []
+    // A Program's own parameters, such as the classifier of each stage, start again if they belonged to other stages.
+    const fresh = saved.programHash === job.learns ? [] : (job.program.ownParameters ?? []).map(({ name }) => name)
     for (const [prefix, own] of classesOf(parameters, slots, best, declared)) {
       for (const [name, view] of Object.entries(viewsByName(shard.layout, own))) {
+        if (fresh.includes(name)) continue
         if (shard.isWhole) read(prefix + name, view)
         // `scored` is large enough for any whole parameter.
         else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name))), own)
       }
     }
+    if (isRegrouped) regroup(this.#parts, dir, saved)
     const { train, evaluation } = carried
     for (const [name, view] of Object.entries(train.written)) {
       if (this.#goTogether) view.set(this.#ownRows(read(name, evaluation.written[name] as F32)))
@@ -237,24 +268,16 @@ export class Saver {
     const score = saved.state.score as unknown as ScoreState
     // With `keepBest`, a best score without its parameters is useless, so it is dropped.
     this.#evaluator.state = buffers.best && !best ? { best: undefined, bestStep: 0, sinceBest: score.sinceBest } : { ...score }
-    if (state === undefined) return { step: saved.step, state }
+    if (state === undefined) return { step: saved.step, isUnscored: saved.state.isUnscored === true }
     state.clocks.set(clocksOf(saved, tensors.read('clocks')?.values, job, rank.worldSize))
     return { step: state.clocks[rank.rank] as number, state }
   }
 }
 
-/**
- * Whether the last step can be saved from another worker's memory after a worker was lost. This needs one replica that is the same on all
- * ranks. Differing replicas, sharded models, parameter servers and recurrent state resume from the last periodic checkpoint.
- */
-export function isSavedFromMemory({ program, model }: TrainJob, worldSize: number): boolean {
-  return !savesEveryRank(program) && program.store === undefined && model.carried === undefined && !isSpread(program, worldSize)
-}
-
 /** The content of `latest.json` for a job. */
-export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState): Omit<CheckpointManifest, 'version' | 'files'> {
-  const { seed, globalBatchSize, driverPlan, steps } = job
-  const state = { score, seed, globalBatchSize, rows: job.rows.rows, optimizer: job.optimizer.kind, driverPlan, steps }
+export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState, isUnscored = false): Omit<CheckpointManifest, 'version' | 'files'> {
+  const { seed, globalBatchSize, driverPlan, steps, recipeWorkers } = job
+  const state = { score, seed, globalBatchSize, rows: job.rows.rows, optimizer: job.optimizer.kind, driverPlan, steps, recipeWorkers, isUnscored }
   return { step, worldSize, programHash: job.learns, perRank: savesEveryRank(job.program), state }
 }
 
@@ -311,11 +334,8 @@ function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, {
   return isAsynchronous(program) ? own : own.fill(Math.min(...own))
 }
 
-function checkFits(saved: CheckpointManifest, job: TrainJob, worldSize: number, dir: string): void {
+function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void {
   const refuse = refusalOf(dir)
-  if (saved.perRank && saved.worldSize !== worldSize) {
-    throw refuse('workers', saved.worldSize, worldSize, `use --workers ${saved.worldSize}, because each worker has its own replica`)
-  }
   // The first release wrote neither the number of rows nor the optimiser.
   const { seed, globalBatchSize, rows = job.rows.rows, optimizer = job.optimizer.kind } = saved.state
   // This check comes first, because the default of `globalBatchSize` depends on the rows.
@@ -329,5 +349,5 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, worldSize: number, 
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')
   }
-  requireSameLearning(saved, job.learns, dir)
+  if (saved.programHash !== job.formerLearns) requireSameLearning(saved, job.learns, dir)
 }

@@ -1,3 +1,4 @@
+import type { TrainJob } from '../job/job.ts'
 import { type BasicInstruction, type Program, savesEveryRank, walk } from '../program/program.ts'
 import { isSpread } from '../sharding/parameter-shard.ts'
 
@@ -18,6 +19,15 @@ export function survivingState(program: Program, worldSize: number, isRecurrent 
   const count = (kind: string): number => all.filter((each) => each.do === kind).length
   const hasArrays = Object.values(program.arrays ?? {}).some(({ inFrames }) => !inFrames)
   return hasArrays || count('update') > count('report') || all.some(changesParameters) ? 'checkpoint' : 'replicas'
+}
+
+/**
+ * The state that a job saves from memory. With the same workers, only the last checkpoint leads to the result of an unbroken run. So the
+ * state of `survivors` is saved only if the run may continue with fewer workers, which changes the result anyway.
+ */
+export function rescuedState({ program, model, checkpoint }: TrainJob, worldSize: number): SurvivingState {
+  const state = survivingState(program, worldSize, model.carried !== undefined)
+  return state === 'survivors' && !checkpoint?.mayShrink ? 'checkpoint' : state
 }
 
 /** Whether an instruction other than `update` writes the parameters. */

@@ -156,9 +156,9 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   // The warm-up overwrites the recurrent state, so it runs before a checkpoint is restored.
   yield* trainer.warmUp()
   const restored = job.checkpoint?.resume === undefined ? undefined : trainer.saver.restore(job.checkpoint.resume)
-  if (restored) trainer.goOn(restored.step)
   store?.adopt(restored?.state ?? { parameters: buffers.parameters, slots: [], clocks: new Int32Array(worldSize) })
   yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
+  if (restored) yield* trainer.goOn(restored)
   yield* trainer.exchanges.open(own.letters)
   function* finish(): RankTask<RankResult> {
     queue?.close()

@@ -23,9 +23,11 @@ import type { Factor } from '../program/instructions/algebra.ts'
 import type { Run } from '../program/instructions/batches.ts'
 import type { Work, WorkingRank } from '../program/instructions/rule.ts'
 import { type BasicInstruction, ruleOf } from '../program/instructions/table.ts'
-import { instructionsOf, isAsynchronous, type Program } from '../program/program.ts'
+import { instructionsOf, isAsynchronous, type Program, walk } from '../program/program.ts'
 import type { RankResult } from '../job/rank-result.ts'
-import { Saver } from './saver.ts'
+import { type Restored, Saver } from './saver.ts'
+import { StateMark } from './state-mark.ts'
+import { changesParameters, rescuedState } from './surviving-state.ts'
 import type { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
@@ -70,6 +72,11 @@ export class Trainer implements Machine, WorkingRank {
   #lastReport = Number.NEGATIVE_INFINITY
   /** The first rank that computes a loss. */
   readonly #reporter: number
+  readonly #mark: StateMark
+  /** Whether this rank's own state is saved after a loss, and whether a sum overwrites its parameters. */
+  readonly #rescuesOwn: boolean
+  readonly #sumsParameters: boolean
+  #copiedAt = -1
 
   constructor(parts: TrainerParts) {
     const { job, rank, coded } = parts
@@ -81,7 +88,10 @@ export class Trainer implements Machine, WorkingRank {
     this.overlap = parts.overlap
     this.store = parts.store
     this.coded = coded && new CodedSum(coded, this)
-    this.evaluator = new Evaluator(parts, this.kernels)
+    this.#mark = new StateMark(rank.segment, parts.buffers.mark, (isWriting) => rank.committing(isWriting))
+    this.#rescuesOwn = rescuedState(job, rank.worldSize) === 'survivors'
+    this.#sumsParameters = [...walk(job.program.body)].some((each) => each.do !== 'combine' && changesParameters(each))
+    this.evaluator = new Evaluator(parts, this.kernels, this.#mark)
     this.saver = new Saver(parts, this.evaluator)
     this.exchanges = new Exchanges(job.program, rank)
     this.frames = new FrameRing(parts, this.kernels)
@@ -89,14 +99,32 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   /** Resumes from a checkpoint. The run stops at once if the restored scores already meet the stopping rule. */
-  goOn(step: number): void {
+  *goOn({ step, isUnscored }: Restored): RankTask {
     this.step = step
+    this.clock.start()
+    const missed = isUnscored && [...walk(this.job.program.body)].find((each) => each.do === 'evaluate')
+    if (missed) yield* this.evaluate(missed.of)
     this.evaluator.resumedAt = step
     this.stopping = this.evaluator.satisfied
   }
 
   perform(instruction: BasicInstruction): Work {
+    if (this.#rescuesOwn) this.#markBefore(instruction)
     return ruleOf(instruction).perform(instruction, this)
+  }
+
+  /** State per rank is whole between two series of instructions that write it. */
+  #markBefore(instruction: BasicInstruction): void {
+    // The instructions after the last step merge the replicas, and cannot be repeated from the middle.
+    if (this.stopping || this.step === this.job.steps) this.#mark.set('step', 0)
+    if (this.#sumsParameters && this.#copiedAt !== this.step && changesParameters(instruction)) {
+      this.#mark.begin()
+      this.kernels.copy(this.#parts.buffers.parameters, this.#parts.buffers.scored)
+      this.#mark.set('isCopied', true)
+      this.#copiedAt = this.step
+    }
+    if (instruction.do === 'combine' || instruction.do === 'update' || instruction.do === 'report') this.#mark.begin()
+    else this.#mark.end()
   }
 
   takes(portion: number): boolean {
@@ -228,7 +256,7 @@ export class Trainer implements Machine, WorkingRank {
     const { layout, optimizer, sharesReplica } = this.job
     const { rank, worldSize } = this.#rank
     const { start, end } = sharesReplica ? sliceOf(layout.length, worldSize, rank) : { start: 0, end: layout.length }
-    this.#rank.committing(true)
+    this.#mark.begin()
     applyRule(
       this.kernels,
       optimizer,
@@ -248,9 +276,10 @@ export class Trainer implements Machine, WorkingRank {
       this.kernels.copy(lbfgsAccepted(buffers.slots), buffers.parameters.subarray(0, layout.length))
     }
     for (const table of this.#parts.shard.tables.values()) table.putBack(this.rate)
-    if (sharesReplica) return this.#meet()
-    this.#rank.committing(false)
-    return undefined
+    if (this.#rescuesOwn) return undefined
+    if (this.divergedAt === undefined) this.#mark.set('step', this.step + 1)
+    this.#mark.end()
+    return sharesReplica ? this.#meet() : undefined
   }
 
   /** Waits until every slice of the shared replica is updated. */
@@ -258,7 +287,6 @@ export class Trainer implements Machine, WorkingRank {
     const from = this.clock.now()
     yield this.exchanges.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'update' })
     this.clock.bookWait(from)
-    this.#rank.committing(false)
   }
 
   report(): void {
@@ -267,6 +295,9 @@ export class Trainer implements Machine, WorkingRank {
     this.clock.endStep(this.step)
     const loss = this.#loss()
     if (!Number.isFinite(loss)) this.divergedAt ??= this.step
+    if (this.divergedAt !== undefined) this.#mark.set('step', 0)
+    else if (this.#rescuesOwn) this.#mark.set('step', this.step)
+    if (this.#sumsParameters) this.#mark.set('isCopied', false)
     if (this.#rank.rank !== this.#reporter) return
     const time = this.clock.trainSeconds
     const last = this.step === this.job.steps
@@ -305,7 +336,8 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   checkpoint(always: boolean): RankTask | undefined {
-    if (!always && !this.saver.wanted) return undefined
+    const isNeeded = always ? this.interrupted || !this.job.checkpoint?.isTemporary : this.saver.wanted
+    if (!isNeeded) return undefined
     // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it together once they have agreed to
     // stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
@@ -330,6 +362,7 @@ export class Trainer implements Machine, WorkingRank {
       computeSeconds: compute,
       exchangeSeconds: exchange,
       otherSeconds: other,
+      savingSeconds: this.saver.seconds,
       stepTimes: this.clock.samples,
       trace: this.clock.trace,
       ...(this.store ? { staleness: this.staleness } : {}),

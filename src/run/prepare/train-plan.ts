@@ -15,12 +15,13 @@ import { withDefaults } from '../../base/option-checks.ts'
 import { packageVersion } from '../../base/files/versions.ts'
 import { type DeepSystem, type Recipe, resolveOptions } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
-import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import { type CheckpointManifest, readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
 import type { JobRows, PartitionSpec, TrainJob, TrainSettings } from '../../engine/job/job.ts'
 import { layoutParameters } from '../../engine/parameters/layout.ts'
 import { buildContext } from '../../engine/program/build-context.ts'
 import { learningHash } from '../../engine/program/learning-hash.ts'
+import type { BuildContext } from '../../engine/program/parts.ts'
 import { programHash } from '../../engine/program/program.ts'
 import { spellOut } from '../../engine/program/short-forms.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
@@ -68,10 +69,13 @@ export interface ModelAndRows {
   readonly table: ModelTable
 }
 
-/** Checks the options, preprocesses the rows and builds the job. @throws {ConfigError} if the options are invalid */
-export function planTraining(given: TrainSpec): TrainPlan {
-  const { spec, ...prepared } = prepareModelAndRows(given)
-  const training = resolveTraining(spec, prepared.model)
+/**
+ * Checks the options, preprocesses the rows and builds the job.
+ * @param firstWorkers - The workers with which the run began, if it starts again without a checkpoint
+ * @throws {ConfigError} if the options are invalid
+ */
+export function planTraining(given: TrainSpec, { spec, ...prepared } = prepareModelAndRows(given), firstWorkers?: number): TrainPlan {
+  const training = resolveTraining(spec, prepared.model, firstWorkers)
   checkBatch(training, training.spread.workers)
   const rows = assignRows(training)
   const length = countSteps(training, rows)
@@ -85,6 +89,7 @@ export function planTraining(given: TrainSpec): TrainPlan {
     metric,
     optimizer: recipe.optimizer,
     globalBatchSize: recipe.globalBatchSize,
+    recipeWorkers: recipe.workers,
     virtualSecondsPerRow: virtualSecondsPerRow(model),
     ...settings,
     ...rows,
@@ -120,7 +125,7 @@ function requireHead({ model: given, data, loss }: PreparedSpec): void {
 }
 
 /** Finds the system and fills in the defaults. */
-function resolveTraining(spec: PreparedSpec, model: Model): Training {
+function resolveTraining(spec: PreparedSpec, model: Model, firstWorkers?: number): Training & { readonly recipe: ScaledRecipe } {
   const system = findSystem(spec.system ?? ((spec.workers ?? 1) > 1 ? 'bsp' : 'solo'))
   if (system.kind !== 'deep')
     throw new ConfigError(
@@ -131,7 +136,7 @@ function resolveTraining(spec: PreparedSpec, model: Model): Training {
     throw new ConfigError(`${system.id}: too many workers — expected 1, got ${spread.workers} (use another system, such as bsp)`)
   const options = resolveOptions(system, spec.systemOptions ?? {})
   const { loss, metric } = objectiveOf(spec, model)
-  const recipe = recipeOf(system, spec, options, spread.workers)
+  const recipe = recipeOf(system, spec, options, firstWorkers ?? spread.workers)
   const isLong = (3 * model.flopsPerSample * recipe.globalBatchSize) / spread.workers > longStepFlops
   const settings = { ...withDefaults<TrainSettings>(trainSettings, spec), ...(isLong && { warmUpSteps: spec.warmUpSteps ?? 0 }) }
   return { spec, system, options, spread, model, loss, metric, recipe, settings, seed: spec.seed ?? 1 }
@@ -153,19 +158,44 @@ export function objectiveOf(spec: PreparedSpec, model: Model): Pick<TrainJob, 'l
   return { loss, metric }
 }
 
-/** The optimiser, batch size and schedule, after the system has adjusted them. For example, `goyal` scales them with the workers. */
+type ScaledRecipe = Recipe & { readonly workers: number }
+
+/**
+ * The optimiser, batch size and schedule, after the system has adjusted them. For example, `goyal` scales them with the workers. A resumed
+ * run must keep its global batch, so it scales them for the workers with which it began.
+ */
 export function recipeOf(
   system: Pick<DeepSystem, 'recipe'>,
-  spec: Pick<TrainSpec, 'optimizer' | 'globalBatchSize' | 'schedule' | 'data'>,
+  spec: Pick<TrainSpec, 'optimizer' | 'globalBatchSize' | 'schedule' | 'data' | 'resume'>,
   options: Readonly<Record<string, unknown>>,
   workers: number,
-): Recipe {
+): ScaledRecipe {
   const given: Recipe = {
     optimizer: spec.optimizer,
     globalBatchSize: spec.globalBatchSize ?? Math.min(64, spec.data.rows),
     schedule: () => spec.schedule ?? { kind: 'constant' },
   }
-  return { ...given, ...system.recipe?.(given, options as never, workers) }
+  const scaled = (workers: number): ScaledRecipe => ({ ...given, ...system.recipe?.(given, options as never, workers), workers })
+  const saved = system.recipe && resumedManifest(spec)
+  if (saved === undefined) return scaled(workers)
+  const first = scaled((saved.state.recipeWorkers as number | undefined) ?? saved.worldSize)
+  // The user may have adapted `globalBatchSize` to the new number of workers.
+  return first.globalBatchSize === saved.state.globalBatchSize ? first : scaled(workers)
+}
+
+function resumedManifest(spec: Pick<TrainSpec, 'resume'>): CheckpointManifest | undefined {
+  const dir = checkpointSpec(spec).checkpoint?.resume
+  return dir === undefined ? undefined : readManifest(dir)
+}
+
+/** The fingerprint of a Program may depend on the workers, as with `easgd`. This is the one for the workers that wrote a checkpoint. */
+function formerLearning({ system, options }: Training, context: BuildContext, { worldSize }: CheckpointManifest) {
+  try {
+    return { formerLearns: learningHash(system.build({ ...context, worldSize }, options as never)) }
+  } catch {
+    // Another system wrote the checkpoint, and the workers will say so.
+    return {}
+  }
 }
 
 type AssignedRows = Pick<TrainJob, 'data' | 'rows' | 'partition' | 'validation' | 'test'>
@@ -201,11 +231,12 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const { spec, system, options, spread, model, loss, metric, recipe, settings } = training
   const { workers } = spread
   const { checkpoint } = checkpointSpec(spec)
+  const saved = resumedManifest(spec)
   const context = buildContext(model, loss, recipe.globalBatchSize, {
     worldSize: workers,
     steps,
     evaluateEvery,
-    ...(checkpoint?.resume !== undefined && { firstStep: readManifest(checkpoint.resume).step }),
+    ...(saved && { firstStep: saved.step }),
     reproducible: spec.reproducible ?? false,
     optimizer: recipe.optimizer,
   })
@@ -225,6 +256,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     program,
     programHash: programHash(built),
     learns: learningHash(built),
+    ...(saved && saved.programHash !== learningHash(built) && formerLearning(training, context, saved)),
     flopsPerRow: flopsPerSample(context.graph),
     layout,
     ...(units.length > 1 && { scoringUnits: units }),
