@@ -128,12 +128,10 @@ describe('stop and resume', () => {
     expect(sameBits(await run({ ...spec, ...server, out, resume: out }), whole)).toBe(true)
   })
 
-  it('bsp re-shards to another number of workers, but differing replicas are rejected', slow, async () => {
+  it('bsp re-shards to another number of workers', slow, async () => {
     const out = await interrupted({ system: 'bsp', workers: 2 })
     const resumed = await run({ ...spec, system: 'bsp', workers: 3, out, resume: out })
     expect(resumed.summary.steps).toBe(200)
-    const differing = await interrupted({ system: 'local', workers: 2 })
-    await expect(run({ ...spec, system: 'local', workers: 3, out: differing, resume: differing })).rejects.toThrow(/workers 2 — got 3/)
   })
 
   it('the states of another optimiser are rejected', async () => {

@@ -31,11 +31,11 @@ export async function saveFromMemory(job: TrainJob, process: LostProcess): Promi
   if (step === 0 || (job.sharesReplica && ranks.length < worldSize)) return
   if (job.sharesReplica) for (const late of ranks) if (late.step < step) updateSlice(job, process, late.rank, newest[0] as FrozenRank)
 
-    for (const { rank, parameters, slots, best, declared, score, scoredStep } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
-      const described = manifest(job, step, worldSize, score, step % job.evaluateEvery === 0 && scoredStep !== step)
-      const tensors = namedTensors(job.layout, parameters, slots, best, declared)
-      await writeRescue(checkpoint.dir, described.perRank ? rank : undefined, described, tensors)
-    }
+  for (const { rank, parameters, slots, best, declared, score, scoredStep } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
+    const described = manifest(job, step, worldSize, score, step % job.evaluateEvery === 0 && scoredStep !== step)
+    const tensors = namedTensors(job.layout, parameters, slots, best, declared)
+    await writeRescue(checkpoint.dir, described.perRank ? rank : undefined, described, tensors)
+  }
 }
 
 type FrozenRank = NonNullable<ReturnType<typeof freezeRank>>
@@ -55,7 +55,9 @@ function freezeRank(job: TrainJob, { segments, handles }: LostProcess, rank: num
     gradients: flat('gradients'),
     slots: slotNames(job.optimizer).map(flat),
     best: job.keepBest ? flat('best parameters') : undefined,
-    declared: Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) => (inFrames ? [] : [[name, flat(`array ${name}`)] as const])),
+    declared: Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
+      inFrames ? [] : [[name, flat(`array ${name}`)] as const],
+    ),
     score: readScoreState(view('float64', 'score')),
   }
 }

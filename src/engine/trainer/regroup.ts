@@ -17,7 +17,11 @@ export function neighbourArrays(program: Program, { arrays }: TrainBuffers): Rea
  * over further files: it averages their replicas, and adds their compression errors. A new rank starts without an error, so that the sum of
  * the unsent gradients stays the same.
  */
-export function regroup({ job: { program, layout }, rank: { rank, worldSize }, buffers }: TrainerParts, dir: string, saved: CheckpointManifest): void {
+export function regroup(
+  { job: { program, layout }, rank: { rank, worldSize }, buffers }: TrainerParts,
+  dir: string,
+  saved: CheckpointManifest,
+): void {
   /** into ← kept·into + added·(the array in a file) */
   const mix = (into: F32, kept: number, added: number, file: number, prefix = ''): void => {
     using tensors = openTensors(dir, saved, file)

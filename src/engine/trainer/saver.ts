@@ -275,9 +275,25 @@ export class Saver {
 }
 
 /** The content of `latest.json` for a job. */
-export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState, isUnscored = false): Omit<CheckpointManifest, 'version' | 'files'> {
+export function manifest(
+  job: TrainJob,
+  step: number,
+  worldSize: number,
+  score: ScoreState,
+  isUnscored = false,
+): Omit<CheckpointManifest, 'version' | 'files'> {
   const { seed, globalBatchSize, driverPlan, steps, recipeWorkers } = job
-  const state = { score, seed, globalBatchSize, rows: job.rows.rows, optimizer: job.optimizer.kind, driverPlan, steps, recipeWorkers, isUnscored }
+  const state = {
+    score,
+    seed,
+    globalBatchSize,
+    rows: job.rows.rows,
+    optimizer: job.optimizer.kind,
+    driverPlan,
+    steps,
+    recipeWorkers,
+    isUnscored,
+  }
   return { step, worldSize, programHash: job.learns, perRank: savesEveryRank(job.program), state }
 }
 

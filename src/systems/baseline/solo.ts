@@ -26,6 +26,7 @@ export const solo = defineSystem({
   isSerial: true,
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
+  recovery: { fixedWorkers: 'it has only one worker' },
   deviations: [],
   tuning: 'The system has no options. Tune the optimiser instead.',
   options: {},

@@ -28,6 +28,7 @@ export const avg1 = defineSystem({
   formulas: { bytesPerStep: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
+  recovery: { state: 'survivors' },
   deviations: [
     'The learning curve shows the score of the current average. The communication for it is counted under “evaluate”.',
     'The paper treats convex problems. With a network, averaging works only because all workers start from the same parameters.',

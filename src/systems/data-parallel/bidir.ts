@@ -27,6 +27,7 @@ export const bidir = defineSystem({
       return (2 * share * n * (p - 1)) / p
     },
   },
+  recovery: { state: 'survivors' },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'Rank 0 is both the server and a worker.',

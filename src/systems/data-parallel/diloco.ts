@@ -30,6 +30,7 @@ export const diloco = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['innerSteps'] as number) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
+  recovery: { state: 'survivors' },
   deviations: [],
   tuning:
     'Raise `innerSteps` as long as accuracy after the same number of epochs does not fall. Lower `outerMomentum` if the score oscillates. With `outerRate` 1 and `outerMomentum` 0, the system equals `local`.',

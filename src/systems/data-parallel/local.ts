@@ -29,6 +29,7 @@ export const local = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['localSteps'] as number) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
+  recovery: { state: 'survivors' },
   deviations: ['Each worker keeps its own momentum, which is neither averaged nor reset.'],
   tuning:
     'Raise `localSteps` as long as accuracy after the same number of epochs does not fall. Lower it if the rows of the workers have different distributions.',

@@ -24,6 +24,7 @@ export const pwr = defineSystem({
     url: 'https://arxiv.org/abs/1905.13727',
   },
   bytesPerStep: '4r·Σ(rows + columns)·2(p−1)/p',
+  recovery: { state: 'survivors' },
   deviations: ['The error feedback of a worker is relative to its own factors, not to the mean of all workers.'],
   tuning:
     'Raise `rank` if accuracy after the same number of epochs is lower than with `bsp`. Values from 2 to 4 are enough for most models.',

@@ -25,6 +25,7 @@ export const sign = defineSystem({
   },
   bytesPerStep: '2·n(p−1)/(32p)',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / 32 / p },
+  recovery: { state: 'survivors' },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'A sign is scaled by the mean magnitude of its layer, so that you can keep the learning rate of other systems.',

@@ -24,6 +24,7 @@ export const topk = defineSystem({
   },
   bytesPerStep: '2·share·n(p−1)',
   formulas: { bytesPerStep: ({ n, p, options }) => 2 * (options['share'] as number) * n * (p - 1) },
+  recovery: { state: 'survivors' },
   deviations: [
     '`share` applies to each layer separately. Biases and normalisation parameters are not compressed.',
     'Momentum is applied to the summed gradient. Lin et al. correct it on each worker.',

@@ -36,6 +36,7 @@ export const oyama = defineSystem({
   faultOutcome: 2,
   workloads: ['cnn-3d/density', 'lenet-5/mnist'],
   networks: 'networks with convolutions',
+  recovery: { state: 'replicas' },
   deviations: [
     'Images are split only along their first spatial dimension. The paper also splits the others.',
     'A layer waits for its halos. The paper computes the interior of a slab in the meantime.',

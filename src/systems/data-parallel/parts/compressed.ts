@@ -11,6 +11,7 @@ export const compressed = {
   maxStaleness: '0',
   evaluates: 'the model, which is the same on all workers',
   faultOutcome: 2,
+  recovery: { state: 'replicas' },
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
 } as const
 

@@ -7,4 +7,5 @@ export const synchronous = {
   evaluates: 'the model, which is the same on all workers',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
+  recovery: { state: 'replicas' },
 } as const satisfies Partial<SystemMetadata>
