@@ -9,7 +9,7 @@ const pauses = { onlyCopy: 20, survivesLoss: 200 }
 /** The assumed speed of the first save. */
 const bytesPerSecond = 2e8
 
-type Timing = Partial<Pick<CheckpointSpec, 'everySeconds' | 'survives' | 'isTemporary'>> & { readonly isDefaultInterval?: true }
+type Timing = Partial<CheckpointSpec>
 
 /**
  * Decides when the next checkpoint is due. If a lost worker would lose the state, the first checkpoint in a run folder follows the first

@@ -44,6 +44,10 @@ export interface CheckpointSpec {
   readonly dir: string
   /** Time between checkpoints, in seconds. */
   readonly everySeconds: number
+  /** The user did not choose `everySeconds`, so slow saves may be rarer. */
+  readonly isDefaultInterval?: true
+  /** The run may continue with fewer workers. */
+  readonly mayShrink?: true
   /** The checkpoint folder to resume from. */
   readonly resume?: string
   /** The run restarts after a loss, so the workers keep the saved state recent. */
@@ -85,6 +89,10 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly kind: 'train'
   /** The fingerprint that a checkpoint must have to be resumed (see `learningHash`). */
   readonly learns: string
+  /** The same fingerprint with the number of workers that wrote the checkpoint. */
+  readonly formerLearns?: string
+  /** The number of workers for which the system scaled the batch size and the learning rate. */
+  readonly recipeWorkers?: number
   /** Floating-point operations of the forward and backward pass, per row. */
   readonly flopsPerRow: number
   readonly model: ModelJSON

@@ -25,7 +25,7 @@ import { bytesOf } from '../../base/memory/bytes-of.ts'
 import type { NumericArray, F32 } from '../../base/memory/dtype.ts'
 import { isBetter } from '../../nn/metrics.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
-import { type Replacement, writeFailure } from '../../base/files/replace-file.ts'
+import { type FileWriter, writeFailure } from '../../base/files/replace-file.ts'
 import { type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
 import { isAsynchronous, savesEveryRank } from '../program/program.ts'
 import { formsOf, type NamedTensor, type TensorForm } from '../../base/files/safetensors.ts'
@@ -133,7 +133,7 @@ export class Saver {
     if (!checkpoint || checkpoint.isTemporary || !buffers.best || metric === undefined || step === this.#bestStep) return
     this.#bestStep = step
     const { dir, resume } = checkpoint
-    const begin = (forms: Readonly<Record<string, TensorForm>>): Replacement | undefined => {
+    const begin = (forms: Readonly<Record<string, TensorForm>>): FileWriter | undefined => {
       // The run that this one resumes may have found better ones after its last checkpoint.
       const kept = resume === dir ? readBestScore(dir) : undefined
       return kept && isBetter(job.metric, kept.metric, metric) ? undefined : beginBest(dir, { step, metric }, forms)
@@ -158,7 +158,7 @@ export class Saver {
   *#saveParts(
     step: number,
     classes: readonly (readonly [string, F32])[],
-    begin: (forms: Readonly<Record<string, TensorForm>>) => Replacement | undefined,
+    begin: (forms: Readonly<Record<string, TensorForm>>) => FileWriter | undefined,
     carried: Readonly<Record<string, NamedTensor>>,
     writes = this.#writes,
   ): RankTask<boolean> {
@@ -171,7 +171,7 @@ export class Saver {
     const forms = Object.entries(tensors).map(([name, { range }]) => {
       return [name, { dtype: 'float32', shape: range.shape, sizeBytes: 4 * range.length }] as const
     })
-    let file: Replacement | undefined
+    let file: FileWriter | undefined
     let failure: TuttiError | undefined
     // The other ranks send their parts whether rank 0 can write them or not.
     const write = (part: () => void): void => {
