@@ -27,7 +27,8 @@ async function result(options: Options) {
 }
 
 /** A forecast passes these to each fit of a regressor, like `seed`. */
-const passedOn = 'fabric workers threadsPerProcess hosts mpirunArgs memory passes reproducible timeoutMs network faults onEvent workload'
+const passedOn =
+  'fabric workers threadsPerProcess hosts hostsFrom minWorkers restarts mpirunArgs memory passes reproducible timeoutMs network faults onEvent workload'
 const refused = {
   positive: 'a',
   split: 'last',

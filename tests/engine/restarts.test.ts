@@ -3,7 +3,17 @@ import { existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { fit, optim, readRun, type RunEvent, type RunRecord, stream, train, type TrainSpec, type TuttiError } from '../../dist/index.js'
+import {
+  fit as fitSystem,
+  optim,
+  readRun,
+  type RunEvent,
+  type RunRecord,
+  stream,
+  train,
+  type TrainSpec,
+  type TuttiError,
+} from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { slow, slowExcept } from '../slow.ts'
 import { header, linesOf, rowsOf } from '../stream/rows.ts'
@@ -36,7 +46,7 @@ beforeEach(() => {
 })
 afterEach(() => vi.unstubAllEnvs())
 
-const fabrics = hasMpi ? (['threads', 'hybrid'] as const) : (['threads'] as const)
+const fabrics = hasMpi() ? (['threads', 'hybrid'] as const) : (['threads'] as const)
 
 it.each(fabrics)('continues without a run folder on %s, and leaves no trace of its checkpoints', slowExcept(0), async (fabric) => {
   const types: string[] = []
@@ -60,10 +70,18 @@ it('keeps one record and the lock over losses before and after the first step', 
 })
 
 it('keeps and names its temporary checkpoint when it reaches its limit', slow, async () => {
-  const { message, details } = await failureOf(train({ ...base, faults: [crash(1, 20), crash(1, 20)], restarts: 1 }, quiet))
+  const { message, details } = await failureOf(train({ ...base, faults: [crash(1, 20), crash(0, 25)], restarts: 1 }, quiet))
   expect(message).toContain(`limit of 1 restart (to continue, set resume to ${details['dir']})`)
   const resumed = await train({ ...base, resume: details['dir'] as string })
   expect(resumed.model.values).toEqual((await train(base)).model.values)
+})
+
+it('restarts from its own checkpoint, and not from the one that it resumed', slow, async () => {
+  const resume = folder()
+  await train({ ...base, out: resume, until: { steps: 20 } })
+  const run = await train({ ...base, resume, out: folder(), faults: [crash(1, 0), crash(1, 30)], restarts: 2 }, quiet)
+  expect(run.summary.restarts?.map(({ step, repeatedSteps }) => Math.sign(step - repeatedSteps - 20))).toEqual([0, 1])
+  expect(scoresOf(run)).toEqual(scoresOf(await train(base)))
 })
 
 it('does not restart after an error, or after a fault without the option restarts', slow, async () => {
@@ -74,8 +92,8 @@ it('does not restart after an error, or after a fault without the option restart
 
 it('gives up by default if restarts reach no new step', slow, async () => {
   const environment = join(folder(), 'exits.mjs')
-  const create = '() => ({ reset: () => [0], step: () => process.exit(1) })'
-  writeFileSync(environment, `export default { id: 'exits', observations: 1, actions: 2, rescale: false, create: ${create} }`)
+  const make = '() => ({ reset: () => process.exit(1), step() {} })'
+  writeFileSync(environment, `export default { id: 'exits', observation: [1], actions: 2, rescale: false, make: ${make} }`)
   const { message } = await failureOf(train({ environment, system: 'rl-ppo', workers: 1 }, quiet))
   expect(message).toMatch(/rank 0 lost.*3 restarts reached no new step/)
 })
@@ -90,7 +108,7 @@ it('leaves a record and a checkpoint if it is interrupted during a restart', slo
 
 it('restarts a classical system', slow, async () => {
   const spec = { system: 'km-lloyd', data: waveform, workers: 2, maxSteps: 20 }
-  const [whole, run] = [await fit(spec), await fit({ ...spec, faults: [crash(0, 12)], restarts: 1 }, quiet)]
+  const [whole, run] = [await fitSystem(spec), await fitSystem({ ...spec, faults: [crash(0, 12)], restarts: 1 }, quiet)]
   expect(run.summary.restarts).toHaveLength(1)
   expect([run.state, run.ofRows, scoresOf(run)]).toEqual([whole.state, whole.ofRows, scoresOf(whole)])
 })
@@ -106,4 +124,21 @@ it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', sl
     return { predictions, rows: run.rows, score: run.score, restarts: run.summary.restarts?.length }
   }
   expect(await learn({ faults: [crash(0, 40), crash(1, 45)], restarts: 2 })).toEqual({ ...(await learn({})), restarts: 2 })
+})
+
+it.runIf(hasMpi())('grows and shrinks with its list of hosts, without using up its restarts', { ...slow, timeout: 120_000 }, async () => {
+  vi.stubEnv('TUTTI_HOSTS_POLL_MS', '30').stubEnv('TUTTI_HOSTS_STABLE_MS', '0')
+  const [hostsFrom, stop] = [join(folder(), 'hosts'), new AbortController()]
+  writeFileSync(hostsFrom, 'localhost:1\n')
+  const onEvent = (event: RunEvent): void => {
+    if (event.type === 'preflight') writeFileSync(hostsFrom, 'localhost:2\n')
+    if (event.type !== 'restarted') return
+    if (event.kind === 'grown') writeFileSync(hostsFrom, 'localhost:1\n')
+    else stop.abort()
+  }
+  const run = await train({ ...base, fabric: 'mpi', hostsFrom, restarts: 1, until: { steps: 1e7 } }, { onEvent, signal: stop.signal })
+  expect(run.summary.restarts).toMatchObject([
+    { kind: 'grown', workersBefore: 1, workers: 2, repeatedSteps: 0 },
+    { kind: 'shrunk', workersBefore: 2, workers: 1, repeatedSteps: 0 },
+  ])
 })

@@ -83,6 +83,9 @@ it('stream', slow, async () => {
       faults: { value: [{ rank: 1, kind: 'crash', afterOperations: 5 }], with: two, rejected: /lost/ },
       threadsPerProcess: { value: 2, rejected: /hybrid/ },
       hosts: { value: ['localhost:2'], rejected: /mpi/ },
+      hostsFrom: { value: 'hosts.txt', rejected: /mpi/ },
+      minWorkers: { value: 1, same: 'is only for hosts, as a warning says' },
+      restarts: { value: 1, same: 'only matters after a loss' },
       mpirunArgs: { value: ['--quiet'], same: 'is only for mpirun, as a warning says' },
     },
   })

@@ -7,7 +7,7 @@ import { withEmbeddings, withoutEmbedder } from './prepared-folds.ts'
 import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
 import { present } from '../../base/present.ts'
-import { memoryOf } from '../../run/launch/spread.ts'
+import { memoryOf, workersFor } from '../../run/launch/spread.ts'
 import { budgetOf, type SearchBudget } from './search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
@@ -20,6 +20,7 @@ import { recipeOf, withOptions } from '../recipe.ts'
 import { estimators as table } from '../table.ts'
 import type { Fold } from '../model-selection/folds.ts'
 import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
+import { tell } from '../../run/options/events.ts'
 import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
@@ -179,7 +180,7 @@ export async function searchModels(
     {
       ...how,
       ...(isBroad(train) && { timeoutMs: how.timeoutMs ?? broadTimeoutMs }),
-      workers: searchRanks({ ...how, workers: searchWorkers(how) }),
+      ...workersFor(how, searchRanks({ ...how, workers: searchWorkers(how) })),
       system: 'automl-autofit',
       data: rows,
       systemOptions,
@@ -189,7 +190,7 @@ export async function searchModels(
     {
       ...how,
       onEvent(event) {
-        onEvent?.(event)
+        tell(event, options)
         if (event.type !== 'step') return
         onProgress?.({
           fits: event.step,

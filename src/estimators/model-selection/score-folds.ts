@@ -1,4 +1,5 @@
 import { type GroupedFitOptions, optionsForRows } from './groups.ts'
+import { workersFor } from '../../run/launch/spread.ts'
 import type { Target } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
 import type { Fold } from './folds.ts'
@@ -43,7 +44,7 @@ export interface FoldRun {
 export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
   const { workers = 1, fabric = 'threads', signal, ...others } = how
   const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
-  const each = { ...others, fabric, workers: Math.max(1, Math.floor(workers / atOnce)) }
+  const each = { ...others, fabric, ...workersFor(how, Math.max(1, Math.floor(workers / atOnce))) }
   const scores: FoldScore[] = []
   let done = 0
   await inLanes(folds, { lanes: atOnce, signal }, async (rows, stop, fold) => {

@@ -1,3 +1,4 @@
+import { tell } from '../../run/options/events.ts'
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError } from '../../base/errors.ts'
@@ -59,7 +60,7 @@ async function searchWithEarlyModel(workflow: Workflow, how: AutofitOptions, pla
     if (latest) onProgress(latest)
   }
   const onEvent: AutofitOptions['onEvent'] = (event) => {
-    how.onEvent?.(event)
+    tell(event, how)
     if (event.type !== 'preflight' || early) return
     early = saveEarly()
     // A failure is thrown after the search.

@@ -7,7 +7,7 @@ import { fingerprintOf } from '../../data/fingerprint.ts'
 import { namesInFile } from '../../data/preprocessing/table.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
-import { memoryNotes, type RunEvent, unsavedText } from '../../run/options/events.ts'
+import { notesOf, type RunEvent } from '../../run/options/events.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
 import type { SearchPlan } from '../automl/search-models.ts'
 import type { Pipeline } from '../pipeline.ts'
@@ -78,8 +78,7 @@ export class FitFolder {
   passOn(event: RunEvent): void {
     if (event.type === 'preflight' && !this.#hasBegun) this.#begin()
     if (this.#options.onEvent) this.#options.onEvent(event)
-    else if (event.type === 'unsaved') this.#listener.onNote(unsavedText(event))
-    else if (event.type === 'preflight') for (const note of memoryNotes(event.preflight)) this.#listener.onNote(note)
+    else for (const note of notesOf(event)) this.#listener.onNote(note)
   }
 
   /**

@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { preparationFor } from '../preparation-for.ts'
-import { memoryOf } from '../../run/launch/spread.ts'
+import { memoryOf, workersFor } from '../../run/launch/spread.ts'
 import { largeModelNote } from '../automl/search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
@@ -20,11 +20,11 @@ import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './wor
 export async function fitOne(
   { parts, refits, folder, listener }: Workflow,
   { id, estimator }: { readonly id: string; readonly estimator: AnyEstimator },
-  { set: _, workers = 1, ...others }: AutofitOptions,
+  { set: _, ...others }: AutofitOptions,
   embedded?: Embedded,
 ): Promise<Candidate> {
   const { train, all, weights } = parts
-  const how = { ...others, workers }
+  const how = { ...others, ...workersFor(others, others.workers ?? 1) }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
   const preparation =

@@ -146,8 +146,8 @@ export async function describeWorkload(
 }
 
 /** The system of the options, or else the workload's default. */
-export function systemOf(workload: Pick<Workload, 'defaultSystems'>, { system, workers }: WorkloadOptions): string | AnySystem {
-  return system ?? workload.defaultSystems[(workers ?? 1) > 1 ? 1 : 0]
+export function systemOf(workload: Pick<Workload, 'defaultSystems'>, { system, workers, hostsFrom }: WorkloadOptions): string | AnySystem {
+  return system ?? workload.defaultSystems[(workers ?? 1) > 1 || hostsFrom !== undefined ? 1 : 0]
 }
 
 /** The global batch size, after the system has scaled it. */

@@ -1,8 +1,9 @@
 import { resolve } from 'node:path'
-import { MemoryError, TuttiError } from '../../base/errors.ts'
+import { ConfigError, MemoryError, TuttiError } from '../../base/errors.ts'
 import { requireOptions } from '../../base/option-checks.ts'
 import { present } from '../../base/present.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { warn } from '../../data/metrics/warn.ts'
 import { settleCheckpoint } from '../../engine/checkpoint/rescue.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { Restart } from '../../engine/records/record.ts'
@@ -56,11 +57,10 @@ export class JobPlanner<Plan extends JobPlan> {
   placement: Placement | undefined
 
   constructor(spec: JobSpec, options: JobOptions, plan: PlanJob<Plan>) {
-    const { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs } = spec
-    // The pool reads these options before planning checks them.
-    if (minWorkers !== undefined || hostsFrom !== undefined)
-      requireOptions('hosts', { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs }, spreadOptions)
-    this.pool = new HostPool(residentWorld() ? present({ workers }) : spec)
+    if ((spec.minWorkers ?? spec.hostsFrom) !== undefined) checkHostOptions(spec)
+    this.pool = new HostPool(residentWorld() ? present({ workers: spec.workers }) : spec)
+    if (spec.minWorkers !== undefined && !this.pool.isElastic && !residentWorld())
+      warn('minWorkers has no effect without hosts, because lost workers restart on this machine')
     this.#spec = spec
     this.#options = options
     this.#plan = plan
@@ -144,4 +144,14 @@ export class JobPlanner<Plan extends JobPlan> {
       throw error
     }
   }
+}
+
+/** The pool reads these options before planning checks them. */
+function checkHostOptions({ fabric = 'threads', workers, minWorkers = 1, hosts, hostsFrom, threadsPerProcess, mpirunArgs }: JobSpec): void {
+  requireOptions('hosts', { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs }, spreadOptions)
+  if (hostsFrom !== undefined && (fabric === 'threads' || fabric === 'virtual'))
+    throw new ConfigError(`hostsFrom: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
+  const most = workers ?? (hostsFrom === undefined ? 1 : Infinity)
+  if (minWorkers > most && (fabric === 'mpi' || fabric === 'hybrid'))
+    throw new ConfigError(`minWorkers: more than workers — expected at most ${most}, got ${minWorkers} (raise workers)`)
 }

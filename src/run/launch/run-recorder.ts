@@ -36,6 +36,8 @@ export class RunRecorder {
   readonly #earlier: Observed['earlier'][number][] = []
   #metrics: MetricRow[]
   #clockSeconds: number
+  /** The evaluations of the step of a restart. Workers that have no steps left report them again. */
+  #keptScores: string[] = []
   /** Workers may reject a checkpoint or have nothing left to do. So the old record stays unchanged until a worker reports a new step. */
   #hasBegun = false
 
@@ -77,6 +79,7 @@ export class RunRecorder {
 
   /** Records an event, and passes it on unless the listener `hasSeen` it before a restart. */
   add(event: RunEvent, hasSeen = false): void {
+    if (event.type === 'evaluation' && this.#keptScores.includes(scoreKey(event))) return
     if (event.type === 'step' || event.type === 'evaluation') {
       this.#addRow({ ...metricRow(event), time: event.time + this.#clockSeconds })
       if (!hasSeen) tell({ ...event, time: event.time + (this.#clockSeconds - this.#before.seconds) }, this.#options)
@@ -96,6 +99,7 @@ export class RunRecorder {
     this.#earlier.push({ traffic: isResume ? [] : traffic, usage })
     this.#metrics = this.#metrics.filter((row) => step > 0 && row.step <= step)
     this.#clockSeconds = lastTime(this.#metrics)
+    this.#keptScores = this.#metrics.flatMap((row) => (row.kind === 'evaluation' && row.step === step ? scoreKey(row) : []))
     this.step = step
     if (isResume) this.#before = { ...this.#before, step, seconds: this.#clockSeconds }
     if (this.#hasBegun) this.#rewrite()
@@ -152,6 +156,7 @@ export class RunRecorder {
 }
 
 const withoutType = <Event extends RunEvent>({ type: _, ...fields }: Event): Omit<Event, 'type'> => fields
+const scoreKey = ({ step, split, metric }: { step: number; split: string; metric: number }): string => `${step} ${split} ${metric}`
 const lastTime = (metrics: readonly MetricRow[]): number => metrics.reduce((most, { time }) => Math.max(most, time), 0)
 
 /**

@@ -39,6 +39,11 @@ export function workersOf({ workers = 1 }: SpreadOptions): number {
   throw new ConfigError(`workers: expected ${expected}, got ${shown(workers)}`, { option: 'workers' })
 }
 
+/** The option `workers` for a run within another call. It stays open if the user has left the number to `hostsFrom`. */
+export function workersFor({ workers, hostsFrom }: SpreadOptions, count: number): Pick<SpreadOptions, 'workers'> {
+  return workers === undefined && hostsFrom !== undefined ? {} : { workers: count }
+}
+
 /** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */
 export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   const workers = workersOf(options)

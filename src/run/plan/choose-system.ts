@@ -15,6 +15,7 @@ export interface ChosenSystem {
  */
 export async function chooseSystem(spec: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
   const { system: _, ...rest } = spec
+  if (spec.workers === undefined && spec.hostsFrom !== undefined) return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
   if ((spec.workers ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
   const all = Object.values(systems)
   const { ways, leftOut } = await plan({ ...rest, systems: all.filter((each) => trainsNetworks(each) && learnsAsOne(each)) }, options)

@@ -1,7 +1,7 @@
 import { throwIfAborted } from '../../../base/abort.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { withOptions } from '../../recipe.ts'
-import { workersOf } from '../../../run/launch/spread.ts'
+import { workersFor, workersOf } from '../../../run/launch/spread.ts'
 import { type FoldTask, Search, trainingRows } from '../../../systems/search/parts/search.ts'
 import type { TrialResult } from '../../../systems/search/parts/trials.ts'
 import { resolveOptions } from '../../../systems/define.ts'
@@ -38,7 +38,7 @@ export async function searchHere(job: SearchJob): Promise<Searched> {
       folds: [[sampleOf(train, trainingRows(proposal, train.length, data.rows), data, seed), test]],
       scorers,
       returnTrainScore,
-      how: { ...how, workers: workersOf(how) / atOnce, signal },
+      how: { ...how, ...workersFor(how, workersOf(how) / atOnce), signal },
     })
     return { scores: Object.values(testScores), ...(trainScores && { trainScores: Object.values(trainScores) }), fitSeconds, scoreSeconds }
   }

@@ -9,7 +9,7 @@ import { fromPlain, toPlain } from '../../registry.ts'
 import type { Candidate, Space } from '../../../systems/search/parts/space.ts'
 import { fit } from '../../../run/fit.ts'
 import type { SpreadOptions } from '../../../run/options/spec.ts'
-import { workersOf } from '../../../run/launch/spread.ts'
+import { workersFor, workersOf } from '../../../run/launch/spread.ts'
 import { type SearchSetup, searchHistory } from '../../../systems/search/parts/define-search.ts'
 import type { Fold } from '../folds.ts'
 import { scorersOf } from '../scoring.ts'
@@ -42,7 +42,7 @@ export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: Sea
 /** The ranks of a search. Rank 0 only assigns trials and needs no core, so it is added, unless hosts or processes fix their number. */
 export function searchRanks(how: SpreadOptions): number {
   const workers = workersOf(how)
-  return workers + Number(workers > 1 && how.fabric !== 'hybrid' && how.hosts === undefined && how.mpirunArgs === undefined)
+  return workers + Number(workers > 1 && how.fabric !== 'hybrid' && (how.hosts ?? how.hostsFrom ?? how.mpirunArgs) === undefined)
 }
 
 /** Runs a search as a run of its system. @throws The reason of an aborted `signal` */
@@ -50,7 +50,7 @@ export async function searchOnWorkers({ system, systemOptions, seed, ...job }: S
   const { groups: _, ...how } = job.how
   // A pipeline prepares the columns itself, so `fit` must not warn that they are used as they were read.
   const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
-  const spec = { ...how, system, systemOptions, data, seed, workers: searchRanks(how), maxSteps: 1e7, input: { ...setup } }
+  const spec = { ...how, system, systemOptions, data, seed, ...workersFor(how, searchRanks(how)), maxSteps: 1e7, input: { ...setup } }
   const run = await fit(spec, how)
   if (run.summary.status !== 'done') throwIfAborted(how.signal)
   return { run, history: searchHistory(run.state).map((each) => ({ ...each, options: fromPlain(each.options) as Candidate })) }
