@@ -46,7 +46,7 @@ function* learn(code: StatisticLearner, program: Program, site: Site): Task<Outc
   let isInterrupted = false
   yield* run(program.setup, 0)
   yield* site.startClock()
-  yield* run(program.body, 0)
+  if (!site.resumed || site.firstStep !== site.maxSteps) yield* run(program.body, 0)
   yield* run(program.drain, 0)
   return { state: learner.state, ...(learner.ofRows && { ofRows: learner.ofRows }) }
 
@@ -61,7 +61,10 @@ function* learn(code: StatisticLearner, program: Program, site: Site): Task<Outc
       } else if (each.do === 'call') {
         const from = performance.now()
         if (each.method === 'localStat') learner.localStat(each.stage)
-        else if (learner.nextState(each.stage) && each.stage === 'body') stops = true
+        else if (learner.nextState(each.stage) && each.stage === 'body') {
+          stops = true
+          site.endIf(true)
+        }
         site.advance((performance.now() - from) / 1000)
       } else if (each.do === 'allReduce') {
         if (!(yield* site.sumStatistic(each.algorithm))) stops = isInterrupted = true

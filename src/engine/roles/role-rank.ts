@@ -68,7 +68,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
   const { outbox, staging, requests, summed } = layOutBuffers(code, shape, (...of) => rank.allocate(...of))
   const clock = new RoleClock(rank, job.maxSteps)
-  const saver = new RoleSaver(job, rank, clock)
+  const saver = new RoleSaver(job, code, rank, clock)
   const post = outbox.length > 0 ? comm.openPost(outbox) : undefined
   const { reached, end, rescue, ...progress } = siteProgress(rank, code, { ...shape, rows: data.rows }, requests, summed, clock, saver)
   const site: Site = {
@@ -110,6 +110,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     computeSeconds: totals.compute,
     exchangeSeconds: totals.exchange,
     otherSeconds: totals.other,
+    savingSeconds: saver.savingSeconds,
     stepTimes: samples,
     trace,
     ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),

@@ -2,8 +2,9 @@
  * Checkpoints of roles. They have the usual format: `latest.json`, and the tensors of each rank or one file for all. Rank 0 also keeps a
  * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { CheckpointError } from '../../base/errors.ts'
-import type { RankEnvironment } from '../../fabric/launch.ts'
+import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
 import {
   type CheckpointManifest,
   publishCheckpoint,
@@ -15,10 +16,12 @@ import {
 } from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
+import { writeRescue } from '../checkpoint/rescue.ts'
 import { type RoleJob, userFilesOf } from '../job/job.ts'
-import { NoteFile } from './note-file.ts'
+import { type Note, NoteFile } from './note-file.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { Journal, RoleCode, State, Task } from './role.ts'
+import { type Kept, StateCopy, seizeCopy } from './state-copy.ts'
 
 /** If the journal grows beyond this size, a new checkpoint replaces it. */
 const mostNoteBytes = 2 ** 26
@@ -41,6 +44,12 @@ export class RoleSaver {
   readonly #notes: NoteFile | undefined
   readonly #writes: CheckpointWrites
   readonly #checkpoints: CheckpointClock
+  /** Rank 0 writes one state for all ranks. */
+  readonly savesOnce: boolean
+  readonly #copy: StateCopy | undefined
+  /** The notes that wait for the first checkpoint. */
+  #held: Note[] = []
+  #hasWarned = false
   /** The training time of the last checkpoint; undefined before the first one. */
   #base: { readonly seconds: number } | undefined
   /** The step of the last checkpoint that this run has written. */
@@ -50,20 +59,30 @@ export class RoleSaver {
   /** The status of the run that is resumed. */
   readonly before: RunStatus = {}
 
-  constructor(job: RoleJob, rank: RankEnvironment, clock: RoleClock) {
+  constructor(job: RoleJob, code: RoleCode, rank: RankEnvironment, clock: RoleClock) {
     this.#job = job
     this.#rank = rank
     this.#clock = clock
-    this.#checkpoints = new CheckpointClock(job.checkpoint?.everySeconds ?? 0, rank.now())
     this.#writes = new CheckpointWrites((event) => rank.emit(event))
     const { checkpoint } = job
+    const isOnFirst = code.stateFrom === 'rank 0'
+    this.savesOnce = code.replicated === true || isOnFirst
+    const isCopied = checkpoint?.survives === true && code.replicated === true
+    // One rank in each process keeps a copy. On `virtual` it is the last one, so that unequal replicas show as they would on a cluster.
+    const isKeeper = isOnFirst ? rank.rank === 0 : rank.localRank === (rank.isVirtual ? rank.worldSize - 1 : 0)
+    if (isCopied && isKeeper) this.#copy = new StateCopy((kept) => rank.keep(kept))
+    const survivesLoss = isCopied && (isOneProcess(rank) || (!isOnFirst && rank.worldSize > 1))
+    // A run folder still gets its early checkpoints, because all workers may be killed at once.
+    const isUsual = survivesLoss && !checkpoint.isTemporary
+    const timing = isUsual ? { everySeconds: checkpoint.everySeconds } : checkpoint
+    this.#checkpoints = new CheckpointClock(timing, rank.now(), survivesLoss && !isUsual)
     if (checkpoint === undefined) return
     const { dir, resume } = checkpoint
     const saved = resume === undefined ? undefined : readManifest(resume)
     if (resume !== undefined && saved !== undefined) {
-      checkFits(saved, job, rank.worldSize, resume)
+      checkFits(saved, job, code, rank.worldSize, resume)
       // Rank 0 may be replacing the files while a replacement starts.
-      const state = rank.life > 0 ? {} : readTensors(resume, saved, rank.rank)
+      const state = rank.life > 0 ? {} : readTensors(resume, saved, isOnFirst ? 0 : rank.rank % saved.worldSize)
       if (Object.keys(state).length > 0) this.resumed = state
       this.firstStep = saved.step
       this.before = saved.state as RunStatus
@@ -90,28 +109,48 @@ export class RoleSaver {
     this.#checkpoints.request()
   }
 
-  /** The size of the journal. */
-  get noteBytes(): number {
-    return this.#notes?.bytes ?? 0
+  /** A number that changes with every note. */
+  get journalMark(): number {
+    return (this.#notes?.bytes ?? 0) + this.#held.length
+  }
+
+  get savingSeconds(): number {
+    return this.#checkpoints.savingSeconds
+  }
+
+  /** Keeps the state of a completed step in memory, for {@link rescueRoles}. */
+  keep(step: number, state: () => State, hasEnded = false): void {
+    if (this.#copy) this.#unasked(() => this.#copy?.take(step, state, hasEnded))
   }
 
   /** All ranks save, at the same step. */
-  *saveTogether(step: number, state: State, replicated: boolean, status: RunStatus): Task {
+  *saveTogether(step: number, state: () => State, status: RunStatus): Task {
     const { checkpoint } = this.#job
     if (checkpoint === undefined) return
-    const { rank, comm } = this.#rank
-    if (replicated) {
-      if (rank === 0) this.#publish(step, status, state)
-      return
+    const { rank, comm, now } = this.#rank
+    const from = now()
+    if (!this.savesOnce) {
+      this.#write(step, () => writeTensors(checkpoint.dir, step, rank, state()))
+      yield* this.#clock.pause(() => comm.start({ kind: 'barrier' }, { phase: 'checkpoint' }))
     }
-    this.#writes.attempt(step, () => writeTensors(checkpoint.dir, step, rank, state))
-    yield* this.#clock.pause(() => comm.start({ kind: 'barrier' }, { phase: 'checkpoint' }))
-    if (rank === 0) this.#publish(step, status)
+    if (rank === 0) this.#publish(step, status, this.savesOnce ? state : undefined, from)
   }
 
   /** Rank 0 saves for all. */
-  saveAlone(step: number, state: State, status: RunStatus): void {
+  saveAlone(step: number, state: () => State, status: RunStatus): void {
     if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, status, state)
+  }
+
+  /** Like {@link saveAlone}, after a worker was lost. */
+  *rescue(step: number, state: () => State, status: RunStatus): Task {
+    const { checkpoint } = this.#job
+    if (checkpoint === undefined || this.#notes?.hasUnread !== false) return
+    this.#rank.committing(true)
+    try {
+      yield writeRescue(checkpoint.dir, undefined, manifestOf(this.#job, step, this.#rank.worldSize, status), state())
+    } finally {
+      this.#rank.committing(false)
+    }
   }
 
   /** Ends a run after `steps` steps. If the last checkpoint is older, this records that its journal leads to this step. */
@@ -131,40 +170,81 @@ export class RoleSaver {
       return note?.bytes
     },
     append: (bytes) => {
+      const { checkpoint } = this.#job
+      if (checkpoint === undefined) return
+      const note = { bytes, seconds: this.#clock.trainSeconds - (this.#base?.seconds ?? 0) }
+      // Files would slow down a short run on threads.
+      const mayWait = this.#base === undefined && checkpoint.isTemporary && isOneProcess(this.#rank) && !this.isDue
+      if (mayWait) return void this.#held.push({ ...note, bytes: new Uint8Array(bytes) })
+      const notes = [...this.#held, note]
       // A journal needs a checkpoint, even an empty one.
-      if (this.#base === undefined) this.#publish(0, {}, {})
-      const { seconds } = this.#base ?? {}
-      if (seconds !== undefined)
-        this.#writes.attempt(this.#savedStep ?? this.firstStep, () =>
-          this.#notes?.append({ bytes, seconds: this.#clock.trainSeconds - seconds }),
-        )
+      if (this.#base === undefined) this.#publish(0, {}, () => ({}))
+      if (this.#base === undefined) return
+      for (const each of notes) this.#writes.attempt(this.#savedStep ?? this.firstStep, () => this.#notes?.append(each))
     },
   }
 
-  /** @param state - One state for all ranks; undefined if every rank has written its own */
-  #publish(step: number, status: RunStatus, state?: State): void {
-    const { checkpoint, seed, remembered } = this.#job
-    const programHash = this.#job.learns ?? this.#job.programHash
+  /** Runs a save that the user has not asked for. An invalid state must not end such a run. */
+  #unasked(save: () => void): void {
+    try {
+      save()
+    } catch (error) {
+      if (!this.#hasWarned && this.#rank.rank === 0)
+        process.emitWarning(`roles: the state cannot be saved for a restart — ${String(error)}`, 'TuttiWarning')
+      this.#hasWarned = true
+    }
+  }
+
+  #write(step: number, write: () => void): void {
+    if (this.#job.checkpoint?.isTemporary) this.#unasked(() => this.#writes.attempt(step, write))
+    else this.#writes.attempt(step, write)
+  }
+
+  /**
+   * @param state - One state for all ranks; undefined if every rank has written its own
+   * @param from - When the save began, in seconds
+   */
+  #publish(step: number, status: RunStatus, state?: () => State, from = this.#rank.now()): void {
+    const { checkpoint } = this.#job
     if (checkpoint === undefined) return
     const { dir } = checkpoint
-    const { worldSize } = this.#rank
-    this.#checkpoints.saved(this.#rank.now())
-    const facts = { seed, ...status, ...remembered, userFiles: userFilesOf(this.#job) }
+    this.#checkpoints.saved(from)
     let isPublished = false
-    this.#writes.attempt(step, () => {
-      if (state !== undefined) writeTensors(dir, step, undefined, state)
-      // Start the journal before publishing, so that old notes are never replayed on the new checkpoint.
-      this.#notes?.begin(step)
-      isPublished = publishCheckpoint(dir, { step, worldSize, programHash, perRank: state === undefined, state: facts })
+    this.#write(step, () => {
+      if (state !== undefined) writeTensors(dir, step, undefined, state())
+      // Old notes must never be replayed on the new checkpoint. Those of another step cannot be, so they stay until it is published.
+      const isSameStep = step === (this.#savedStep ?? this.firstStep)
+      if (isSameStep) this.#notes?.begin(step)
+      isPublished = publishCheckpoint(dir, { ...manifestOf(this.#job, step, this.#rank.worldSize, status), perRank: state === undefined })
+      if (isPublished && !isSameStep) this.#notes?.begin(step)
     })
+    this.#checkpoints.finished(this.#rank.now())
     if (!isPublished) {
       removeOthers(dir)
       return
     }
     this.#savedStep = step
+    this.#held = []
     this.#base = { seconds: step === 0 ? 0 : this.#clock.trainSeconds }
     this.#rank.emit({ type: 'checkpoint', step, dir })
   }
+}
+
+const isOneProcess = ({ mailbox }: RankEnvironment): boolean => mailbox === undefined
+
+function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): Omit<CheckpointManifest, 'version' | 'files'> {
+  const state = { seed: job.seed, ...status, ...job.remembered, userFiles: userFilesOf(job) }
+  return { step, worldSize, programHash: job.learns ?? job.programHash, perRank: false, state }
+}
+
+/** Saves the copy of this process after a worker or the driver was lost. It runs on the control thread. */
+export async function rescueRoles(job: RoleJob, process: LostProcess): Promise<void> {
+  const [kept] = Object.values(process.kept) as Kept[]
+  if (job.checkpoint === undefined || kept === undefined) return
+  // A rank that has not seen the loss yet may be copying one more step.
+  const copy = seizeCopy(kept) ?? (await sleep(100).then(() => seizeCopy(kept)))
+  if (copy)
+    await writeRescue(job.checkpoint.dir, undefined, manifestOf(job, copy.step, process.worldSize, { ended: copy.ended }), copy.state)
 }
 
 /** Whether this number of workers can resume from a checkpoint. */
@@ -172,7 +252,7 @@ export function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, 
   return !saved.perRank || saved.worldSize === worldSize || stateFrom !== undefined
 }
 
-function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, dir: string): void {
+function checkFits(saved: CheckpointManifest, job: RoleJob, code: RoleCode, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
   const hash = job.learns ?? job.programHash
   if (saved.programHash !== hash && !job.formerHashes?.includes(saved.programHash))
@@ -182,6 +262,6 @@ function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, d
     )
   if (saved.state.seed !== job.seed)
     throw refuse('seed', saved.state.seed, job.seed, 'use the same seed, so that the random numbers continue')
-  if (saved.perRank && saved.worldSize !== worldSize)
+  if (!fitsWorkers(saved, code, worldSize))
     throw refuse('workers', saved.worldSize, worldSize, `every rank saved its own state: use --workers ${saved.worldSize}`)
 }

@@ -142,11 +142,13 @@ export interface Progress {
   /**
    * Ends a step of all workers: reports the score of rank 0, and returns whether the run continues. All workers get the same result.
    * @param state - What this worker needs to resume. It is saved if a checkpoint is due, if the run stops, and when the role ends.
-   * A function is called only then. Each worker gets its own state back (see {@link RoleCode.replicated}). If a role ends before
-   * `maxSteps`, a resumed run gives it no more steps.
+   * A function is called only then, or after each step with {@link RoleCode.replicated}. Each worker gets its own state back. If a role ends
+   * before `maxSteps`, a resumed run gives it no more steps.
    * @param judged - Rank 0's loss and metric on validation or test rows, if there are any; `until.metric` uses them
    */
   step(score: number, state?: State | (() => State), judged?: Judged | 'later'): Task<boolean>
+  /** Makes the next `step` or `save` return false if `isDone`, so that a restart never continues a converged run. All workers pass the same value. */
+  endIf(isDone: boolean): void
   /** Reports a score for the last step, if `step` was called with `'later'` or the model has changed since. Only rank 0's score counts. */
   evaluate(score: number): void
   /** Waits for all workers and restarts the train clock. Call it before the first step, so that the setup does not count as training. */
@@ -255,7 +257,7 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   readonly resumesAfterEnd?: boolean
   /** How often a step visits each row, on average (default: 1). @param rows - The number of rows of all workers */
   epochsPerStep?(options: O, rows: number, input: Input): number
-  /** All workers pass the same state to `step`. It is then written once, and any number of workers can resume from it (default: false). */
+  /** All workers pass the same state to `step`. Any survivor can then save it, and any number of workers can resume from it (default: false). */
   readonly replicated?: boolean
   /**
    * Lets another number of workers resume although the states differ. With `rank 0`, only that state is saved, and all workers get it. With

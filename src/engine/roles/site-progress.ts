@@ -45,7 +45,7 @@ export function siteProgress(
   clock: RoleClock,
   saver: RoleSaver,
 ): RankProgress {
-  const { stopAt } = rank.job
+  const { stopAt, checkpoint } = rank.job
   const { firstStep, before } = saver
   const epochsPerStep = code.epochsPerStep?.(options, rows, input) ?? 1
   let steps = firstStep
@@ -54,10 +54,16 @@ export function siteProgress(
   let metric = before.metric ?? Number.NaN
   const hasReachedMetric = (): boolean =>
     stopAt !== undefined && (stopAt.better === 'higher' ? metric >= stopAt.metric : metric <= stopAt.metric)
-  const maxSteps = before.ended === true || hasReachedMetric() ? firstStep : Math.max(rank.job.maxSteps, before.steps ?? 0)
+  const isRestart = (checkpoint?.attempt ?? 0) > 0
+  const hasEnded = before.ended === true && (isRestart || code.resumesAfterEnd !== true)
+  const maxSteps = hasEnded || hasReachedMetric() ? firstStep : Math.max(rank.job.maxSteps, before.steps ?? 0)
   const status = (ended: boolean): RunStatus => ({ ended, ...(Number.isNaN(metric) ? {} : { metric }) })
-  /** Saves the state of the last step. It is set only if the run was going to continue after that step. */
-  let saveLast: ((ended: boolean) => Task) | undefined
+  /** Only a restart reads a temporary folder, so it needs the last state only after a stop. */
+  const savesEnd = (): boolean => interrupted || checkpoint?.isTemporary !== true
+  /** The state of the last step, if the run could have continued after it. `save` also notes the mark of the journal. */
+  let last: { readonly state: () => State; readonly journalMark?: number } | undefined
+  /** The role ends after the current step. */
+  let isLast = false
 
   const flags = summed.subarray(summed.length - 2)
   /** `flags` were summed since the last step. */
@@ -93,6 +99,9 @@ export function siteProgress(
     report,
     stopRequested,
     saveAtNextStep: () => saver.request(),
+    endIf(isDone) {
+      isLast = isDone
+    },
     countSamples(count) {
       samples = count
     },
@@ -135,10 +144,14 @@ export function siteProgress(
       }
       interrupted = requests[0] === 2
       const continues = requests[0] === 0 && steps < maxSteps
-      if (state === undefined) return continues
-      const save = (ended: boolean): Task => saver.saveTogether(steps, stateOf(state), code.replicated === true, status(ended))
-      if (!continues || requests[1] > 0) yield* clock.offClock('checkpoint', save(false))
-      saveLast = continues ? save : undefined
+      if (state === undefined) return continues && !isLast
+      const stateOf = asFunction(state)
+      last = continues ? { state: stateOf } : undefined
+      // A restart from this state would take one step too many, so it is saved only after the role has ended.
+      if (continues && isLast) return false
+      if (continues) saver.keep(steps, stateOf)
+      if (continues ? requests[1] > 0 : savesEnd())
+        yield* clock.offClock('checkpoint', saver.saveTogether(steps, stateOf, status(isLast && steps < maxSteps)))
       return continues
     },
     *save(state): Task<boolean> {
@@ -147,28 +160,29 @@ export function siteProgress(
           `site.save: only rank 0 may call it — got rank ${rank.rank} (use site.step if every worker has its own state)`,
         )
       const continues = !stopRequested() && !hasReachedMetric() && steps < maxSteps
-      const save = (ended: boolean): void => saver.saveAlone(steps, stateOf(state), status(ended))
-      if (!continues || saver.isDue) save(false)
-      const { noteBytes } = saver
-      saveLast = continues
-        ? function* (ended) {
-            // If the journal has grown since then, it is newer than this state.
-            if (saver.noteBytes === noteBytes) save(ended)
-          }
-        : undefined
-      return continues
+      if (continues ? saver.isDue && !isLast : savesEnd()) saver.saveAlone(steps, asFunction(state), status(isLast && steps < maxSteps))
+      last = continues ? { state: asFunction(state), journalMark: saver.journalMark } : undefined
+      return continues && !isLast
     },
     *end(): Task {
-      if (saveLast) yield* saveLast(!rank.stopRequested() && code.resumesAfterEnd !== true)
+      const ended = isLast || (!rank.stopRequested() && code.resumesAfterEnd !== true)
+      if (last && last.journalMark === undefined) {
+        if (ended && !isLast) saver.keep(steps, last.state, true)
+        // Only some ranks may have seen a stop, so it can decide only a save that has no barrier.
+        if (saver.savesOnce ? savesEnd() : !checkpoint?.isTemporary) yield* saver.saveTogether(steps, last.state, status(ended))
+      }
+      if (!savesEnd()) return
+      // If the journal has grown since the last `save`, it is newer than that state.
+      if (last?.journalMark === saver.journalMark) saver.saveAlone(steps, last.state, status(ended))
       saver.end(steps)
     },
     *rescue(): Task {
-      if (saveLast) yield* saveLast(false)
+      if (last?.journalMark === saver.journalMark) yield* saver.rescue(steps, last.state, status(false))
     },
     reached: () => ({ steps, interrupted }),
   }
 }
 
-function stateOf(state: State | (() => State)): State {
-  return typeof state === 'function' ? state() : state
+function asFunction(state: State | (() => State)): () => State {
+  return typeof state === 'function' ? state : () => state
 }

@@ -75,6 +75,7 @@ export const nbSums = defineRoleSystem({
         ? normalScores(found, smoothing * (spread ?? largestVariance(found)), prior)
         : countScores(found, smoothing, prior, fitPrior)
       const state = stateOfClassScores(model)
+      site.endIf(true)
       yield* site.step(meanScore(model, found), state)
       return { state }
     },

@@ -82,6 +82,7 @@ export const clConsensus = defineRoleSystem({
   rows: 'all',
   replicated: true,
   options,
+  stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
   layOut(shape, allocate) {
     requireCounts(shape)

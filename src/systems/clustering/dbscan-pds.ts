@@ -114,6 +114,7 @@ export const dbscanPds = defineRoleSystem({
       for (let at = 0; at < rows; at++) labels[order[at]] = Math.max(clusters[at], labels[order[at]] - 1)
 
       const state = { labels: { shape: [rows], values: labels }, coreRows: { shape: [coreRows.length], values: coreRows } }
+      site.endIf(true)
       yield* site.step(labels.reduce((sum, label) => sum + Number(label >= 0), 0) / rows, state)
       return { state }
     },

@@ -93,7 +93,8 @@ export const fcmDist = defineRoleSystem({
           }
           farthest = Math.max(farthest, Math.sqrt(way))
         }
-        goesOn = (yield* site.step(statistic[k * (d + 1)], state)) && farthest > tol
+        site.endIf(!(farthest > tol))
+        goesOn = yield* site.step(statistic[k * (d + 1)], state)
       }
       assign()
       return { state: state(), ofRows: { labels: memory.labels.slice(0, range.end - range.start) } }

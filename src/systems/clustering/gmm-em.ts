@@ -100,7 +100,8 @@ export const gmmEm = defineRoleSystem({
         factorMixture(mixture, memory)
         bound[1] = Math.abs(logLikelihood - bound[0])
         bound[0] = logLikelihood
-        goesOn = (yield* site.step(logLikelihood, state)) && bound[1] >= tol
+        site.endIf(!(bound[1] >= tol))
+        goesOn = yield* site.step(logLikelihood, state)
       }
       return { state: state() }
     },

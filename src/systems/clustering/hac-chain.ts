@@ -75,6 +75,7 @@ export const hacChain = defineRoleSystem({
       // scikit-learn orders the two nodes of a merge, except in its own code for single linkage, which has no cosine distance.
       const { children, distances } = dendrogramOf(merges.rows, merges.distances, linkage !== 'single' || distance === 'cosine')
       const state = { children: { shape: [rows - 1, 2], values: children }, distances: { shape: [rows - 1], values: distances } }
+      site.endIf(true)
       yield* site.step(distances.reduce((a, b) => a + b, 0) / (rows - 1), state)
       return { state }
     },

@@ -44,6 +44,7 @@ export const kmDistdim = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the inertia of all rows in their clusters',
   bytesPerStep: '2⌈n·⌈log₂ k⌉/8⌉ + 16k·d_l + 36 between rank 0 and a worker with d_l columns of n rows, in the second of two steps',
+  recovery: { fixedWorkers: 'each worker clusters its own columns' },
   faultOutcome: 2,
   workloads: ['kmeans/blobs-wide', 'kmeans/yearprediction'],
   deviations: [

@@ -51,6 +51,7 @@ export const kmLsp2p = defineRoleSystem({
     tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, a worker stops when no centre moves farther than this' }),
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
+  stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {

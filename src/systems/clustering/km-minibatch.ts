@@ -82,7 +82,8 @@ export const kmMinibatch = defineRoleSystem({
         moveCentres(centres, seen.subarray(0, k), statistic)
         const inertia = statistic[k * (d + 1)] / size
         const isDone = hasSettled(seen.subarray(k), inertia, Math.min(1, (2 * size) / (rows + 1)), patience)
-        goesOn = (yield* site.step(inertia * all, state)) && !isDone
+        site.endIf(isDone)
+        goesOn = yield* site.step(inertia * all, state)
       }
 
       batches.begin()

@@ -48,6 +48,7 @@ export const kmOliva = defineRoleSystem({
     epsilon: option.number({ default: 1e-10, min: 1e-12, doc: 'ε, relative difference below which the averaging ends' }),
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
+  stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) => layOutLocalMeans({ ...shape, rows: shape.ownRows }, shape.options.k, allocate),
   roles: {

@@ -54,6 +54,7 @@ export const kmUsp2p = defineRoleSystem({
     sample: option.integer({ default: 50, min: 1, doc: 's, number of random walks per iteration' }),
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
+  stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {

@@ -44,6 +44,7 @@ export const kmWsnConsensus = defineRoleSystem({
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
   input: defineInput<CentresInput>(),
+  stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {

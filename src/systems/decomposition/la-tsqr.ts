@@ -83,6 +83,7 @@ export const laTsqr = defineRoleSystem({
         else if (rank + apart < p) qr = decomposeStacked(qr, unpack((yield* receive('triangle', rank + apart)).packed, n), block)
       }
       const { score, state } = rank === 0 ? resultOf(site, qr) : { score: 0, state: {} }
+      site.endIf(true)
       yield* site.step(score, state)
       return { state }
     },

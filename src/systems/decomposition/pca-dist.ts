@@ -66,6 +66,7 @@ export const pcaDist = defineRoleSystem({
       }
       const found = site.rank === 0 ? solve() : undefined
       const state = found ? stateOfComponents(found) : {}
+      site.endIf(true)
       yield* site.step(found ? keptShare(found) : 0, state)
       return { state }
     },

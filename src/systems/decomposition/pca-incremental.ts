@@ -82,7 +82,8 @@ export const pcaIncremental = defineRoleSystem({
         before = asComponents({ vectors, squares, spread }, all, { center: true, whiten: options.whiten })
         state = stateOfComponents(before)
         site.countSamples(last)
-        goesOn = (yield* site.step(keptShare(before), state)) && ++batch < batches
+        site.endIf(++batch >= batches)
+        goesOn = yield* site.step(keptShare(before), state)
       }
       return { state }
     },

@@ -119,7 +119,8 @@ export const alPool = defineRoleSystem({
         const right = (yield* judgeRows(site, members, test, 'random')).filter(({ row, guess }) => guess === truth[row]).length
         const certainty = asked.reduce((sum, each) => sum + each.certainty / asked.length, 0)
         const score = test.length > 0 ? (yield* site.sumOf(right)) / test.length : certainty
-        if (!(yield* site.step(score, state)) || !simulates || pool.length === 0) break
+        site.endIf(!simulates || pool.length === 0)
+        if (!(yield* site.step(score, state))) break
       }
       return { state }
     },

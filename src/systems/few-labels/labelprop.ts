@@ -99,7 +99,8 @@ export const labelprop = defineRoleSystem({
         F.set(next)
         const isScored = step < scoreEvery || step % scoreEvery === 0 || step + 1 === site.maxSteps || hasConverged
         if (isScored && site.rank === 0) score = scoreOf(F, K, labels, data.targets)
-        if (!(yield* site.step(score, state, isScored ? undefined : 'later')) || hasConverged) break
+        site.endIf(hasConverged)
+        if (!(yield* site.step(score, state, isScored ? undefined : 'later'))) break
       }
       return { state }
     },

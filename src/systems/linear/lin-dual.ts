@@ -50,6 +50,7 @@ export const linDual = defineRoleSystem({
     'Steps are over-relaxed by a factor of up to 1.6 (Mangasarian, Musicant 1999), and large gradients are treated before small ones.',
     'Two classes need only one SVM, so one worker trains and the others wait.',
   ],
+  recovery: { fixedWorkers: 'each worker has the multipliers of its own classes' },
   tuning: 'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster.',
   rows: 'all',
   epochsPerStep: () => visitsPerStep,
@@ -92,7 +93,8 @@ export const linDual = defineRoleSystem({
         const objective = machines.reduce((sum, machine) => sum + dualObjective(machine), 0)
         const told = Float64Array.of(left.length, (options.l2 * objective) / weight)
         yield* site.sum(told)
-        goesOn = (yield* site.step(told[1], () => savedMachines(memory))) && told[0] > 0
+        site.endIf(told[0] === 0)
+        goesOn = yield* site.step(told[1], () => savedMachines(memory))
       }
       return { state: yield* joinMachines(site, machines) }
     },

@@ -54,7 +54,8 @@ export const linLbfgs = defineRoleSystem({
       for (let goesOn = site.firstStep < site.maxSteps && search.isSteep(); goesOn; ) {
         const before = search.value()
         yield* move()
-        goesOn = (yield* site.step(search.value(), search.saved)) && search.isBelow(before) && search.isSteep()
+        site.endIf(!search.isBelow(before) || !search.isSteep())
+        goesOn = yield* site.step(search.value(), search.saved)
       }
       return { state: search.state() }
     },

@@ -125,7 +125,8 @@ export const linNewtonCg = defineRoleSystem({
           w.set(origin)
           value = yield* evaluate()
         }
-        goesOn = (yield* site.step(value, saved)) && isDown && !isAtRest()
+        site.endIf(!isDown || isAtRest())
+        goesOn = yield* site.step(value, saved)
       }
       return { state: objective.state(w) }
     },

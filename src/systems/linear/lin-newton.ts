@@ -149,7 +149,8 @@ export const linNewton = defineRoleSystem({
           bend = Math.max(leastBend * firstBend, bend / 10)
           value = yield* evaluate(bend)
         }
-        goesOn = (yield* site.step(value, saved)) && !(isSettled && isNarrow)
+        site.endIf(isSettled && isNarrow)
+        goesOn = yield* site.step(value, saved)
       }
       return { state: objective.state(w) }
     },

@@ -47,7 +47,8 @@ export const linSgd = defineRoleSystem({
         for (let k = 0; k * length < memory.outputs.length; k++) if (!isOwn(k)) memory.outputs.fill(0, k * length, (k + 1) * length)
         // Each worker has zeros in place of the models of the others, so the sum gathers all models exactly.
         yield* site.sum(memory.outputs)
-        goesOn = (yield* site.step(sgd.score(), sgd.saved)) && sgd.left().length > 0
+        site.endIf(sgd.left().length === 0)
+        goesOn = yield* site.step(sgd.score(), sgd.saved)
       }
       return { state: sgd.state() }
     },

@@ -84,7 +84,8 @@ export const linTerascale = defineRoleSystem({
       while (goesOn) {
         const before = search.value()
         const isAccepted = yield* search.tryPoint()
-        goesOn = (yield* site.step(search.value(), search.saved)) && (!isAccepted || (search.isBelow(before) && search.isSteep()))
+        site.endIf(isAccepted && !(search.isBelow(before) && search.isSteep()))
+        goesOn = yield* site.step(search.value(), search.saved)
       }
       return { state: search.state() }
     },

@@ -41,6 +41,7 @@ export const sgdAvg = defineRoleSystem({
     'Keep the partition `iid`, because workers with different classes learn different models.',
   partition: { kind: 'iid' },
   options: { ...sgdOptions, learningRate: { ...sgdOptions.learningRate, default: 'constant' } },
+  stateFrom: 'any rank',
   metric: { name: 'loss', better: 'lower' },
   layOut: (shape, allocate) => layOutSgd(shape, allocate, shape.ownRows),
   roles: {
@@ -56,7 +57,8 @@ export const sgdAvg = defineRoleSystem({
         sums[0] = share * sgd.score()
         sums[1] = sgd.left().length
         yield* site.sum(sums)
-        goesOn = (yield* site.step(sums[0], sgd.saved)) && sums[1] > 0
+        site.endIf(sums[1] === 0)
+        goesOn = yield* site.step(sums[0], sgd.saved)
       }
 
       const { coef, intercept, nextStep } = sgd.state()

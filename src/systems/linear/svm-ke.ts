@@ -43,6 +43,7 @@ export const svmKe = defineRoleSystem({
     'The SVM is linear, and the local solver is dual coordinate descent. The paper also separates spirals, which needs a kernel function.',
     'The multipliers are stored only on their mappers, so a lost worker ends the run. It resumes from the last checkpoint.',
   ],
+  recovery: { fixedWorkers: 'each worker has the multipliers of its own splits' },
   tuning:
     'Rank 0 only assigns tasks, so set `splits` to the number of the other workers. More splits and a smaller `l2` need more iterations. ' +
     'Raise `sweeps` if the report shows that workers wait for messages.',
@@ -101,7 +102,8 @@ export const svmKe = defineRoleSystem({
         }
         progress.set([dual, dual < before ? falls + 1 : 0])
         const isOpen = yield* site.sumOf(Number(primal + dual > options.tol * primal))
-        goesOn = (yield* site.step((options.l2 * dual) / weight, saved)) && isOpen > 0
+        site.endIf(isOpen === 0)
+        goesOn = yield* site.step((options.l2 * dual) / weight, saved)
       }
 
       const coef = w.filter((_, at) => at % (d + 1) < d)

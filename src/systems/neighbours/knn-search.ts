@@ -84,6 +84,7 @@ export const knnSearch = defineRoleSystem({
       const shape = [places.length / k, k]
       const state = { neighbours: { shape, values: places }, distances: { shape, values: distances } }
       const truth = data.targetWidth === 1 ? data.targets.subarray(rows - places.length / k) : undefined
+      site.endIf(true)
       yield* site.step(truth ? scoreOf({ places, distances }, k, classes, data.targets, truth) : 0, state)
       return { state }
     },

@@ -111,7 +111,8 @@ export const mlpAdam = defineRoleSystem({
           scores.push(score)
         }
         const isOver = learningRate === 'constant' && idleEpochs(heldOut > 0 ? scores : losses.map((each) => -each), tol) > patience
-        goesOn = (yield* site.step(loss, saved)) && !isOver
+        site.endIf(isOver)
+        goesOn = yield* site.step(loss, saved)
       }
       const views = viewsByName(layout, scores.length > 0 ? best : parameters)
       const learned = layout.ranges.map(({ name, shape }) => [name, { shape, values: views[name] }] as const)

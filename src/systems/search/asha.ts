@@ -73,6 +73,7 @@ export const asha = defineRoleSystem({
   maxStaleness: 'decisions use only the trials that have finished',
   evaluates: 'the best loss so far, on a held-out quarter of the rows',
   bytesPerStep: '2n (parameters and momentum) for each finished trial, and as much for each promotion',
+  recovery: { state: 'journal' },
   faultOutcome: 3,
   workloads: ['tune/waveform'],
   options: {

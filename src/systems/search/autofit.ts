@@ -48,6 +48,7 @@ export const automlAutofit = defineRoleSystem({
   maxStaleness: 'decisions use only the trials that have finished',
   evaluates: 'the best mean score over the folds so far: the negative log loss for classes, or the negative RMSE for values',
   bytesPerStep: '4 bytes for each row of a fold and each class',
+  recovery: { state: 'journal' },
   faultOutcome: 3,
   workloads: ['tune/models'],
   options: {

@@ -37,6 +37,7 @@ export const stHht = defineStreamSystem({
     'Leaves keep a normal distribution per class instead of a histogram, and the Hoeffding bound decides when to split.',
     'Every worker merges all changes and searches the splits, instead of one master.',
   ],
+  recovery: { fixedWorkers: 'each worker has statistics that it has not exchanged yet' },
   tuning:
     'Raise `exchangeRows` and `blockRows` if the workers mostly wait, or if the tree has many leaves. Lower `exchangeRows` if predictions must reflect recent rows. The other options are those of `st-vfdt`.',
   options: {

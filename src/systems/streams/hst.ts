@@ -44,6 +44,7 @@ export const adHst = defineStreamSystem({
   maxStaleness: '`windowSize` rows',
   evaluates: 'the AUC of the anomaly scores, if the rows have labels',
   bytesPerStep: '8·2(p−1)/p per row',
+  recovery: { fixedWorkers: 'each worker has its own trees' },
   faultOutcome: 2,
   workloads: ['anomalies/blobs'],
   deviations: [

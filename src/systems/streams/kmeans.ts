@@ -42,6 +42,7 @@ export const stKmeans = defineStreamSystem({
   bytesPerStep: 'k(d+1)·8·2(p−1)/p per batch, and 16·2(p−1)/p per row for its prediction',
   lacks: ['tol', 'maxNoImprovement'],
   faultOutcome: 2,
+  recovery: { fixedWorkers: 'each worker has its own sums of the current batch' },
   workloads: ['stream/moving-blobs'],
   deviations: [
     'Spark starts from random centres. Here k-means++ chooses them from the first 30·k rows. Until then, the first k rows serve as centres, so the numbers of the clusters change once.',

@@ -52,6 +52,7 @@ export const stOgd = defineStreamSystem({
   bytesPerStep: 'K(d+1)·8·2(p−1)/p per batch for K outputs, and 16·2(p−1)/p per row for its prediction (8 for values)',
   lacks: ['average', 'tol', 'nIterNoChange', 'classWeight'],
   faultOutcome: 2,
+  recovery: { fixedWorkers: 'each worker has its own gradients of the current batch' },
   workloads: ['stream/sea', 'stream/sea-drift', 'stream/logistic'],
   deviations: [
     'With `squaredError`, the gradient of a row is divided by η·|x|² if that exceeds 1, so that a step cannot overshoot the target.',

@@ -34,6 +34,7 @@ export const stVfdt = defineStreamSystem({
     'Poor columns are not dropped from a leaf, because naive Bayes needs them.',
     'The nodes may take half of `maxSize`. The tree then stops growing, but its leaves still learn.',
   ],
+  recovery: { fixedWorkers: 'it has only one worker' },
   tuning:
     'If the tree hardly grows, as with many classes or few rows, raise `tau` to 0.2 and `delta` to 0.001. Raise `gracePeriod` or use `leafPrediction=mc` for speed. If the data drifts, set `onDrift=reset`.',
   options: treeOptions,

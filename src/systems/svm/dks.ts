@@ -36,6 +36,7 @@ export const svmDks = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the dual objective, summed over all SVMs; in the first stage, that of the blocks of a step',
   bytesPerStep: '8·2(p−1)/p in the first stage; once n·(classes − 1)/8·2(p−1)/p for the marks; then as `svm-smo` on the marked rows',
+  recovery: { fixedWorkers: 'each worker has the multipliers of its own part of the problem' },
   faultOutcome: 2,
   workloads: ['svm/waveform', 'svm/mnist'],
   deviations: [
@@ -82,7 +83,8 @@ export const svmDks = defineRoleSystem({
       const machines = new Machines(site, kept, space, site.firstStep > blockSteps ? resumed : undefined)
       while (goesOn) {
         const { objective, isSolved } = yield* machines.improve()
-        goesOn = (yield* site.step(objective, () => ({ ...saved, ...machines.saved() }))) && !isSolved
+        site.endIf(isSolved)
+        goesOn = yield* site.step(objective, () => ({ ...saved, ...machines.saved() }))
       }
       const keptRows = { shape: [kept.length], values: Int32Array.from(kept, ({ rows }) => rows.length) }
       return { state: { ...(yield* machines.join()), keptRows } }

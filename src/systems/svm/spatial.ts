@@ -58,6 +58,7 @@ export const svmSpatial = defineRoleSystem({
     leastRows: option.integer({ default: 30, min: 1, doc: 'the radius grows until it includes this number of rows' }),
     bandwidth: option.number({ default: 0.6, min: 1e-3, doc: 'standard deviation of the Gaussian that weights the votes, in cells' }),
   },
+  stateFrom: 'rank 0',
   metric: { name: 'rmse', better: 'lower' },
   roles: {
     *site(site) {

@@ -37,6 +37,7 @@ export const adIforest = defineRoleSystem({
     columns: option.integer({ default: 0, min: 0, doc: 'number of random columns per tree; 0: all' }),
   },
   epochsPerStep: ({ samples }, rows) => Math.min(1, samples / rows),
+  stateFrom: 'rank 0',
   metric: { name: 'score', better: 'lower' },
   layOut: ({ options, rows, width, featureDtype }, allocate) =>
     layOutIsolation(Math.min(rows, options.samples), { width: columnsOf(width, options), featureDtype }, allocate),

@@ -49,7 +49,8 @@ export const boostAdaboost = defineRoleSystem({
       const rounds = yield* openRounds(site)
       for (let goesOn = site.firstStep < site.maxSteps && rounds.goesOn; goesOn; ) {
         const error = yield* rounds.next()
-        goesOn = (yield* site.step(error, () => rounds.state)) && rounds.goesOn
+        site.endIf(!rounds.goesOn)
+        goesOn = yield* site.step(error, () => rounds.state)
       }
       return { state: rounds.state }
     },

@@ -115,9 +115,8 @@ export const gbtHist = defineRoleSystem({
         for (let k = 0; k < rows.outputs; k++) round.push(yield* rows.grow(k, together))
         const loss = yield* rows.gradients()
         learned.add(round, loss, site.options.drawn < 1)
-        goesOn =
-          (yield* site.step(loss, () => ({ ...learned.state, ...rows.saved }))) &&
-          learned.mayImprove(site.options.patience, site.options.least)
+        site.endIf(!learned.mayImprove(site.options.patience, site.options.least))
+        goesOn = yield* site.step(loss, () => ({ ...learned.state, ...rows.saved }))
       }
       return { state: learned.state }
     },

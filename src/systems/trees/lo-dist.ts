@@ -68,7 +68,8 @@ export const boostLoDist = defineRoleSystem({
         const beta = (epsilon / (1 - epsilon)) ** options.learningRate
         D.divide(yield* site.sumOf(D.reweigh(beta, h)))
         committee.add(group, -Math.log(beta))
-        if (known === undefined) goesOn = (yield* site.step(epsilon, () => committee.state)) && epsilon < 0.5
+        site.endIf(!(epsilon < 0.5))
+        if (known === undefined) goesOn = yield* site.step(epsilon, () => committee.state)
       }
       return { state: committee.state }
     },

@@ -94,7 +94,8 @@ export const boostLoPar = defineRoleSystem({
         const own = { ...L, leaves: L.leaves.map((share) => confidence * share) }
         const epsilon = boost((yield* site.gather(encodeTree(own))).flatMap(decodeTrees))
         if (committee.size === 0) throw noBetterThanGuessing('boost-lo-par')
-        if (!(yield* site.step(epsilon, () => committee.state)) || epsilon <= leastError) break
+        site.endIf(epsilon <= leastError)
+        if (!(yield* site.step(epsilon, () => committee.state))) break
       }
       return { state: committee.state }
     },

@@ -69,6 +69,7 @@ export const rfDist = defineRoleSystem({
     }),
     scoreAll: option.boolean({ default: false, doc: 'compute the out-of-bag error of the whole forest on all rows' }),
   },
+  stateFrom: 'rank 0',
   metric: { name: 'error', better: 'lower' },
   layOutShared: (shape, allocate) => layOutForest(shape, allocate, shape.options.leaves, true),
   roles: {

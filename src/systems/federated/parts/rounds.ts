@@ -43,6 +43,7 @@ function* server(site: Site<FederatedMemory>): Task<Outcome> {
   }
 
   // No round is computed twice, not even after a kill, because a second draw of its noise would spend privacy again.
+  if (isPrivate(settings)) site.saveAtNextStep()
   let saved: ArrayLike<number> = site.resumed?.[budgetName]?.values ?? []
   for (const earlier of journalOf(site, settings, w)) {
     w.set(earlier.w)
@@ -138,5 +139,6 @@ export const federatedRounds = {
   maxStaleness: '0',
   evaluates: 'the average, on the server',
   formulas: { bytesPerStep },
+  recovery: { state: 'journal' },
   faultOutcome: 3,
 } as const

@@ -16,6 +16,7 @@ export const productSystem = {
   rung: '1e-5',
   maxStaleness: '0',
   evaluates: '1 minus the relative error of 16 random elements of the product; before the last step, they are from the block of rank 0',
+  recovery: { fixedWorkers: 'the blocks depend on the grid of workers' },
   faultOutcome: 2,
   workloads: ['matmul/normal'],
   metric: { name: 'agreement', better: 'higher' },

@@ -46,6 +46,7 @@ export function defineSearch<const O extends OptionSpecs>({ strategy, options, .
     rung: 'metric',
     evaluates: 'the best mean score over the folds so far',
     bytesPerStep: 'less than 1 kB per fold, for the options and the scores',
+    recovery: { state: 'journal' },
     faultOutcome: 3,
     workloads: ['tune/svm'],
     options: { ...(options as OptionSpecs), folds },

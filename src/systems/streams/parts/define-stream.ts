@@ -31,6 +31,8 @@ export function defineStreamSystem<const O extends OptionSpecs = Record<never, n
     family: 'streams',
     outboxBytes: 0,
     ...described,
+    // Only rank 0 knows the position in the source.
+    ...(described.replicated && { stateFrom: 'rank 0' }),
     options: { ...options, ...streamOptions } as O & typeof streamOptions,
     metric: tasks.length === 1 ? streamMetrics[tasks[0]] : { name: 'score', better: 'higher' },
     rows: 'stream',
