@@ -155,6 +155,7 @@ export class RoleSaver {
 
   /** Ends a run after `steps` steps. If the last checkpoint is older, this records that its journal leads to this step. */
   end(steps: number): void {
+    this.#writes.attempt(steps, () => this.#notes?.flush())
     const { checkpoint } = this.#job
     if (checkpoint === undefined || this.#base === undefined || this.#savedStep === steps || this.#notes?.hasGap === true) return
     const { dir } = checkpoint
@@ -169,18 +170,21 @@ export class RoleSaver {
       this.#clock.replay(note?.seconds)
       return note?.bytes
     },
-    append: (bytes) => {
+    append: (bytes, waits = false) => {
       const { checkpoint } = this.#job
       if (checkpoint === undefined) return
       const note = { bytes, seconds: this.#clock.trainSeconds - (this.#base?.seconds ?? 0) }
       // Files would slow down a short run on threads.
-      const mayWait = this.#base === undefined && checkpoint.isTemporary && isOneProcess(this.#rank) && !this.isDue
-      if (mayWait) return void this.#held.push({ ...note, bytes: new Uint8Array(bytes) })
+      const isHeld = !waits && this.#base === undefined && checkpoint.isTemporary && isOneProcess(this.#rank) && !this.isDue
+      if (isHeld) return void this.#held.push({ ...note, bytes: new Uint8Array(bytes) })
       const notes = [...this.#held, note]
       // A journal needs a checkpoint, even an empty one.
       if (this.#base === undefined) this.#publish(0, {}, () => ({}))
       if (this.#base === undefined) return
-      for (const each of notes) this.#writes.attempt(this.#savedStep ?? this.firstStep, () => this.#notes?.append(each))
+      this.#writes.attempt(this.#savedStep ?? this.firstStep, () => {
+        for (const each of notes) this.#notes?.append(each)
+        if (waits) this.#notes?.flush()
+      })
     },
   }
 
@@ -212,11 +216,9 @@ export class RoleSaver {
     let isPublished = false
     this.#write(step, () => {
       if (state !== undefined) writeTensors(dir, step, undefined, state())
-      // Old notes must never be replayed on the new checkpoint. Those of another step cannot be, so they stay until it is published.
-      const isSameStep = step === (this.#savedStep ?? this.firstStep)
-      if (isSameStep) this.#notes?.begin(step)
+      // Start the journal before publishing, so that old notes are never replayed on the new checkpoint.
+      this.#notes?.begin(step)
       isPublished = publishCheckpoint(dir, { ...manifestOf(this.#job, step, this.#rank.worldSize, status), perRank: state === undefined })
-      if (isPublished && !isSameStep) this.#notes?.begin(step)
     })
     this.#checkpoints.finished(this.#rank.now())
     if (!isPublished) {

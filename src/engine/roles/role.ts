@@ -185,8 +185,8 @@ export interface Progress {
 export interface Journal {
   /** Returns the next note of a resumed run, or undefined after the last one. */
   next(): Uint8Array | undefined
-  /** Writes a note to disk, if the run saves checkpoints. */
-  append(note: Uint8Array): void
+  /** Writes a note to disk, if the run saves checkpoints. @param waits - Return only when no lost worker can lose the note */
+  append(note: Uint8Array, waits?: boolean): void
 }
 
 /** Everything that a role can use. You can destructure its methods: `const { sum, step } = site`. */

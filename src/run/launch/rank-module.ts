@@ -10,6 +10,7 @@ import { statisticRole } from '../../systems/statistic-role.ts'
 import type { RoleJob, TrainJob } from '../../engine/job/job.ts'
 import type { RoleCode } from '../../engine/roles/role.ts'
 import { prepareRoles, runRoles } from '../../engine/roles/role-rank.ts'
+import { rescueRoles } from '../../engine/roles/role-saver.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { saveFromMemory } from '../../engine/trainer/post-mortem.ts'
 import { prepareTraining, runTraining, serveTraining } from '../../engine/trainer/train-rank.ts'
@@ -40,6 +41,7 @@ export const rankModule: RankModule<LaunchedJob, RankResult> = {
     }
     using _ = useFolders(job, ask, process.emit)
     if (job.kind === 'train') await saveFromMemory(job, process, error)
+    else await rescueRoles(job, process)
   },
 }
 

@@ -43,7 +43,6 @@ function* server(site: Site<FederatedMemory>): Task<Outcome> {
   }
 
   // No round is computed twice, not even after a kill, because a second draw of its noise would spend privacy again.
-  if (isPrivate(settings)) site.saveAtNextStep()
   let saved: ArrayLike<number> = site.resumed?.[budgetName]?.values ?? []
   for (const earlier of journalOf(site, settings, w)) {
     w.set(earlier.w)
@@ -70,7 +69,7 @@ function* server(site: Site<FederatedMemory>): Task<Outcome> {
     if (budget && secret) for (let i = 0; i < w.length; i++) w[i] += (change[i] + budget.noise * S * secret.normal()) / (C * K)
     else for (let i = 0; i < w.length; i++) w[i] += change[i] / weight
     const loss = total.loss / (weight || 1)
-    site.journal.append(finished.encode({ loss, budget: budget?.saved ?? new Float64Array(0), w }))
+    site.journal.append(finished.encode({ loss, budget: budget?.saved ?? new Float64Array(0), w }), isPrivate(settings))
     yield* report(loss)
     goesOn = yield* site.save(state)
   }
