@@ -10,7 +10,7 @@ import { expect, it } from 'vitest'
 import { readRun } from '../../dist/index.js'
 import { runCommand, type StartedCommand, startCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
-import { descendantsOf, leftOf, type Running } from './processes.ts'
+import { descendantsOf, kill, leftOf, type Running } from './processes.ts'
 import { drawTrial, type Failure, type Trial } from './trial.ts'
 import { hasData } from '../has-data.ts'
 import { slowExcept } from '../slow.ts'
@@ -36,15 +36,6 @@ const exitCodes: Readonly<Record<Failure, readonly number[]>> = {
 /** Checks that the output has no stack trace or internal error. */
 function expectWords(stderr: string): void {
   expect(stderr).not.toMatch(/internal error|^\s+at |node:internal|Error: /m)
-}
-
-function kill({ pid }: Running): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch (error) {
-    // It may have ended since it was listed.
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-  }
 }
 
 /** Causes the failure of the trial. @returns the processes of the run at that moment. */

@@ -3,6 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 /** A process as Linux shows it. */
 export interface Running {
   readonly pid: number
+  /** Its rank, if mpirun has started it. */
+  readonly rank: number | undefined
   readonly command: string
   /** The files of its shared memory. */
   readonly segments: readonly string[]
@@ -25,11 +27,27 @@ export function descendantsOf(pid: number): Running[] {
   }
   const found = [pid]
   for (const parent of found) for (const [child, of] of parents) if (of === parent) found.push(child)
-  return found.slice(1).map((each) => ({
-    pid: each,
-    command: textOf(`/proc/${each}/cmdline`).replaceAll('\0', ' '),
-    segments: [...new Set(textOf(`/proc/${each}/maps`).match(/\/dev\/shm\/\S+/g))],
-  }))
+  return found.slice(1).map(describeProcess)
+}
+
+/** The command is empty if the process has ended. */
+export function describeProcess(pid: number): Running {
+  const rank = /\bOMPI_COMM_WORLD_RANK=(\d+)/.exec(textOf(`/proc/${pid}/environ`))?.[1]
+  return {
+    pid,
+    rank: rank === undefined ? undefined : Number(rank),
+    command: textOf(`/proc/${pid}/cmdline`).replaceAll('\0', ' '),
+    segments: [...new Set(textOf(`/proc/${pid}/maps`).match(/\/dev\/shm\/\S+/g))],
+  }
+}
+
+export function kill({ pid }: Running, signal: NodeJS.Signals = 'SIGKILL'): void {
+  try {
+    process.kill(pid, signal)
+  } catch (error) {
+    // It may have ended since it was listed.
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+  }
 }
 
 /** The processes that still run, and their shared memory that still exists. */

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import type { LaunchResult } from '../../src/fabric/index.ts'
 import { dist, rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
-import { type TwoHosts, twoHosts } from './two-hosts.ts'
+import { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
 import { slow } from '../slow.ts'
 
@@ -16,10 +16,10 @@ const { readRun } = (await import(pathToFileURL(join(dist, 'index.js')).href)) a
 const bitsPerSecond = 100e6
 
 describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
-  let hosts: TwoHosts
+  let hosts: SimulatedHosts
   let module: URL
   beforeAll(async () => {
-    hosts = twoHosts(String(process.pid), '100mbit')
+    hosts = new SimulatedHosts(2, { rate: '100mbit' })
     module = await rankModule('../hosts/wire-rank.ts')
   })
   afterEach(() => vi.unstubAllEnvs())
@@ -91,12 +91,10 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
   it('compares workers on both hosts with one local worker', { ...slow, timeout: 120_000 }, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-hosts-'))
     const given = ['--workloads', 'ols/linear-small', '--systems', 'lin-ols', '--fabrics', 'mpi', '--workers', '1,2', '--rows', '1000']
-    const wire = ['--mca', 'plm_rsh_agent', hosts.launchAgent].flatMap((arg) => ['--mpirun-arg', arg])
-    const where = ['--hosts', hosts.addresses.join(','), ...wire, '--out', out, '--json']
-    const { stdout } = await promisify(execFile)('ip', [
-      ...['netns', 'exec', hosts.names[0], process.execPath, join(dist, 'cli/main.js'), 'compare'],
-      ...[...given, ...where],
-    ])
+    const where = ['--hosts', hosts.addresses.join(','), ...hosts.flags, '--out', out, '--json']
+    const { stdout } = await promisify(execFile)(
+      ...hosts.command(0, process.execPath, join(dist, 'cli/main.js'), 'compare', ...given, ...where),
+    )
     const runs = readdirSync(out, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [readRun(join(out, entry.name))] : []))
     rmSync(out, { recursive: true })
     expect(JSON.parse(stdout)).toBeTypeOf('object')

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LaunchResult } from '../../src/fabric/index.ts'
 import { rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
-import { processesOn, type TwoHosts, twoHosts } from './two-hosts.ts'
+import { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
 
 describe.skipIf(!canHaveHosts)('one of two hosts', () => {
-  let hosts: TwoHosts
+  let hosts: SimulatedHosts
   let module: URL
   beforeAll(async () => {
-    hosts = twoHosts(String(process.pid), '100mbit')
+    hosts = new SimulatedHosts(2, { rate: '100mbit' })
     module = await rankModule('../hosts/wire-rank.ts')
   })
   afterAll(() => hosts?.close())
@@ -32,9 +32,9 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
   it('a host with another version is named', { timeout: 120_000 }, async () => {
     const [own, other] = [fileURLToPath(new URL('../../package.json', import.meta.url)), join(tmpdir(), `${hosts.names[1]}.json`)]
     writeFileSync(other, JSON.stringify({ ...JSON.parse(readFileSync(own, 'utf8')), version: '0.0.1' }))
-    hosts.before(`mount --bind ${other} ${own}`)
+    hosts.before(1, `mount --bind ${other} ${own}`)
     const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
-    hosts.before('')
+    hosts.before(1, '')
     rmSync(other)
     expect(error?.code).toBe('PROTOCOL')
     expect(error?.message).toMatch(/expected tutti \S+ everywhere, got tutti 0\.0\.1 on host tutti-\d+-2 \(/)
@@ -58,22 +58,23 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
   })
 
   it('a firewall that allows only ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
-    // Sends the packets for the first host to a MAC address that does not exist.
-    const wrongCard = [hosts.addresses[0], 'lladdr', '02:00:00:00:00:77', 'dev', hosts.links[1], 'nud', 'permanent'] as const
-    hosts.ip(1, 'neigh', 'replace', ...wrongCard)
+    // Sends the packets of all other ports to a router that does not exist.
+    hosts.ip(1, 'neigh', 'add', '10.77.0.99', 'lladdr', '02:00:00:00:00:77', 'dev', hosts.link, 'nud', 'permanent')
+    hosts.ip(1, 'route', 'add', 'default', 'via', '10.77.0.99', 'table', '7')
+    hosts.ip(1, 'rule', 'add', 'sport', '1024-65534', 'table', '7')
     const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
-    hosts.ip(1, 'neigh', 'delete', hosts.addresses[0], 'dev', hosts.links[1])
+    hosts.ip(1, 'rule', 'delete', 'table', '7')
     expect(error?.code).toBe('TRANSPORT')
     expect(error?.message).toMatch(/^hosts: 10\.77\.0\.\d cannot connect to 10\.77\.0\.\d at 10\.77\.0\.\d, port \d+ — .* no answer/)
-    expect(hosts.names.map(processesOn)).toEqual([[], []])
+    expect(hosts.processes()).toEqual([])
   })
 
   // This test must be the last, because the link stays down.
   it('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
-    const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.links[1] } as const
+    const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.link } as const
     const { error } = await launch({ job, timeoutMs: 3_600_000 })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
     expect(error?.message).toContain('no response')
-    expect(processesOn(hosts.names[0])).toEqual([])
+    expect(hosts.processes(0)).toEqual([])
   })
 })

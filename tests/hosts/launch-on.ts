@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { LaunchOptions, LaunchResult } from '../../src/fabric/index.ts'
 import { dist, fabric, hasMpi } from '../contracts/built.ts'
-import type { TwoHosts } from './two-hosts.ts'
+import type { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireJob, WireResult } from './wire-rank.ts'
 
 const driver = fileURLToPath(new URL('./driver.mjs', import.meta.url))
@@ -24,22 +24,20 @@ export type WireOptions = Partial<LaunchOptions<WireJob>> & { readonly job: Wire
  * @param hostfile - Whether to list the hosts in a hostfile of mpirun instead of in `hosts`.
  */
 export async function launchOn(
-  hosts: TwoHosts,
+  hosts: SimulatedHosts,
   options: WireOptions & { module: URL },
   hostfile = false,
 ): Promise<LaunchResult<WireResult>> {
-  const wire = ['--mca', 'plm_rsh_agent', hosts.launchAgent]
   const full = {
     fabric: 'mpi',
     workers: 2,
     timeoutMs: 20_000,
     ...options,
     ...(hostfile ? {} : { hosts: options.hosts ?? hosts.addresses.map((address) => `${address}:2`) }),
-    mpirunArgs: [...(options.mpirunArgs ?? ['--map-by', 'node']), ...(hostfile ? ['--hostfile', hosts.hostfile] : []), ...wire],
+    mpirunArgs: [...(options.mpirunArgs ?? ['--map-by', 'node']), ...(hostfile ? ['--hostfile', hosts.hostfile] : []), ...hosts.mpirunArgs],
     module: options.module.href,
   }
-  const command = ['netns', 'exec', hosts.names[0], process.execPath, driver, dist, JSON.stringify(full)]
-  // The timeout ends a hanging driver, which would keep its workers alive after the test.
-  const { stdout } = await promisify(execFile)('ip', command, { maxBuffer: 1e8, timeout: 100_000 })
+  const command = hosts.command(0, process.execPath, driver, dist, JSON.stringify(full))
+  const { stdout } = await promisify(execFile)(...command, { maxBuffer: 1e8, timeout: 100_000 })
   return JSON.parse(stdout) as LaunchResult<WireResult>
 }

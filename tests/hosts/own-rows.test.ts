@@ -8,16 +8,16 @@ import { tutti } from '../cli/run-command.ts'
 import { dist } from '../contracts/built.ts'
 import { writeSales } from '../size/sales.ts'
 import { canHaveHosts } from './launch-on.ts'
-import { type TwoHosts, twoHosts } from './two-hosts.ts'
+import { SimulatedHosts } from './simulated-hosts.ts'
 
 describe.skipIf(!canHaveHosts)('a process on another host', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-own-rows-'))
   const at = (...names: string[]): string => join(folder, ...names)
   const rows = 200_000
   const fit = ['fit', '--estimator', 'logistic-regression', '--data', at('data', 'sales.csv'), '--no-refit', '--workers', '2', '--force']
-  let hosts: TwoHosts
+  let hosts: SimulatedHosts
   beforeAll(async () => {
-    hosts = twoHosts(String(process.pid), '1gbit')
+    hosts = new SimulatedHosts(2, { rate: '1gbit' })
     for (const name of ['data', 'empty', 'changed']) mkdirSync(at(name))
     const text = readFileSync(writeSales(at('data', 'sales.csv'), rows), 'utf8')
     writeFileSync(at('changed', 'sales.csv'), text.replaceAll('shop a', 'shop b'))
@@ -29,18 +29,15 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
   })
 
   const onHost = (index: 0 | 1, ...command: string[]) =>
-    promisify(execFile)('ip', ['netns', 'exec', hosts.names[index], ...command], { env: { ...process.env, TUTTI_SCRATCH_ABOVE: '1000' } })
-  const receivedBytes = async () => Number((await onHost(1, 'cat', `/sys/class/net/${hosts.links[1]}/statistics/rx_bytes`)).stdout)
+    promisify(execFile)(...hosts.command(index, ...command), { env: { ...process.env, TUTTI_SCRATCH_ABOVE: '1000' } })
+  const receivedBytes = async () => Number((await onHost(1, 'cat', `/sys/class/net/${hosts.link}/statistics/rx_bytes`)).stdout)
 
   /** Returns the bytes that the second host has received for each row of the file. @param seen - Its data folder */
   async function fitWith(seen: string): Promise<number> {
     const before = await receivedBytes()
-    const agent = ['--mca', 'plm_rsh_agent', hosts.launchAgent].map((arg) => `--mpirun-arg=${arg}`)
-    const spread = ['--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...agent]
-    const running = onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...fit, ...spread, '--out', at('run'))
-    // The second host has its own mounts. Like a real host, it must not see the files that the driver has open.
-    hosts.before(`mount --bind ${at('empty')} /proc/${running.child.pid}; mount --bind ${at(seen)} ${at('data')}`)
-    await running
+    const spread = ['--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...hosts.flags]
+    hosts.before(1, `mount --bind ${at(seen)} ${at('data')}`)
+    await onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...fit, ...spread, '--out', at('run'))
     expect(readFileSync(at('run', 'model.safetensors'))).toEqual(readFileSync(at('expected', 'model.safetensors')))
     return ((await receivedBytes()) - before) / rows
   }
