@@ -3,6 +3,7 @@ import { koffi } from './koffi.ts'
 /** The variables that tutti sets unless the user has. Native libraries read them once, when they are loaded. */
 const ownVariables = [
   'GOMP_SPINCOUNT',
+  'OMPI_MCA_btl',
   'OMPI_MCA_btl_tcp_if_exclude',
   'OMPI_MCA_btl_vader_single_copy_mechanism',
   'OMPI_MCA_mtl',

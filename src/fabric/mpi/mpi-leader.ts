@@ -46,6 +46,10 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
     made.push(base)
   }
   if (here.process < message.numProcesses) {
+    // Other processes may still load their data.
+    const request = new BigUint64Array(1)
+    native.call('MPI_Ibarrier', base, request)
+    await napUntil(native, request)
     compareIdentities(native, base, message)
     post({ type: 'comms', comms: makeComms(native, base, message) })
   } else post({ type: 'comms', comms: { main: { data: 0n, headers: 0n }, service: undefined, lanes: [], serviceLanes: [], mailbox: [] } })
@@ -85,13 +89,18 @@ function machineIdentity(): string {
   }
 }
 
-/** Broadcasts the job from process `root`. Sleeps between polls instead of blocking inside MPI. */
+/** Sleeps between polls, because a wait inside MPI occupies a core. */
+async function napUntil(native: Mpi, request: BigUint64Array): Promise<void> {
+  const status = new Int32Array(6)
+  while (!native.test(request, status)) await new Promise((resolve) => setTimeout(resolve, napMs))
+}
+
+/** Broadcasts the job from process `root`. */
 async function bringJob(native: Mpi, here: MpiWorld, job: Uint8Array | undefined, root: number): Promise<Uint8Array> {
   const length = Float64Array.of(job?.length ?? 0)
   const request = new BigUint64Array(1)
   native.call('MPI_Ibcast', length, 1, native.datatypes.float64, root, native.world, request)
-  const status = new Int32Array(6)
-  while (!native.test(request, status)) await new Promise((resolve) => setTimeout(resolve, napMs))
+  await napUntil(native, request)
   const bytes = here.process === root && job !== undefined ? job : new Uint8Array(new SharedArrayBuffer(length[0] as number))
   for (let start = 0; start < bytes.length; start += maxChunk) {
     const chunk = bytes.subarray(start, start + maxChunk)

@@ -32,6 +32,23 @@ export function withoutUnusedPlugins({ environment, root, home }: MpiHost = this
   }
 }
 
+/**
+ * Other builds of Open MPI 5 sleep for 1 s when they close the unused plug-in for libfabric. This function excludes it on a host without
+ * fast network devices, unless the user or the installation chooses plug-ins.
+ * @param library - The path of libmpi
+ */
+export function withoutLibfabric(library: string, { environment, root, home }: MpiHost = thisHost()): { OMPI_MCA_btl?: string } {
+  const systemFile = join(library, '../../etc/openmpi-mca-params.conf')
+  const mayChoose =
+    Object.keys(environment).some((name) => /^OMPI_MCA_mca_.*file/.test(name)) ||
+    existsSync(join(home, '.openmpi/mca-params.conf')) ||
+    !existsSync(systemFile) ||
+    /^\s*btl\s*=/m.test(readFileSync(systemFile, 'utf8'))
+  return mayChoose || readdirSync(join(root, 'dev')).some((name) => /^(infiniband|ipath|hfi|cxi|kgni)/.test(name))
+    ? {}
+    : { OMPI_MCA_btl: '^ofi' }
+}
+
 function thisHost(): MpiHost {
   return { environment: process.env, root: '/', home: process.env['HOME'] ?? homedir() }
 }
