@@ -1,4 +1,5 @@
 /** A worker that reports its process id and sums in a loop. Its control thread saves when another worker is lost. */
+import { writeFileSync } from 'node:fs'
 import type { RankModule } from '../../src/fabric/launch.ts'
 
 export interface FaultJob {
@@ -14,6 +15,10 @@ export interface FaultJob {
   readonly endless?: number
   /** Whether the workers synchronise through shared memory instead of a collective. */
   readonly meet?: boolean
+  /** How long `onPeerLost` blocks its thread, in ms. */
+  readonly savingMs?: number
+  /** The folder in which each process writes a file if the driver is lost. */
+  readonly folder?: string
 }
 
 export const rankModule: RankModule<FaultJob, number> = {
@@ -48,7 +53,9 @@ export const rankModule: RankModule<FaultJob, number> = {
     }
     return step
   },
-  onPeerLost: async (_job, process, error) => {
+  onPeerLost: async (job, process, error) => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, job.savingMs ?? 0)
+    if (process.isDriverLost && job.folder) for (const rank of process.ranks) writeFileSync(`${job.folder}/${rank}`, '')
     process.emit({ saved: process.ranks, lost: error.details['ranks'], steps: process.steps, handles: Object.keys(process.handles) })
   },
 }

@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -9,10 +9,12 @@ import { dist, fabric, hasMpi, rankModule } from './built.ts'
 import type { FaultJob } from './fault-rank.ts'
 import { segmentsOf } from '../../src/fabric/mpi/leftovers.ts'
 import { slow, slowExcept, slowUnless } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
 
 const module = await rankModule('fault-rank.ts')
 const mpi = hasMpi()
 const fabrics: readonly FabricName[] = mpi ? ['virtual', 'threads', 'mpi', 'hybrid'] : ['virtual', 'threads']
+const folders = tempFolder('faults')
 const steps = 40
 const lost = 1
 
@@ -147,6 +149,33 @@ describe('a worker that fails', () => {
       expect(pids.filter(isAlive)).toEqual([])
     },
   )
+
+  it.skipIf(!mpi).each([
+    ['a frozen process is lost', 'SIGSTOP', 0],
+    ['a survivor may save for longer than the silence limit', 'SIGKILL', 5500],
+  ] as const)('%s', { ...slow, timeout: 60_000 }, async (_, signal, savingMs) => {
+    const { result, pids, saved } = await run({
+      fabric: 'mpi',
+      workers: 2,
+      survives: true,
+      hosts: ['localhost:2'],
+      job: { steps: 1e9, savingMs },
+      onEvent: (event, rank) => rank === lost && process.kill((event as { pid: number }).pid, signal),
+    })
+    expect(result.loss).toMatchObject({ ranks: [lost], hosts: ['localhost'], silentHosts: signal === 'SIGSTOP' ? ['localhost'] : [] })
+    expect(saved).toMatchObject([{ saved: [0] }])
+    await expect.poll(() => pids.filter(isAlive), { timeout: 20_000 }).toEqual([])
+  })
+
+  it.skipIf(!mpi).each([
+    ['a flag that mpirun rejects', ['--no-such-flag']],
+    ['a setting that MPI rejects', ['--mca', 'pml', 'unknown']],
+    ['a flag that Node rejects', ['-x', 'NODE_OPTIONS=--no-such-flag']],
+  ])('%s is not a loss', { ...slow, timeout: 40_000 }, async (_, mpirunArgs) => {
+    const { result } = await run({ fabric: 'mpi', workers: 2, survives: true, mpirunArgs })
+    expect(result.error?.message).toMatch(/^mpirun: could not start the workers/)
+    expect(result.loss).toBeUndefined()
+  })
 
   it.skipIf(!mpi || process.platform !== 'linux')(
     'a process that is killed before MPI starts ends the run',
@@ -291,9 +320,10 @@ describe.skipIf(!mpi)('a driver that is killed', () => {
     ['hybrid', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: busy }],
     ['mpi, workers that hang inside MPI', { fabric: 'mpi', workers: 3, job: { steps: 1e9, endless: 1 } }],
     ['hybrid, workers that hang inside MPI', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: { steps: 1e9, endless: 3 } }],
-  ])('leaves no process behind: %s', { ...slowExcept(0), timeout: 60_000 }, async (_, options) => {
+  ])('lets the workers save, and leaves no process behind: %s', { ...slowExcept(0), timeout: 60_000 }, async (_, options) => {
     const script = fileURLToPath(new URL('./killed-driver.mjs', import.meta.url))
-    const args = [script, dist, module.href, JSON.stringify(options)]
+    const folder = mkdtempSync(`${folders}/saved-`)
+    const args = [script, dist, module.href, JSON.stringify({ ...options, job: { ...options.job, folder } })]
     const driver = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     const pids: number[] = []
     await new Promise<void>((resolve, reject) => {
@@ -307,5 +337,6 @@ describe.skipIf(!mpi)('a driver that is killed', () => {
     driver.removeAllListeners('exit')
     driver.kill('SIGKILL')
     while (pids.some(isAlive)) await new Promise((resolve) => setTimeout(resolve, 50))
+    expect(readdirSync(folder)).toHaveLength(options.workers)
   })
 })

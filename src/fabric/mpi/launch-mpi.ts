@@ -83,6 +83,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     moduleUrl: options.module.href,
     lifeline: { ...place, silentMs, watchesLinks: everywhere && options.survives === true },
     onExit,
+    onBrokenLink: () => void failByLink(start),
     hasStarted: () => server.connected > 0,
     extraArgs: check ? [...mpirunArgs, '--mca', daemonMark, mark] : mpirunArgs,
   })
@@ -135,6 +136,15 @@ function failByMpirun(run: Run<unknown>, { death, complaint, lostHost }: Mpirun)
   if (run.error !== undefined) return
   if (death === undefined) run.failByLoss({ code: 'PEER_LOST', message, details: { ranks: [], host: lostHost } }, [])
   else run.fail({ code: 'PEER_LOST', message, details: { ranks: [], mpirun: death } })
+}
+
+/** Fails a run in which a connection of MPI has broken, unless a lost process turns out to be the cause. */
+async function failByLink({ run, mpirun }: Start): Promise<void> {
+  if (run.unattached.length > 0) return
+  mpirun.quiet = true
+  await run.endsWithin(causeMs)
+  const message = 'connection between workers lost — expected it to stay open, got an error from Open MPI (check the network)'
+  if (run.error === undefined) run.failByLoss({ code: 'PEER_LOST', message, details: { ranks: [] } }, [])
 }
 
 /** Fails a run that has not started if the host check finds a problem. */

@@ -15,6 +15,8 @@ export interface MpirunOptions extends MpirunFlags {
   readonly lifeline?: LifelineSpec
   /** Called when a process has failed. The code is above 128 if a signal has ended it. */
   readonly onExit?: (index: number, code: number) => void
+  /** Called when Open MPI reports a broken connection between two processes. It never repairs one. */
+  readonly onBrokenLink?: () => void
 }
 
 function spawnMpirun(options: MpirunOptions): ChildProcess {
@@ -48,6 +50,7 @@ function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[
 
 /** mpirun prints its own notices between lines of dashes. */
 const rule = /^-{20,}$/
+const brokenLink = /mca_btl_tcp_frag_\w+: \w+ failed|MPI communication peer process has unexpectedly disconnected|opal_abort_delay is < 0/
 /** Time to wait for the pipes to close after mpirun has exited, in ms. */
 const drainMs = 500
 /** Maximum size of the output that is kept for error messages. */
@@ -65,15 +68,13 @@ export class Mpirun {
   #inNotice = false
   #how: string | undefined
   #line = ''
-  readonly #hasStarted: () => boolean
-  readonly #onExit: MpirunOptions['onExit']
+  readonly #options: MpirunOptions
   readonly #forget: () => void
   /** Lines that are not shown yet. */
   #held = ''
 
   constructor(options: MpirunOptions) {
-    this.#hasStarted = options.hasStarted ?? (() => true)
-    this.#onExit = options.onExit
+    this.#options = options
     this.child = spawnMpirun(options)
     this.exited = new Promise((resolve) => {
       this.child.on('error', (error) => resolve(error.message))
@@ -149,9 +150,10 @@ export class Mpirun {
     for (const line of lines) {
       const [, index, code] = exitReport.exec(line) ?? []
       if (code !== undefined) {
-        this.#onExit?.(Number(index), Number(code))
+        this.#options.onExit?.(Number(index), Number(code))
         continue
       }
+      if (brokenLink.test(line)) this.#options.onBrokenLink?.()
       const isRule = rule.test(line)
       if (isRule) this.#inNotice = !this.#inNotice
       this.#hasNotice ||= isRule
@@ -162,7 +164,7 @@ export class Mpirun {
   }
 
   #show(): void {
-    if (this.#held === '' || !this.#hasStarted()) return
+    if (this.#held === '' || this.#options.hasStarted?.() === false) return
     if (!this.quiet) process.stderr.write(this.#held)
     this.#held = ''
   }
