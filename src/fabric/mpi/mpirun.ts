@@ -122,6 +122,7 @@ export class Mpirun {
 
   /** How mpirun ended and its last line. Undefined if it has reported a problem, such as a lost daemon. */
   get death(): string | undefined {
+    if (this.#notices.includes('user-provided time limit')) return 'the end of its time limit'
     if (this.#how === undefined || (this.#hasNotice && this.#how.startsWith('code'))) return undefined
     const last = this.#notices.trim().split('\n').at(-1)
     return last ? `${this.#how}, its last line: ${last}` : this.#how
