@@ -82,8 +82,7 @@ export class Attempts<Plan extends JobPlan> {
       ended = { ...ended, error: { code, message: ended.error ? `${ended.error.message}; ${message}` : message, details } }
     }
     const isStopped = (options.waitSignal ?? options.signal)?.aborted === true
-    this.isInterrupted =
-      isStopped && this.#restarts.areOn && (ended.loss !== undefined || (this.#wasBroken && ended.error?.code === 'ABORT'))
+    this.isInterrupted = isStopped && this.#restarts.areOn && (this.#wasBroken ? ended.error : ended.loss) !== undefined
     return this.isInterrupted ? { ...ended, error: { code: 'ABORT', message: 'interrupted during a restart', details: {} } } : ended
   }
 

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { beforeExitNow } from '../../base/before-exit.ts'
 import { scratchFolder } from '../../data/disk/scratch-file.ts'
 import { isAlive } from '../../engine/records/folder-lock.ts'
 
@@ -23,6 +24,7 @@ export class TemporaryFolder {
   readonly #timer = setTimeout(() => quietly(() => this.#create()), shortRunMs).unref()
 
   constructor() {
+    beforeExitNow(removeAll)
     if (open.add(this).size === 1) process.on('exit', removeAll)
   }
 
@@ -47,7 +49,7 @@ export class TemporaryFolder {
       if (!name.startsWith(prefix) || isAlive(Number.parseInt(name.slice(prefix.length), 10) || process.pid)) continue
       const path = join(dirname(this.dir), name)
       const { uid, mtimeMs } = statSync(path)
-      if (uid === process.getuid?.() && Date.now() - mtimeMs > abandonedMs) rmSync(path, { recursive: true })
+      if (uid === process.getuid?.() && statSync(this.dir).mtimeMs - mtimeMs > abandonedMs) rmSync(path, { recursive: true })
     }
   }
 }
