@@ -52,18 +52,18 @@ export function lockFolder(dir: string): FolderLock {
     if (found !== undefined) removeStale(path, found)
   }
   const lost = new AbortController()
-  let checkedAt = Date.now()
+  let checkedAt = performance.now()
   /** Rewrites the lock, unless it has become that of another driver. */
   const refresh = (text = own): void => {
     const found = readText(path)
     // After a long pause, a missing lock means that the other driver has already ended.
-    if (found === undefined ? Date.now() - checkedAt > lockExpiresMs : found !== own)
+    if (found === undefined ? performance.now() - checkedAt > lockExpiresMs : found !== own)
       lost.abort(new StorageError(`out: another driver has taken over ${dir}, so this one stops`, { dir }))
     else if (found === own && overwrite(path, text)) own = text
-    checkedAt = Date.now()
+    checkedAt = performance.now()
   }
   const guard = (file: string): void => {
-    if (Date.now() - checkedAt > refreshEveryMs) refresh()
+    if (performance.now() - checkedAt > refreshEveryMs) refresh()
     if (lost.signal.aborted && resolve(file).startsWith(resolve(dir) + sep)) throw new Error('another driver has taken over')
   }
   let heartbeat: Worker | undefined

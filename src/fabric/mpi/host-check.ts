@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { availableParallelism, hostname, networkInterfaces } from 'node:os'
+import { hostname, networkInterfaces } from 'node:os'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { objectIn } from '../../base/files/object-in.ts'
@@ -10,6 +10,7 @@ import { within } from '../within.ts'
 import { ownAddresses } from './driver-server.ts'
 import type { ProbedHost, Reached } from './host-probe.ts'
 import type { Network } from './interfaces.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Maximum time for a probe to respond, in ms. ssh gives up earlier on a host that is down. */
 const answerMs = 10_000
@@ -52,7 +53,7 @@ export class HostCheck {
 
   /** Checks that a host can start tutti and connect to this process. */
   static async ping(name: string, mpirunArgs: readonly string[], signal: AbortSignal): Promise<{ cores: number } | { problem: string }> {
-    if (await isThisHost(name)) return { cores: availableParallelism() }
+    if (await isThisHost(name)) return { cores: availableCores() }
     const check = new HostCheck({ names: [name], mpirunArgs, mark: 'none', signal })
     const server = createServer((socket) => socket.destroy()).unref()
     const probe = await check.#start(name)

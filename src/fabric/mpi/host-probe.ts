@@ -9,10 +9,10 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, BlockList, connect, createServer } from 'node:net'
-import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import { type Network, ownNetworks } from './interfaces.ts'
 import { endMarked } from './leftovers.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** The result of a probe on one host. */
 export interface ProbedHost {
@@ -40,7 +40,7 @@ const id = randomUUID()
 const server = createServer((socket) => socket.on('error', () => {}).end(id)).listen(0, '0.0.0.0')
 await once(server, 'listening')
 const say = (line: unknown): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
-say({ id, port: (server.address() as AddressInfo).port, cores: availableParallelism(), networks: outside } satisfies ProbedHost)
+say({ id, port: (server.address() as AddressInfo).port, cores: availableCores(), networks: outside } satisfies ProbedHost)
 for await (const line of createInterface({ input: process.stdin })) {
   const others = JSON.parse(line) as readonly ProbedHost[]
   say(await Promise.all(others.map(async (host) => Promise.all(host.networks.map(({ address }) => reach(host, address))))))

@@ -64,7 +64,7 @@ export interface SpreadOptions {
   readonly out?: LocalPath
   /** Delete an existing record in `out` instead of keeping it. @default false */
   readonly overwrite?: boolean
-  /** Resume the run in this folder. */
+  /** Resume the run in this folder. With `auto`, resume the run in `out` if it has a checkpoint, and otherwise start it. */
   readonly resume?: LocalPath
   /** Seed of all random numbers. @default 1 */
   readonly seed?: WholeNumber

@@ -84,7 +84,7 @@ async function withReportSoFar(error: unknown, soFar: Comparison | undefined, to
 /** These modules are imported late, so that `--help` is fast. */
 async function apiLayer() {
   const { compare, comparisonSoFar } = await import('../../../experiments/compare/compare.ts')
-  const { defaultRunFolder } = await import('../../../run/launch/run-job.ts')
+  const { defaultRunFolder } = await import('../../../run/launch/run-config.ts')
   const { planComparison } = await import('./plan-comparison.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { scoreOfStep } = await import('../../options/metric-of.ts')

@@ -9,7 +9,7 @@ import { fitStateFile, hasCheckpoint } from '../../../estimators/workflow/fit-st
 import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
 import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
-import { defaultRunFolder } from '../../../run/launch/run-job.ts'
+import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'

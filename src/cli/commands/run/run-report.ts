@@ -2,7 +2,7 @@ import { scoreText } from '../../../engine/records/run-score.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { PrivacySpent, RunRecord } from '../../../engine/records/record.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
-import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../../base/text/format.ts'
+import { counted, formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../../base/text/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
 
 /** The facts in the report of a run that its row lacks. */
@@ -12,6 +12,7 @@ interface Details {
   /** The score of best.onnx. */
   readonly best?: { readonly step: number; readonly metric: number } | undefined
   readonly animation?: string | undefined
+  readonly restarts?: RunRecord['summary']['restarts']
   /** The options in the record. */
   readonly options?: RunRecord['config']['options']
   readonly origin?: RunRecord['config']['origin']
@@ -19,7 +20,8 @@ interface Details {
 
 /** Formats the result and the cost of a run. */
 export function formatRun(row: RunRow, dir: string | undefined, details: Details = {}): string {
-  const { mostSteps = row.steps, best, animation, options = {}, origin } = details
+  const { mostSteps = row.steps, best, animation, options = {}, origin, restarts = [] } = details
+  const last = restarts.at(-1)
   const { metricName, finalMetric, finalLoss } = row
   // Classical systems have no batches, and no loss besides their score.
   const score =
@@ -36,6 +38,7 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
     ['began with', origin && originText(origin)],
     ['workers', `${row.workers} on ${row.fabric} (${row.paradigm})`],
+    ['restarts', last && `${restarts.length}; the run ended with ${counted(last.workers, 'worker')}`],
     ['backend', formatBackend(options)],
     ['score', row.score?.rows === undefined ? undefined : `${scoreText(row.score)} on ${formatCount(row.score.rows)} rows`],
     [metricName, score && row.score?.rows !== undefined ? `${score} (self-reported during training)` : score],

@@ -223,8 +223,9 @@ function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, 
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
   const { preflight, options: recorded, origin } = record.config
-  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin }
-  output.result({ ...files, ...row }, () => formatRun(row, dir, details))
+  const { restarts } = record.summary
+  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin, restarts }
+  output.result({ ...files, ...row, restarts }, () => formatRun(row, dir, details))
 }
 
 type Api = Awaited<ReturnType<typeof apiLayer>>
@@ -331,7 +332,7 @@ async function apiLayer() {
   const { findWorkload } = await import('../../../experiments/workloads/index.ts')
   const { environmentWorkload } = await import('../../../experiments/workloads/environment-workload.ts')
   const { defaultSystems } = await import('../../../experiments/workloads/workload.ts')
-  const { defaultRunFolder } = await import('../../../run/launch/run-job.ts')
+  const { defaultRunFolder } = await import('../../../run/launch/run-config.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { metricOf, scoreOfStep } = await import('../../options/metric-of.ts')
   return { ...running, defaultSystems, findWorkload, environmentWorkload, defaultRunFolder, findSystem, metricOf, scoreOfStep }

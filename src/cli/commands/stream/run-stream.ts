@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
 import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
-import { defaultRunFolder } from '../../../run/launch/run-job.ts'
+import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { readBookmark } from '../../../run/stream/bookmark.ts'
 import { stream } from '../../../run/stream/stream.ts'
 import type { StreamSpec } from '../../../run/stream/stream-spec.ts'
@@ -14,6 +14,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { shownLines, type TextSink } from '../../terminal/output.ts'
 import { StreamDisplay, withStreamFlags } from './stream-display.ts'
+import { autoFolder } from '../../../run/options/auto-resume.ts'
 
 /** The flags that are library options of the same name. */
 const sameNames = [
@@ -56,6 +57,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
   const hint = `resume with: tutti stream ${isBrokerUrl(source) ? 'URL ' : ''}--resume ${out}`
   const run = await stream({
     ...(await specOf(flags)),
+    ...(flags.resumeOrStart && autoFolder({ out, resume: 'auto' }) && { resume: 'auto' }),
     source,
     out,
     ...(flags.force === true && { overwrite: true }),

@@ -4,6 +4,7 @@ import { withTableFlags } from '../../options/table-flags.ts'
 import { counted, formatCount, formatMetric, formatNumber } from '../../../base/text/format.ts'
 import { Output } from '../../terminal/output.ts'
 import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { restartText } from '../../../run/options/events.ts'
 
 /** Replaces the options of `stream` in a message with flags. */
 export function withStreamFlags(text: string): string {
@@ -85,6 +86,9 @@ function lineOf(event: Exclude<StreamEvent, { type: 'progress' | 'checkpoint' }>
         `${system} predicts ${task}${target === null || task === 'anomalies' ? '' : ` of ${target}`} from ${listed(features)}`,
       )
     }
+    case 'restarted':
+      return restartText(event)
+    case 'waiting':
     case 'note':
       return withStreamFlags(event.message)
     case 'badRow':
