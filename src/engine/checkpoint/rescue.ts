@@ -76,9 +76,14 @@ const patienceMs = { begin: 1000, pause: 10_000 } as const
 /** Like {@link rescuesIn}, but waits for survivors that are still writing. */
 export async function finishedRescues(dir: string, id: string): Promise<Rescue[]> {
   if (rescuesIn(dir, id).length === 0) await setTimeout(patienceMs.begin)
-  const isGrowing = (name: string): boolean =>
-    Math.abs(Date.now() - (statSync(join(dir, name), { throwIfNoEntry: false })?.mtimeMs ?? 0)) < patienceMs.pause
-  while (disk.list(dir).some((name) => name.startsWith(`rescue-${id}-`) && isTemporary(name) && isGrowing(name))) await setTimeout(50)
+  let last = { sizes: '', since: 0 }
+  for (;;) {
+    const unfinished = disk.list(dir).filter((name) => name.startsWith(`rescue-${id}-`) && isTemporary(name))
+    const sizes = unfinished.map((name) => statSync(join(dir, name), { throwIfNoEntry: false })?.size).join()
+    if (sizes !== last.sizes) last = { sizes, since: performance.now() }
+    if (unfinished.length === 0 || performance.now() - last.since > patienceMs.pause) break
+    await setTimeout(50)
+  }
   return rescuesIn(dir, id)
 }
 
