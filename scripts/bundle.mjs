@@ -18,6 +18,7 @@ const inner = [
   'estimators/explain/background.js',
   'fabric/launchers/native-exit.js',
   'fabric/mpi/resident.js',
+  'run/launch/host-pool.js',
   'nn/graph/ops/table.js',
   'base/kernels/load.js',
   'base/kernels/update-threads.js',

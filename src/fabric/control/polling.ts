@@ -1,3 +1,5 @@
+import { availableCores } from '../../base/memory/machine.ts'
+import type { FabricName } from '../launch.ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 import { koffi } from '../../base/memory/koffi.ts'
@@ -71,4 +73,14 @@ function raisePriority(): void {
   } catch {
     // Other systems do not have these files, and only root may raise a priority.
   }
+}
+
+/**
+ * How often a thread polls before it sleeps. It polls because waking up takes longer than most waits.
+ * On shared memory, the polls take about a millisecond in total; each poll of MPI takes far longer. With more threads than cores, threads
+ * sleep almost at once. If other programs keep the machine busy, `Polling` stops early.
+ */
+export function spinsFor(threadsOnHost: number, transport: FabricName): number {
+  if (threadsOnHost > availableCores()) return 20
+  return transport === 'threads' ? 20_000 : 2000
 }

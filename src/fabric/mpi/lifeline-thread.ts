@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { frame, FrameReader } from '../launchers/frames.ts'
-import { beatMs } from '../launchers/silence.ts'
+import { beatMs, watchSilence } from '../launchers/silence.ts'
 import { whileWriting } from '../launchers/while-writing.ts'
 import { connectToDriver } from './connect-to-driver.ts'
 import { ownNetworks } from './interfaces.ts'
@@ -38,7 +38,11 @@ const own = { addresses: ownNetworks().outside.map(({ address }) => address), po
 socket.write(frame({ type: 'lifeline', token, index, ranks, host: hostname(), own } satisfies LifelineHello))
 parentPort?.postMessage((socket as unknown as { _handle: { fd: number } })._handle.fd)
 
+// If only the shell of this process is killed (shield.ts), mpirun does not react, so the process reports itself as lost.
+const shell = process.ppid
+const orphaned = watchSilence(spec.silentMs, () => process.kill(process.pid, 'SIGTERM'))
 const beats = setInterval(() => {
+  if (process.ppid === shell) orphaned.heard()
   for (const { addresses, port } of peers) for (const address of addresses) udp?.send(`${mark} ${index} ${address}`, port, address)
   for (const path of paths.values()) path.quietMs += beatMs
   socket.write(frame([...paths.values()].filter(({ quietMs }) => quietMs > spec.silentMs / 2)))

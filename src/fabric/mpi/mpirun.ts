@@ -50,6 +50,7 @@ function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[
 
 /** mpirun prints its own notices between lines of dashes. */
 const rule = /^-{20,}$/
+const timeLimit = 'The user-provided time limit'
 const brokenLink = /mca_btl_tcp_frag_\w+: \w+ failed|MPI communication peer process has unexpectedly disconnected|opal_abort_delay is < 0/
 /** Time to wait for the pipes to close after mpirun has exited, in ms. */
 const drainMs = 500
@@ -122,7 +123,7 @@ export class Mpirun {
 
   /** How mpirun ended and its last line. Undefined if it has reported a problem, such as a lost daemon. */
   get death(): string | undefined {
-    if (this.#notices.includes('user-provided time limit')) return 'the end of its time limit'
+    if (this.#notices.includes(timeLimit)) return 'the end of its time limit'
     if (this.#how === undefined || (this.#hasNotice && this.#how.startsWith('code'))) return undefined
     const last = this.#notices.trim().split('\n').at(-1)
     return last ? `${this.#how}, its last line: ${last}` : this.#how
@@ -154,6 +155,8 @@ export class Mpirun {
         this.#options.onExit?.(Number(index), Number(code))
         continue
       }
+      // Open MPI 5 ends only the shells then, and waits for the workers.
+      if (line.startsWith(timeLimit)) this.child.kill('SIGKILL')
       if (brokenLink.test(line)) this.#options.onBrokenLink?.()
       const isRule = rule.test(line)
       if (isRule) this.#inNotice = !this.#inNotice
