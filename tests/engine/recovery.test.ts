@@ -65,6 +65,21 @@ describe('another number of workers', () => {
     for (const workers of [2, 4]) expect(await unsent({ workers, resume: out })).toBeCloseTo(before, 4)
   })
 
+  it.each([
+    ['local', { localSteps: 3 }],
+    ['diloco', { innerSteps: 3 }],
+    ['topk', { share: 0.3 }],
+  ])('%s continues from the survivors, but with the same workers from its exact checkpoint', slow, async (system, systemOptions) => {
+    const given = { ...spec, system, systemOptions, evaluateEvery: 24 }
+    const lose = () => crashed({ ...given, minWorkers: 2 }, 9, [0])
+    const whole = await run(given)
+    const same = await run({ ...given, resume: await lose() })
+    const fewer = await run({ ...given, workers: 2, resume: await lose() })
+    expect(sameBits(same, whole)).toBe(true)
+    expect(fewer.summary.resumedAt).toBeGreaterThan(same.summary.resumedAt as number)
+    expect(distance(fewer, whole)).toBeLessThan(0.15)
+  })
+
   it('still rejects other options of the system', slow, async () => {
     const given = { ...spec, system: 'easgd', out: folder() }
     await run(given)
