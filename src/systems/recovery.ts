@@ -4,11 +4,7 @@ import { agentFormOf } from './reinforcement/parts/agent-form.ts'
 
 /** How a system continues after a restart. The field `recovery` of its metadata overrides what is derived here. */
 export function recoveryOf(system: AnySystem): Recovery {
-  return { ...(system.kind === 'deep' ? ofProgram(system) : ofRoles(system)), ...system.recovery }
-}
-
-function ofProgram(_system: AnySystem): Recovery {
-  return { state: 'checkpoint' }
+  return { ...(system.kind === 'deep' ? { state: 'checkpoint' } : ofRoles(system)), ...system.recovery }
 }
 
 function ofRoles(system: ClassicalSystem): Recovery {

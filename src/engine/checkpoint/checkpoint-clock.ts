@@ -29,8 +29,8 @@ export class CheckpointClock {
    * @param survivesLoss - The state can be saved from another worker's memory after a loss, so early checkpoints are not needed
    * @param sizeBytes - The approximate size of a checkpoint
    */
-  constructor(spec: Timing | number | undefined, now: number, survivesLoss = false, sizeBytes = 0) {
-    this.#spec = typeof spec === 'number' ? { everySeconds: spec } : (spec ?? {})
+  constructor(spec: Timing | undefined, now: number, survivesLoss = false, sizeBytes = 0) {
+    this.#spec = spec ?? {}
     this.#survivesLoss = survivesLoss
     this.#lastSeconds = sizeBytes / bytesPerSecond
     const savesEarly = !survivesLoss && !this.#spec.isTemporary

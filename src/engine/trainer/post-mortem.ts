@@ -19,7 +19,7 @@ import { upTo } from '../../base/up-to.ts'
  * Saves the newest whole state of a process after a worker or the driver was lost. It runs in the control thread, because the rank threads
  * may be stuck. Every process saves, because none knows which others are still alive.
  */
-export async function saveFromMemory(job: TrainJob, process: LostProcess, _error?: unknown): Promise<void> {
+export async function saveFromMemory(job: TrainJob, process: LostProcess): Promise<void> {
   const { checkpoint } = job
   const { worldSize } = process
   const kind = rescuedState(job, worldSize)

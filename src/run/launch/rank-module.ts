@@ -34,13 +34,13 @@ export const rankModule: RankModule<LaunchedJob, RankResult> = {
   *serve(rank): RankTask {
     if (rank.job.kind === 'train') yield* serveTraining(rank as typeof rank & { job: TrainJob })
   },
-  onPeerLost: async (job, process, error) => {
+  onPeerLost: async (job, process) => {
     const ask: AskDriver = (request) => {
       const reply = process.ask(request).catch((failure: unknown) => ({ error: errorToJSON(failure) }))
       return () => reply
     }
     using _ = useFolders(job, ask, process.emit)
-    if (job.kind === 'train') await saveFromMemory(job, process, error)
+    if (job.kind === 'train') await saveFromMemory(job, process)
     else await rescueRoles(job, process)
   },
 }
