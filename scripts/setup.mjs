@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // `npm run setup`: installs missing npm packages and system packages (as root on Debian and Ubuntu), and builds dist/ if needed.
 import { fileURLToPath } from 'node:url'
-import { installGymnasium } from './gymnasium.mjs'
+import { installPythonPackages } from './python-packages.mjs'
 import { reinstallOnnxruntime } from './onnxruntime.mjs'
 import { installNodeModules, nodeModulesAreComplete } from './packages.mjs'
 import { chooseSystemPackages, installSystemPackages } from './system-packages.mjs'
@@ -21,7 +21,7 @@ export async function setUp({ needs = [], again = false } = {}) {
   const chosen = await chooseSystemPackages(needs, again)
   // The build needs no system packages, so it does not wait for them.
   const [state] = await Promise.all([installAndBuild(), installSystemPackages(chosen)])
-  if (state.ready && needs.includes('slow test')) installGymnasium()
+  if (state.ready && needs.includes('slow test')) installPythonPackages()
   return state
 }
 

@@ -20,10 +20,12 @@ export interface StartedCommand {
   readonly ended: Promise<number>
 }
 
-/** Starts a command from the built package. */
-export function startCommand(args: readonly string[], cwd = root): StartedCommand {
+type Wrapper = (program: string, ...args: string[]) => [string, string[]]
+
+/** Starts a command from the built package. @param wrap - Changes the command line, for example to run it on another host */
+export function startCommand(args: readonly string[], cwd = root, wrap: Wrapper = (program, ...rest) => [program, rest]): StartedCommand {
   if (!existsSync(main)) throw new Error('dist/ is missing: npm run build')
-  const child = spawn(process.execPath, [main, ...args], { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(...wrap(process.execPath, main, ...args), { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
   // Kills the process even if the test failed or timed out.
   onTestFinished(() => void child.kill('SIGKILL'))
   let stdout = ''

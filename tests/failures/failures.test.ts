@@ -10,7 +10,7 @@ import { expect, it } from 'vitest'
 import { readRun } from '../../dist/index.js'
 import { runCommand, type StartedCommand, startCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
-import { descendantsOf, kill, leftOf, type Running } from './processes.ts'
+import { descendantsOf, isLauncher, isWorker, kill, leftOf, type Running } from './processes.ts'
 import { drawTrial, type Failure, type Trial } from './trial.ts'
 import { hasData } from '../has-data.ts'
 import { slowExcept } from '../slow.ts'
@@ -42,8 +42,8 @@ function expectWords(stderr: string): void {
 async function strike({ failure, choice, args }: Trial, run: StartedCommand, out: string): Promise<Running[]> {
   const { pid = 0 } = run.child
   const processes = descendantsOf(pid)
-  const launcher = processes.find(({ command }) => /^\S*(mpirun|prterun)/.test(command))
-  const ranks = processes.filter(({ command }) => /^\S*node .*rank-module/.test(command))
+  const launcher = processes.find(isLauncher)
+  const ranks = processes.filter(isWorker)
   if (failure === 'Ctrl-C') run.child.kill('SIGINT')
   if (failure === 'SIGTERM') run.child.kill('SIGTERM')
   if (failure === 'SIGKILL') run.child.kill('SIGKILL')

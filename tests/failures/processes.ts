@@ -10,6 +10,9 @@ export interface Running {
   readonly segments: readonly string[]
 }
 
+export const isLauncher = ({ command }: Running): boolean => /^\S*(mpirun|prterun)/.test(command)
+export const isWorker = ({ command }: Running): boolean => /^\S*node .*process-entry/.test(command) && !command.includes('remote-shell')
+
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -72,7 +72,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
   // This test must be the last, because the link stays down.
   it('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
     const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.link } as const
-    const { error } = await launch({ job, timeoutMs: 3_600_000 })
+    const { error } = await launch({ job, timeoutMs: 3_600_000, survives: true })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
     expect(error?.message).toContain('no response')
     expect(hosts.processes(0)).toEqual([])
