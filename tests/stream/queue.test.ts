@@ -55,6 +55,18 @@ describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
   const numbered = rows.map((row, id) => JSON.stringify({ id, ...row }))
   const how = { target: 'y', task: 'classes', keep: ['id'], fabric: 'virtual' } as const
 
+  it('predicts and acknowledges each row once if a worker is lost', async () => {
+    await publish('restarted', numbered)
+    const ids: number[] = []
+    const onPrediction = ({ kept }: StreamPrediction) => ids.push(Number(kept?.['id']))
+    const on = { ...how, source: rabbit.url, queue: 'restarted', onPrediction, onEvent() {} }
+    const faults = [{ rank: 1, kind: 'crash', afterOperations: 6 }] as const
+    const run = await stream({ ...on, rows: 200, out: join(folder, 'restarted'), workers: 2, faults, restarts: 1 })
+    await stream({ ...on, rows: 100 })
+    expect(run.summary.restarts).toHaveLength(1)
+    expect(ids).toEqual([...rows.keys()])
+  })
+
   it.each([
     ['a limit of rows', 1],
     ['a limit within a message', 7],
