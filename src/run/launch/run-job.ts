@@ -11,7 +11,7 @@ import { recoverCheckpoint } from './recover-checkpoint.ts'
 import { mpiVersion } from './run-config.ts'
 import { type KeptModels, RunRecorder } from './run-recorder.ts'
 
-export { defaultRunFolder, slugOf } from './run-config.ts'
+export { slugOf } from './run-config.ts'
 
 /**
  * Builds the models of a run from the results of its last workers.
