@@ -2,13 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type * as Source from '../../src/run/launch/host-pool.ts'
+import { type HostChange, HostPool, type Placement } from '../../dist/run/launch/host-pool.js'
 import { readHosts } from '../../src/run/launch/host-source.ts'
 import { place } from '../../src/run/launch/placement.ts'
-import type { SpreadOptions } from '../../src/run/options/spec.ts'
 import { slow } from '../slow.ts'
 
-const { HostPool }: typeof Source = await import(new URL('../../dist/run/launch/host-pool.js', import.meta.url).href)
 const [a, b, c] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'] as const
 let dir: string
 
@@ -18,13 +16,13 @@ function write(name: string, content: string | Buffer, mode = 0o755): string {
 }
 
 /** The remote shell stays on this machine. It greets, and first runs the file that has the name of the host. */
-function poolOf(spec: SpreadOptions, notes: string[] = []): Source.HostPool {
+function poolOf(spec: ConstructorParameters<typeof HostPool>[0], notes: string[] = []): HostPool {
   const shell = write('shell', `#!/bin/sh\necho Welcome\n[ -f ${dir}/$1 ] && . ${dir}/$1\neval exec "$2"\n`)
   const mpirunArgs = ['--mca', 'plm_rsh_agent', shell, ...(spec.mpirunArgs ?? [])]
   return new HostPool({ fabric: 'mpi', ...spec, mpirunArgs }, (text) => notes.push(text))
 }
 
-async function changeOf(pool: Source.HostPool, current: Source.Placement | undefined): Promise<Source.HostChange> {
+async function changeOf(pool: HostPool, current: Placement | undefined): Promise<HostChange> {
   let watching: Disposable | undefined
   return await new Promise<Source.HostChange>((resolve) => {
     watching = pool.watch(current!, resolve)

@@ -56,7 +56,7 @@ function formatSystem(system: AnySystem): string {
     ['maxStaleness', 'staleness', system.maxStaleness],
     ['evaluates', 'scored', system.evaluates],
     ['bytesPerStep', 'bytes per step', system.bytesPerStep],
-    ['faultOutcome', 'a lost worker', faultOutcomes[system.faultOutcome]],
+    ['faultOutcome', 'a lost worker', `the run continues; with --restarts 0: ${faultOutcomes[system.faultOutcome]}`],
     ['tuning', 'tuning', system.tuning],
     ...system.claims.map((claim) => ['claims', 'claim', `${claim.text} (${claim.source})`] as const),
     ...system.deviations.map((text) => ['deviations', 'deviation', text] as const),
