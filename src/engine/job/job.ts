@@ -54,7 +54,7 @@ export interface CheckpointSpec {
   readonly survives?: true
   /** Only restarts read the folder, so a run that reaches its end saves nothing there. The first write creates the folder. */
   readonly isTemporary?: true
-  /** The number of earlier starts of the workers by this driver. */
+  /** The number of earlier starts of the workers by this driver, plus 1 after `resume: 'auto'`. */
   readonly attempt?: number
 }
 

@@ -23,6 +23,7 @@ import { launchJob } from './launch-job.ts'
 import { Restarts } from './restarts.ts'
 import type { RunRecorder } from './run-recorder.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
+import { repeated } from '../options/auto-resume.ts'
 
 /** A run does not stop to grow if it is expected to end within this time, in seconds. */
 const endsSoonSeconds = 5
@@ -205,8 +206,10 @@ export class Attempts<Plan extends JobPlan> {
   #withCheckpoint(plan: Plan, resume: string | undefined): Plan {
     const { checkpoint } = checkpointSpec({ ...this.#parts.spec, ...present({ out: this.#temporary?.dir, resume }) })
     if (checkpoint === undefined) return plan
-    const flags = this.#restarts.areOn && { survives: true, attempt: this.#attempt, ...(this.#temporary && { isTemporary: true }) }
-    return { ...plan, job: { ...plan.job, checkpoint: { ...checkpoint, ...flags } } }
+    // A repeated call counts as a restart, except for a stream, whose source may have grown.
+    const attempt = this.#attempt + Number(repeated in this.#parts.spec && !this.#parts.options.answerRank)
+    const flags = this.#restarts.areOn && { survives: true, ...(this.#temporary && { isTemporary: true }) }
+    return { ...plan, job: { ...plan.job, checkpoint: { ...checkpoint, attempt, ...flags } } }
   }
 }
 

@@ -7,6 +7,9 @@ import { lockExpiresMs, readLock, requireUnlocked } from '../../engine/records/f
 import { recoverCheckpoint } from '../launch/recover-checkpoint.ts'
 import type { SpreadOptions } from './spec.ts'
 
+/** Marks options that `auto` has resumed. Unlike after a plain `resume`, a run that has converged then takes no further step. */
+export const repeated = Symbol('repeated')
+
 type Folders = Pick<SpreadOptions, 'out' | 'resume' | 'hosts' | 'mpirunArgs'>
 
 /**
@@ -41,5 +44,5 @@ export async function withAutoResume<Options extends Folders | undefined>(option
   const dir = autoFolder(options)
   if (dir === undefined) return options
   const { resume: _, ...others } = options!
-  return { ...others, ...((await canResume(dir, others, marks)) && { resume: dir }) } as Options
+  return { ...others, ...((await canResume(dir, others, marks)) && { resume: dir, [repeated]: true }) } as Options
 }
