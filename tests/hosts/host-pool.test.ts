@@ -24,7 +24,7 @@ function poolOf(spec: ConstructorParameters<typeof HostPool>[0], notes: string[]
 
 async function changeOf(pool: HostPool, current: Placement | undefined): Promise<HostChange> {
   let watching: Disposable | undefined
-  return await new Promise<Source.HostChange>((resolve) => {
+  return await new Promise<HostChange>((resolve) => {
     watching = pool.watch(current!, resolve)
   }).finally(() => watching?.[Symbol.dispose]())
 }
