@@ -12,7 +12,7 @@ export interface MpirunFlags {
 
 /**
  * Open MPI 4: time from the loss of a rank to SIGTERM for the others, and from then to SIGKILL, in s. The default of 1 s is too short,
- * because survivors may need 1.9 s to save (launchers/process-host.ts). A longer time would delay the end of a failed run, because mpirun
+ * because survivors in a resident world need this time to save. A longer time would delay the end of a failed run, because mpirun
  * waits for it.
  */
 const killSeconds = 2

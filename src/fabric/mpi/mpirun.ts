@@ -24,9 +24,14 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   const { extraArgs, moduleUrl, lifeline } = options
   const env = { ...process.env, TUTTI_MPI_NODE: process.execPath, TUTTI_MPI_ENTRY: entry, TUTTI_MPI_LIFELINE: JSON.stringify(lifeline) }
   const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs), ...extraArgs]
+  const set = (parameter: string, seconds: number): void => {
+    if (flags.includes(parameter)) flags[flags.indexOf(parameter) + 1] = String(seconds)
+  }
   // The shells need no time to save. But Slurm kills the workers as soon as their daemon has ended.
-  const delay = flags.indexOf('odls_base_sigkill_timeout')
-  if (delay >= 0 && process.env['SLURM_JOB_ID'] === undefined) flags[delay + 1] = '0'
+  if (process.env['SLURM_JOB_ID'] === undefined) set('odls_base_sigkill_timeout', 0)
+  // A daemon without workers has no lifeline. If it is cut off, keepalive ends it, after the silence limit.
+  if (lifeline !== undefined) set('oob_tcp_keepalive_time', lifeline.silentMs / 1000)
+  if (lifeline?.watchesLinks) set('oob_tcp_keepalive_intvl', 1)
   return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', moduleUrl], { env, detached: true })
 }
 

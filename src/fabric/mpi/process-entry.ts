@@ -46,6 +46,8 @@ const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await readJob() : unde
 // The module loads while MPI starts. If it fails, the run reports the error later.
 import(moduleUrl).catch(() => {})
 const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
+// If its daemon has already ended, Open MPI 5 starts a world of one process.
+if (joined.world.numProcesses < workerData.numProcesses) abandonStart()
 suspendAborts()
 const spec = deserialize(joined.job) as JobFrame
 await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
