@@ -113,6 +113,22 @@ it('restarts a classical system', slow, async () => {
   expect([run.state, run.ofRows, scoresOf(run)]).toEqual([whole.state, whole.ofRows, scoresOf(whole)])
 })
 
+it('restarts a pool that has lost its last worker, unless that worker threw', slow, async () => {
+  const spec = {
+    model: perceptron,
+    data: waveform,
+    optimizer: base.optimizer,
+    until: { steps: 5 },
+    system: 'fl-fedavg',
+    workers: 2,
+    restarts: 1,
+  }
+  const run = await train({ ...spec, faults: [crash(1, 6)] }, quiet)
+  expect(run.summary.restarts).toMatchObject([{ cause: 'rank 1 lost' }])
+  const { record } = await failureOf(train({ ...spec, faults: [{ ...crash(1, 6), kind: 'throw' }] }))
+  expect(record.summary.restarts).toBeUndefined()
+})
+
 it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', slow, async (kind) => {
   const rows = rowsOf(13_000)
   const file = join(folder(), 'rows.csv')

@@ -91,7 +91,7 @@ export class Attempts<Plan extends JobPlan> {
   withAdvice(error: ErrorJSON): ErrorJSON {
     const { spec, recorder } = this.#parts
     const isLost = error.code === 'PEER_LOST' || error.details['lost'] === 'all'
-    if (this.#temporary && (this.#wasBroken || isLost) && !this.#parts.options.answerRank && this.#saved()) {
+    if (this.#temporary && (this.#wasBroken || this.isInterrupted) && !this.#parts.options.answerRank && this.#saved()) {
       const dir = this.#temporary.keep()
       recorder.copyTo(dir)
       recorder.checkpoint = join(dir, 'checkpoint')
@@ -191,7 +191,7 @@ export class Attempts<Plan extends JobPlan> {
     if (replays) this.#replayedStep = Math.max(this.#replayedStep, step)
     const { workers, hosts } = next.described.spread
     const lostHosts = loss?.hosts.filter((host) => planner.pool.missing.includes(host)) ?? []
-    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause: lossText(lostHosts, loss?.ranks ?? []) }
+    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause: lossText(lostHosts, loss?.ranks ?? ended.lost) }
     const repeatedSteps = replays ? 0 : step - restartedAt
     this.#pending = { ...change, step, seconds, workersBefore: old.described.spread.workers, workers, hosts, lostHosts, repeatedSteps }
   }

@@ -65,8 +65,10 @@ export class Restarts {
   count(plan: JobPlan, ended: Launched, run: { step: number; attempt: number; isSaved: boolean; mayIdle: boolean }): ErrorJSON | undefined {
     const error = ended.error as ErrorJSON
     const endWith = (text: string): ErrorJSON => ({ ...error, message: `${error.message}; ${text}` })
+    // A system that continues without lost workers throws when none is left. It also counts those that threw.
+    const isDepleted = error.details['lost'] === 'all' && ended.lost.every((rank) => ended.rankErrors[rank]?.code === 'PEER_LOST')
     // At the first start, a host that cannot be reached is more likely a wrong name.
-    const isLoss = ended.loss !== undefined || (run.attempt > 0 && error.code === 'TRANSPORT')
+    const isLoss = ended.loss !== undefined || isDepleted || (run.attempt > 0 && error.code === 'TRANSPORT')
     if (!isLoss || error.details['failures'] !== undefined) return error
     if (this.#isResident && this.#limit !== 0) return endWith(residentText)
     const minutes = performance.now() / 60_000
