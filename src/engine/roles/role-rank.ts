@@ -1,6 +1,6 @@
 /** Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result. */
 import { blockRange } from '../../base/block-range.ts'
-import { ConfigError, PeerLostError } from '../../base/errors.ts'
+import { ConfigError } from '../../base/errors.ts'
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
 import type { Handle } from '../../base/memory/handle.ts'
@@ -70,7 +70,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const clock = new RoleClock(rank, job.maxSteps)
   const saver = new RoleSaver(job, code, rank, clock)
   const post = outbox.length > 0 ? comm.openPost(outbox) : undefined
-  const { reached, end, rescue, ...progress } = siteProgress(rank, code, { ...shape, rows: data.rows }, requests, summed, clock, saver)
+  const { reached, end, ...progress } = siteProgress(rank, code, { ...shape, rows: data.rows }, requests, summed, clock, saver)
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
@@ -92,14 +92,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   }
   yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))
   clock.start()
-  let outcome: Outcome | undefined
-  try {
-    outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
-  } catch (error) {
-    // Only rank 0 has a state to save, and the run can restart from it.
-    if (job.replaces !== undefined && rank.rank === 0 && error instanceof PeerLostError) yield* rescue()
-    throw error
-  }
+  const outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
   clock.charge()
   const { trainSeconds, totals, samples, trace } = clock
   yield* end()

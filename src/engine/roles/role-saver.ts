@@ -70,7 +70,9 @@ export class RoleSaver {
     const isCopied = checkpoint?.survives === true && code.replicated === true
     // One rank in each process keeps a copy. On `virtual` it is the last one, so that unequal replicas show as they would on a cluster.
     const isKeeper = isOnFirst ? rank.rank === 0 : rank.localRank === (rank.isVirtual ? rank.worldSize - 1 : 0)
-    if (isCopied && isKeeper) this.#copy = new StateCopy((kept) => rank.keep(kept))
+    // The process of a learner outlives those of its actors.
+    const isLearner = checkpoint !== undefined && job.replaces !== undefined && rank.rank === 0 && !isOneProcess(rank)
+    if (isLearner || (isCopied && isKeeper)) this.#copy = new StateCopy((kept) => rank.keep(kept))
     const survivesLoss = isCopied && (isOneProcess(rank) || (!isOnFirst && rank.worldSize > 1))
     // A run folder still gets its early checkpoints, because all workers may be killed at once.
     const isUsual = survivesLoss && !checkpoint.isTemporary
@@ -139,18 +141,6 @@ export class RoleSaver {
   /** Rank 0 saves for all. */
   saveAlone(step: number, state: () => State, status: RunStatus): void {
     if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, status, state)
-  }
-
-  /** Like {@link saveAlone}, after a worker was lost. */
-  *rescue(step: number, state: () => State, status: RunStatus): Task {
-    const { checkpoint } = this.#job
-    if (checkpoint === undefined || this.#notes?.hasUnread !== false) return
-    this.#rank.committing(true)
-    try {
-      yield writeRescue(checkpoint.dir, undefined, manifestOf(this.#job, step, this.#rank.worldSize, status), state())
-    } finally {
-      this.#rank.committing(false)
-    }
   }
 
   /** Ends a run after `steps` steps. If the last checkpoint is older, this records that its journal leads to this step. */

@@ -23,8 +23,6 @@ interface RankProgress extends Progress {
   readonly maxSteps: number
   /** Saves the last state after the role has ended, unless a checkpoint has it already. */
   end(): Task
-  /** Saves the state of rank 0 as it is now, under the step of its last `save`, after a run has lost a worker. */
-  rescue(): Task
   reached(): Reached
 }
 
@@ -160,6 +158,8 @@ export function siteProgress(
           `site.save: only rank 0 may call it — got rank ${rank.rank} (use site.step if every worker has its own state)`,
         )
       const continues = !stopRequested() && !hasReachedMetric() && steps < maxSteps
+      // A copy would replace the journal, which soon leads further.
+      if (continues && !isLast && saver.journalMark === 0) saver.keep(steps, asFunction(state))
       if (continues ? saver.isDue && !isLast : savesEnd()) saver.saveAlone(steps, asFunction(state), status(isLast && steps < maxSteps))
       last = continues ? { state: asFunction(state), journalMark: saver.journalMark } : undefined
       return continues && !isLast
@@ -175,9 +175,6 @@ export function siteProgress(
       // If the journal has grown since the last `save`, it is newer than that state.
       if (last?.journalMark === saver.journalMark) saver.saveAlone(steps, last.state, status(ended))
       saver.end(steps)
-    },
-    *rescue(): Task {
-      if (last?.journalMark === saver.journalMark) yield* saver.rescue(steps, last.state, status(false))
     },
     reached: () => ({ steps, interrupted }),
   }
