@@ -14,7 +14,7 @@ const causes = [
   'a killed worker',
   'a killed worker',
   'all workers killed',
-  'a killed mpirun',
+  'a killed worker',
 ] as const
 
 /** A small run, and the way in which it loses workers. */

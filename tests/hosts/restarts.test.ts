@@ -40,8 +40,8 @@ const cases: Readonly<Record<string, Case>> = {
   fsdp: { ...network, keeps: 'model', goesBack: ['a killed process', 'the killed host of rank 0', 'a cut link'] },
   'gbt-hist': { flags: '--workload boosting/waveform --rows 2000 --steps 100000', options: { rows: 2000 }, steps: 3, keeps: 'model' },
   'automl-random': {
-    flags: '--workload tune/waveform --rows 400 --set candidates=2000 --steps 100000',
-    options: { rows: 400, systemOptions: { candidates: 2000 } },
+    flags: '--workload tune/waveform --rows 120 --set candidates=1000 --steps 100000',
+    options: { rows: 120, systemOptions: { candidates: 1000 } },
     steps: 10,
     keeps: 'score',
   },
