@@ -1,6 +1,5 @@
 /**
- * Packets on a byte stream: a length as u32 little-endian, then v8-serialised data. Control threads use them on their connections, and the
- * first process reads its job in this format from standard input.
+ * Packets on a byte stream: a length as u32 little-endian, then v8-serialised data. All connections to the driver use them.
  */
 import { Buffer } from 'node:buffer'
 import { deserialize, serialize } from 'node:v8'

@@ -14,7 +14,7 @@ export interface JobPlace {
   readonly token: string
 }
 
-/** The job, which the first process reads from standard input and broadcasts to the others. */
+/** The job, which the first process gets from the driver and broadcasts to the others. */
 export interface JobFrame extends JobPlace {
   readonly run: RunSpec
   readonly transport: 'mpi' | 'hybrid'

@@ -4,7 +4,6 @@ import { ConfigError, TransportError } from '../../base/errors.ts'
 import { giveBackMemory, machineMemory, requireMemory } from '../../base/memory/machine.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
-import { frame } from '../launchers/frames.ts'
 import { Run } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { mpirunVersion } from '../requirements.ts'
@@ -93,7 +92,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   options.stopAtOnce?.addEventListener('abort', giveUp)
   let result: LaunchResult<Result>
   try {
-    mpirun.child.stdin?.write(frame(serialize(job)))
+    lifelines.job = serialize(job)
     void mpirun.exited.then(async (how) => {
       if (await run.endsWithin(causeMs)) return
       if (run.unattached.length > 0) await failStart(start, how)

@@ -48,7 +48,11 @@ const beats = setInterval(() => {
   socket.write(frame([...paths.values()].filter(({ quietMs }) => quietMs > spec.silentMs / 2)))
 }, beatMs)
 
-const reader = new FrameReader((message) => (message === 'end' ? end(false) : peers.push(message as Peer)))
+const reader = new FrameReader((message) => {
+  if (message === 'end') end(false)
+  else if (message instanceof Uint8Array) parentPort?.postMessage(message)
+  else peers.push(message as Peer)
+})
 socket.on('data', (chunk) => reader.push(chunk))
 socket.on('close', async () => {
   clearInterval(beats)

@@ -1,8 +1,8 @@
 /**
- * A lifeline is a second connection from each process to the driver, which carries only heartbeats. It opens before MPI starts.
+ * A lifeline is a second connection from each process to the driver, for heartbeats. It opens before MPI starts.
  *
  *   process ── heartbeats, with the hosts that it no longer hears ──▶ driver
- *           ◀─ the other hosts, or `end` ────────────────────────────
+ *           ◀─ the job, the other hosts, or `end` ───────────────────
  *
  * The first processes of all hosts also send each other heartbeats by UDP, which reveals a cut link between two of them.
  */
@@ -49,6 +49,8 @@ export interface Lifeline extends LifelineHello {
 /** The driver's ends of the lifelines of a run. */
 export class Lifelines {
   readonly all: Lifeline[] = []
+  /** The job for the first process. It is not sent through mpirun, because Open MPI 5 damages a large input for another host. */
+  job: Uint8Array | undefined
   readonly #run: Run<unknown>
   readonly #silentMs: number
   readonly #onClose: (index: number) => void
@@ -76,6 +78,10 @@ export class Lifelines {
       socket.write(frame(other.own))
     }
     this.all.push(line)
+    if (hello.index === 0) {
+      socket.write(frame(this.job))
+      this.job = undefined
+    }
     return (beat) => {
       silence.heard()
       line.quiet = beat as QuietPeer[]

@@ -1,12 +1,10 @@
 /**
- * The entry point of every process that mpirun starts: `node process-entry.js --module <file URL>`. The first process reads the job from
- * standard input and broadcasts it. The rank module is taken from the command line only.
+ * The entry point of every process that mpirun starts: `node process-entry.js --module <file URL>`. The first process gets the job over
+ * its lifeline and broadcasts it. The rank module is taken from the command line only.
  */
-import type { Buffer } from 'node:buffer'
 import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { koffi } from '../../base/memory/koffi.ts'
-import { FrameReader } from '../launchers/frames.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import type { JobFrame } from './job-frame.ts'
@@ -39,10 +37,15 @@ lifeline.on('error', (error) => {
     abandonStart()
   }, forwardMs)
 })
-lifeline.on('message', (message: number | 'lost') => (message === 'lost' ? driverLost.abort() : limitRetries(message)))
+const received = new Promise<Uint8Array>((resolve) => {
+  lifeline.on('message', (message: number | 'lost' | Uint8Array) => {
+    if (message === 'lost') driverLost.abort()
+    else if (typeof message === 'number') limitRetries(message)
+    else resolve(message)
+  })
+})
 
-// Only the first process of the world has a standard input.
-const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await readJob() : undefined
+const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await received : undefined
 // The module loads while MPI starts. If it fails, the run reports the error later.
 import(moduleUrl).catch(() => {})
 const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
@@ -58,13 +61,6 @@ await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
   onFailure: endDaemon,
 })
 process.exit(0)
-
-function readJob(): Promise<Uint8Array> {
-  return new Promise((resolve) => {
-    const reader = new FrameReader((value) => resolve(value as Uint8Array))
-    process.stdin.on('data', (chunk: Buffer) => reader.push(chunk)).on('error', () => {})
-  })
-}
 
 /** Makes a socket close if the driver's host does not acknowledge its data. The host also does that for a busy or suspended driver. */
 function limitRetries(descriptor: number): void {
