@@ -35,9 +35,12 @@ function crashOf({ moment, choice }: Loss, { traffic, config }: WholeRun): Workl
   return { restarts: 3, faults: [{ kind: 'crash', rank, afterOperations: Math.floor(moment * operations) }] }
 }
 
-/** Whether a loss must leave the result unchanged. A replaced actor begins new episodes, and a lost client takes its rows with it. */
-function isExact({ repeats, family }: AnySystem, hasContinued: boolean): boolean {
-  return repeats?.startsWith('yes') === true && !(hasContinued && (family === 'reinforcement' || family === 'federated'))
+/** Whether a loss must leave the result unchanged. @param hasContinued - The run went on without a restart */
+function isExact({ id, repeats, family }: AnySystem, hasContinued: boolean): boolean {
+  // Agents begin new episodes, and `mosh` saves only the replica of rank 0.
+  if (family === 'reinforcement' || id === 'mosh') return false
+  // A lost client takes its rows with it.
+  return repeats?.startsWith('yes') === true && !(hasContinued && family === 'federated')
 }
 
 it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slow, async ([, loss], { annotate, signal }) => {
@@ -76,7 +79,7 @@ it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slow, async ([, 
   const hasContinued = replaced.length > 0 || broken.ranks.some(({ error }) => error)
   await annotate(restarts.length > 0 ? 'restarted' : hasContinued ? 'continued' : 'ended before the loss')
   expect(status).toBe('done')
-  expect(restarts.length).toBeLessThanOrEqual(1)
+  expect(restarts.length, JSON.stringify(restarts)).toBeLessThanOrEqual(1)
   await expect.poll(() => leftOf([...seen.values()]), { timeout: 20_000 }).toEqual([])
   if (!isExact(system, hasContinued)) return
   // The history of a search contains measured times.

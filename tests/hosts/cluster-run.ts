@@ -51,14 +51,17 @@ export class ClusterRun {
 
   /** The last step in the record. */
   get step(): number {
-    const file = join(this.dir, 'metrics.jsonl')
-    return Number(
-      (existsSync(file) &&
-        readFileSync(file, 'utf8')
-          .match(/(?<="step":)\d+/g)
-          ?.at(-1)) ||
-        0,
-    )
+    const steps = this.#read('metrics.jsonl').match(/(?<="step":)\d+/g)
+    return Number(steps?.at(-1) ?? 0)
+  }
+
+  get savedStep(): number {
+    return (JSON.parse(this.#read('checkpoint/latest.json') || '{}') as { step?: number }).step ?? 0
+  }
+
+  #read(name: string): string {
+    const file = join(this.dir, name)
+    return existsSync(file) ? readFileSync(file, 'utf8') : ''
   }
 
   /** Waits until `find` returns something. @throws {Error} if the command ends before */

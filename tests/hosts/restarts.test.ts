@@ -1,6 +1,5 @@
 /** Six kinds of system meet four changes of their hosts, which share no folder. `MATRIX=all` runs every combination. */
-import { existsSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runWhole, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import { optim, type RunRecord, schedule } from '../../dist/index.js'
@@ -83,11 +82,12 @@ describe.each(libraries)('with %s', { ...slow, timeout: 240_000 }, (library) => 
       const hosts = hostsWith(library, Math.max(3, driver + 1))
       const list = (count: number) => writeFileSync(hosts.localOf(0, 'hosts.txt'), hosts.addresses.slice(0, count).join('\n'))
       list(2)
-      const spread = change === 'an added host' ? '--hosts-from hosts.txt' : `${threeWorkers(hosts)} --min-workers 2`
+      const least = `--min-workers ${changes[change].workers}`
+      const spread = change === 'an added host' ? '--hosts-from hosts.txt' : `${threeWorkers(hosts)} ${least}`
       const run = new ClusterRun(hosts, `--system ${system} ${given.flags} ${spread}`, { driver })
       const goesBack = given.goesBack?.includes(change)
       await run.passes(given.steps)
-      if (goesBack) await run.until(() => existsSync(join(run.dir, 'checkpoint/latest.json')))
+      if (goesBack) await run.until(() => run.savedStep > 0)
 
       const before = run.step
       expect(await run.worker(0)).toMatchObject({ rank: 0 })
