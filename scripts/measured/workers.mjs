@@ -40,6 +40,19 @@ export function scaling() {
   ]
 }
 
+export function faults() {
+  const rows = results.faults
+  const repeated = (row) => only(rows, new RegExp(row.case.replace('next step', 'repeated steps'))).ours
+  const shares = select(rows, /^saving/).map((row) => `${number(row.ours, 2)} % with \`${row.case.replace('saving, ', '')}\``)
+  return [
+    sourceOf(rows).caption,
+    comparison(select(rows, /^next step/), { more: { 'Repeated steps': repeated } }),
+    'Systems with replicas save from memory after a fault. This table compares them with runs that cannot restart:',
+    comparison(select(rows, /^no fault/)),
+    `Systems without replicas save regularly. The share of their time that this takes is ${shares.join(', ')}.`,
+  ]
+}
+
 export function busy() {
   const [one, mpi] = [/one worker/, /MPI/].map((pattern) => range(select(results.busy, pattern)))
   return [
