@@ -51,7 +51,7 @@ export const secureAggregation: Aggregation = {
               `secure aggregation: too few clients are left in round ${visits[0].round} — expected at least ${t} of ${visits.length}, got ${left.length} (lower dropouts or threshold)`,
             )
         }
-        throw new PeerLostError('secure aggregation: no worker is left to run the clients')
+        throw new PeerLostError('secure aggregation: no worker is left to run the clients', { lost: 'all' })
       },
       *close() {
         for (const to of liveHosts()) if (to !== 0) yield* send(to, 'end')
