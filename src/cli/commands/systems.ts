@@ -23,7 +23,8 @@ export const addSystems: AddCommand = (program, { output }) => {
         return
       }
       const system = await systemNamed(id)
-      output.result(withoutCode(system), () => formatSystem(system))
+      const { recoveryText } = await import('../../systems/recovery.ts')
+      output.result(withoutCode(system), () => formatSystem(system, recoveryText(system)))
     })
 }
 
@@ -44,7 +45,7 @@ function formatSystems(all: readonly AnySystem[]): string {
   ])
 }
 
-function formatSystem(system: AnySystem): string {
+function formatSystem(system: AnySystem, recovery: string): string {
   const { authors, title, venue, year, place, url } = system.reference
   const source = [`${authors}: ${title}. ${venue}, ${year}`, place, url].filter((part) => part !== undefined).join(', ')
   const facts: readonly (readonly [field: keyof AnySystem, title: string, text: string])[] = [
@@ -56,7 +57,8 @@ function formatSystem(system: AnySystem): string {
     ['maxStaleness', 'staleness', system.maxStaleness],
     ['evaluates', 'scored', system.evaluates],
     ['bytesPerStep', 'bytes per step', system.bytesPerStep],
-    ['faultOutcome', 'a lost worker', `the run continues; with --restarts 0: ${faultOutcomes[system.faultOutcome]}`],
+    ['recovery', 'a lost worker', recovery],
+    ['faultOutcome', 'no restarts', faultOutcomes[system.faultOutcome]],
     ['tuning', 'tuning', system.tuning],
     ...system.claims.map((claim) => ['claims', 'claim', `${claim.text} (${claim.source})`] as const),
     ...system.deviations.map((text) => ['deviations', 'deviation', text] as const),

@@ -344,6 +344,8 @@ const limits = {
   reproducible: spreading.reproducible,
   timeoutMs: spreading.timeoutMs,
   mpirunArg: spreading.mpirunArg,
+  restarts: spreading.restarts,
+  fault: { ...spreading.fault, doc: 'repeat each run that has several workers with this fault, such as crash:1@100' },
 }
 
 /** The settings of `tutti compare`. */

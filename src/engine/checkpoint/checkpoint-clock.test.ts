@@ -26,8 +26,8 @@ const restarting = { everySeconds: 60, survives: true, isTemporary: true, isDefa
 
 it('saves for restarts once per second, but for at most 5 % of the time', () => {
   expect(savedAt(new CheckpointClock(restarting, 10)).slice(0, 3)).toEqual([1, 2, 3])
-  const slow = new CheckpointClock(restarting, 10, false, 8e8)
-  expect(savedAt(slow, 4)).toEqual([80, 164])
+  const slow = new CheckpointClock(restarting, 10, false, 4e8)
+  expect(savedAt(slow, 4)).toEqual([60, 184])
   expect(slow.savingSeconds).toBe(8)
 })
 

@@ -5,7 +5,7 @@ const leastSeconds = 0.25
 /** Minimum time between checkpoints for restarts, in seconds. A restart takes longer than repeating this much work. */
 const restartSeconds = 1
 /** The time between two saves, as a multiple of the last one's duration. Saving then takes less than 5 % or 0.5 % of a run. */
-const pauses = { onlyCopy: 20, survivesLoss: 200 }
+const pauses = { onlyCopy: 30, survivesLoss: 200 }
 /** The assumed speed of the first save. */
 const bytesPerSecond = 2e8
 

@@ -1,7 +1,8 @@
 /** Reads from a record whether the run lost a worker, and which score it was meant to reach. */
+import { counted } from '../../base/text/format.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import type { ErrorCode } from '../../base/errors.ts'
-import type { Replacement, RunConfig, RunRecord } from './record.ts'
+import type { Replacement, Restart, RunConfig, RunRecord } from './record.ts'
 
 /** The outcome of a run that lost a worker. `level` is 3 if it continued, 2 if it can resume, 1 if it ended with a typed error, else 0. */
 export interface RankLoss {
@@ -15,6 +16,8 @@ export interface RankLoss {
   readonly message?: string
   readonly checkpoint?: string
   readonly replaced?: readonly Replacement[]
+  /** The cost of all restarts after losses. */
+  readonly recovery?: Pick<Restart, 'repeatedSteps' | 'delaySeconds'>
 }
 
 const lossCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['PEER_LOST', 'RANK_FAILED', 'COLLECTIVE_TIMEOUT'])
@@ -55,7 +58,8 @@ export function rankLoss(record: RunRecord): RankLoss | undefined {
   const faults = injectedFaults(config).filter((fault) => !fault.kind.startsWith('slow'))
   const failedByLoss = summary.status === 'failed' && summary.error !== undefined && lossCodes.has(summary.error.code)
   const { replaced } = summary
-  if (faults.length === 0 && !failedByLoss && replaced === undefined) return undefined
+  const recovery = costOf(summary.restarts?.filter(({ kind }) => kind === 'lost') ?? [])
+  if (faults.length === 0 && !failedByLoss && !replaced && !recovery) return undefined
   if (summary.status === 'interrupted') return undefined
   const named = summary.error ? ranksIn(summary.error.details) : [...new Set(replaced?.map(({ rank }) => rank))]
   const resumable = summary.status === 'failed' && summary.checkpoint !== undefined
@@ -68,7 +72,23 @@ export function rankLoss(record: RunRecord): RankLoss | undefined {
     ...(summary.error ? { message: summary.error.message } : {}),
     ...(resumable && summary.checkpoint !== undefined ? { checkpoint: summary.checkpoint } : {}),
     ...(replaced && { replaced }),
+    ...(recovery && { recovery }),
   }
+}
+
+function costOf(restarts: readonly Restart[]): RankLoss['recovery'] {
+  const total = (field: 'repeatedSteps' | 'delaySeconds'): number => restarts.reduce((sum, restart) => sum + restart[field], 0)
+  return restarts.length === 0 ? undefined : { repeatedSteps: total('repeatedSteps'), delaySeconds: total('delaySeconds') }
+}
+
+/** The end of a sentence, such as ` (0 steps repeated, 2.8 s)`. It is empty without a restart. */
+export function costText(cost: RankLoss['recovery']): string {
+  return cost ? ` (${counted(cost.repeatedSteps, 'step')} repeated, ${cost.delaySeconds.toFixed(1)} s)` : ''
+}
+
+/** Describes a restart in one line. */
+export function restartText(restart: Restart): string {
+  return `${restart.cause} at step ${restart.step}; continuing with ${counted(restart.workers, 'worker')}${costText(restart)}`
 }
 
 /** Says in one line who was replaced, when and why. */

@@ -1,7 +1,7 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
 import { present } from '../../base/present.ts'
 import { scoreOfRun } from './run-score.ts'
-import type { MetricRow, PrivacySpent, RunConfig, RunRecord, RunSummary } from './record.ts'
+import type { MetricRow, PrivacySpent, Restart, RunConfig, RunRecord, RunSummary } from './record.ts'
 import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
@@ -51,6 +51,7 @@ export interface RunRow
   readonly slowed?: string
   /** Present if the run lost a worker, through an injected fault or otherwise. */
   readonly loss?: RankLoss
+  readonly restarts?: readonly Restart[]
   /** The largest number of workers on one machine. If it exceeds `cores`, workers share cores. */
   readonly ranksPerHost: number
   readonly cores: number
@@ -116,6 +117,7 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...(summary.checkpoint === undefined ? {} : { checkpoint: summary.checkpoint }),
     faulty: isFaulty(config),
     ...(loss ? { loss } : {}),
+    ...(summary.restarts && { restarts: summary.restarts }),
     ranksPerHost: ranksPerHost(record),
     cores: config.machine.cores,
     steps: summary.steps,

@@ -1,4 +1,5 @@
 /** Runs the computation of an explanation, on this thread or on workers. */
+import { restartText } from '../../engine/records/run-outcome.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
@@ -11,7 +12,7 @@ import { layoutOf, type RowLayout } from './aligned-rows.ts'
 import { modelBytes } from './model-bytes.ts'
 import type { Explainable } from './model-outputs.ts'
 import { warn } from '../../data/metrics/warn.ts'
-import { restartText, type RunEvent } from '../../run/options/events.ts'
+import type { RunEvent } from '../../run/options/events.ts'
 
 /** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */
 export interface WorkOptions

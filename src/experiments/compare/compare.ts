@@ -61,8 +61,18 @@ function fabricsFor(workers: number, { fabrics = ['threads'] }: CompareSpec): re
   return [...new Set(fabrics.map((fabric) => (workers > 1 || fabric === 'virtual' ? fabric : 'threads')))]
 }
 
-/** Lists every combination of the lists in a spec once. */
+/** The runs of a spec. Those with its faults come last. @throws {ConfigError} if the faults fit no run */
 export function casesOf(spec: CompareSpec): CompareCase[] {
+  const [cases, { faults = [] }] = [combinationsOf(spec), spec]
+  if (faults.length === 0) return cases
+  const highest = Math.max(1, ...faults.map((fault) => fault?.rank || 0))
+  const faulty = cases.filter((one) => !one.faults && one.workers > highest).map((one) => ({ ...one, faults }))
+  if (faulty.length === 0) throw new ConfigError(`compare: the faults fit no run — expected one with at least ${highest + 1} workers`)
+  return [...cases, ...faulty]
+}
+
+/** Lists every combination of the lists in a spec once. */
+function combinationsOf(spec: CompareSpec): CompareCase[] {
   const repeats = Array.from({ length: spec.repeat ?? 1 }, (_, n) => n + 1)
   if (spec.cases) return spec.cases.flatMap((one) => repeats.map((seed) => ({ seed, ...one })))
   const cases: CompareCase[] = []

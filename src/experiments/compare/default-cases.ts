@@ -47,6 +47,7 @@ export function defaultCases(available: { readonly mpi: boolean; readonly mnist:
       workers: 2,
       until: { steps: 120 },
       faults: [{ rank: 1, kind: 'crash', afterOperations: 60 }],
+      restarts: 1,
     })
   }
   return { cases, skipped }

@@ -5,7 +5,7 @@ import type { FabricName } from '../../fabric/launch.ts'
 import { mpirunVersion } from '../../fabric/requirements.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import type { RunConfig } from '../../engine/records/record.ts'
-import { slugOf } from '../../run/launch/run-job.ts'
+import { slugOf } from '../../run/launch/run-config.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
@@ -120,9 +120,9 @@ function networkOn(fabric: FabricName, { network }: CompareSpec): CompareSpec['n
 
 function optionsOf({ workload: _, ...spread }: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
   const network = networkOn(spread.fabric, spec)
-  const { hosts, mpirunArgs, timeoutMs, reproducible, train } = spec
+  const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, train } = spec
   const systemOptions = spec.systemOptions && ownOptions(system, spec.systemOptions)
-  const all = { network, hosts, mpirunArgs, timeoutMs, reproducible, systemOptions, train, ...spread, system }
+  const all = { network, hosts, mpirunArgs, timeoutMs, reproducible, restarts, systemOptions, train, ...spread, system }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 

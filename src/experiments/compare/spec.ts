@@ -18,10 +18,12 @@ export interface CompareCase {
   readonly seed?: number
   /** Faults to inject. A slowed run is compared like any other. A run that loses a worker counts only for the verdict on lost workers. */
   readonly faults?: readonly FaultSpec[]
+  /** Overrides `restarts` of the comparison. */
+  readonly restarts?: number
 }
 
 /** The runs to compare: a list of `cases`, or every combination of the other lists. */
-export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'timeoutMs' | 'reproducible'> {
+export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'timeoutMs' | 'reproducible' | 'restarts'> {
   /** The individual runs, instead of combinations. */
   readonly cases?: readonly CompareCase[]
   /** Runs that were left out of `cases`, with the reasons. The report lists them. */
@@ -36,6 +38,8 @@ export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | '
   readonly workers?: readonly number[]
   /** Numbers of training rows. @default set by the workload */
   readonly rows?: readonly number[]
+  /** Repeat each run that has several workers with these faults. Set `restarts` to measure how it recovers. */
+  readonly faults?: readonly FaultSpec[]
   /** Runs per combination, with seeds 1, 2, … @default 1 */
   readonly repeat?: Count
   /** When to stop. @default set by the workload */

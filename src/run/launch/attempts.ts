@@ -170,11 +170,12 @@ export class Attempts<Plan extends JobPlan> {
   /** Plans the next start, and takes the record back to its checkpoint. */
   async #prepare(ended: Ended): Promise<void> {
     const { spec, planner, recorder } = this.#parts
-    const [{ loss }, { seconds }, old, saved] = [ended, recorder, this.plan, this.#saved()]
+    const [{ loss }, old, saved] = [ended, this.plan, this.#saved()]
     this.#wasBroken = true
     for (const ranks of [loss?.ranks ?? [], ...ended.lost.map((rank) => [rank])]) this.#restarts.spendFault(ranks)
     if (this.#temporary) recorder.copyTo(this.#temporary.dir)
     this.#reportedAtMs = loss?.at ?? this.#reportedAtMs
+    const seconds = recorder.seconds - (performance.now() - this.#reportedAtMs) / 1000
     const next = this.#restarts.areOn ? await planner.next(saved?.dir, spec.out ?? this.#temporary?.dir, loss) : old
     recorder.lock?.lost.throwIfAborted()
     this.#attempt++

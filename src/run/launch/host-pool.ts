@@ -19,7 +19,7 @@ export type { Placement }
 /** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/how-to/cluster.md explains them. */
 const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PROGRAM: 30_000 } as const
 /** A restart waits this long for a probe, plus twice the time of the host's last one, in ms. */
-const patienceMs = 2000
+const patienceMs = 5000
 /** A host is paused from its third failure. Its failures are forgotten an hour after the last pause. */
 const failureLimit = { count: 3, doublings: 6, forgetMs: 3_600_000 } as const
 

@@ -11,8 +11,6 @@ import { recoverCheckpoint } from './recover-checkpoint.ts'
 import { mpiVersion } from './run-config.ts'
 import { type KeptModels, RunRecorder } from './run-recorder.ts'
 
-export { slugOf } from './run-config.ts'
-
 /**
  * Builds the models of a run from the results of its last workers.
  * @param hasFailed - The run ended with an error, so only models that are still complete count, such as the best one

@@ -1,5 +1,6 @@
+import { restartText } from '../../engine/records/run-outcome.ts'
 import type { ErrorJSON } from '../../base/errors.ts'
-import { counted, formatBytes } from '../../base/text/format.ts'
+import { formatBytes } from '../../base/text/format.ts'
 import type { MetricRow, Preflight, Replacement, Restart } from '../../engine/records/record.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 
@@ -38,11 +39,6 @@ export function notesOf(event: RunEvent): string[] {
   if (event.type === 'unsaved') return [unsavedText(event)]
   if (event.type === 'restarted') return [restartText(event)]
   return event.type === 'waiting' ? [event.message] : []
-}
-
-/** Formats a restart as one line. */
-export function restartText({ cause, step, workers, repeatedSteps, delaySeconds }: Restart): string {
-  return `${cause} at step ${step}; continuing with ${counted(workers, 'worker')} (${counted(repeatedSteps, 'step')} repeated, ${delaySeconds.toFixed(1)} s)`
 }
 
 /** Formats an {@link UnsavedEvent} as one line. */

@@ -55,7 +55,7 @@ export const kmAmqp = defineRoleSystem({
   workloads: ['kmeans/blobs-small', 'kmeans/intensities', 'kmeans/mnist'],
   deviations: [
     'The messages are our reading of the abstract. Every worker can read all rows, so a task only names its chunk.',
-    'The fabric starts and ends the workers, so no worker can join later. On `mpi`, a lost worker ends the run, which can be resumed.',
+    'The fabric starts and ends the workers, so no worker can join later. On `mpi`, all workers restart if one is lost.',
     'Without a broker, the leader keeps the queues, and the fabric carries the same messages.',
     'The leader chooses the initial centres by k-means++ on a sample, and answers tasks only if no other worker is left. An empty cluster keeps its centre.',
   ],

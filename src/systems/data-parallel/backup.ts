@@ -34,7 +34,7 @@ export const backup = defineSystem({
     'One server stores all parameters, so a step uses the same N workers for every parameter. In the paper, each server takes its own first N.',
     'The global batch is split across all N + b workers. A step learns from the rows of N workers, and the other rows are skipped in that epoch.',
     'Workers synchronise for each evaluation and at the end. There they do wait for the slowest worker.',
-    'A lost worker ends the run, which you can resume from its checkpoint. The server of the paper continues with the remaining workers.',
+    'All workers restart if one is lost. The server of the paper continues with the remaining workers.',
   ],
   tuning:
     'Raise `spare` if workers wait for a slow one (“wait” in the report). Lower it if all are equally fast, because every discarded gradient is wasted work.',

@@ -48,7 +48,7 @@ export const mosh = defineRoleSystem({
   deviations: [
     'The rank fixes the position in the grid; the paper reassigns positions with a distributed hash table. The position of a lost worker stays empty, and no new workers join.',
     'All members of a group average equally large parts of the parameters, regardless of their bandwidth.',
-    'On `mpi` and `hybrid`, a lost worker ends the run. You can resume it from its last checkpoint.',
+    'On `mpi` and `hybrid`, all peers restart with the replica of rank 0 if one is lost.',
   ],
   tuning:
     'Raise `localSteps` as long as accuracy after the same number of epochs does not fall. Raise `axes` for many workers or slow links. Lower it if the score jumps between evaluations.',

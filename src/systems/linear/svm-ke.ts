@@ -41,7 +41,7 @@ export const svmKe = defineRoleSystem({
   workloads: ['linear-svm/waveform', 'linear-svm/mnist'],
   deviations: [
     'The SVM is linear, and the local solver is dual coordinate descent. The paper also separates spirals, which needs a kernel function.',
-    'The multipliers are stored only on their mappers, so a lost worker ends the run. It resumes from the last checkpoint.',
+    'The multipliers are stored only on their mappers, so the run returns to its last checkpoint if one is lost.',
   ],
   recovery: { fixedWorkers: 'each worker has the multipliers of its own splits' },
   tuning:

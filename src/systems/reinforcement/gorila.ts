@@ -58,7 +58,7 @@ export const gorila = defineRoleSystem({
     'The defaults are those of rl-dqn: Adam, and double targets of three steps. For the paper, set optimizer=adagrad, double=false and n=1.',
     'ε falls with the steps of each bundle. In the paper, it falls with the updates of the server.',
     'The paper gives no limits for stale gradients and outliers, so `maxStaleness` and `outlier` are our choices.',
-    'A resumed run, and a bundle that replaces a lost one, start with an empty replay buffer and a new target network. A replacement also explores again. A lost server ends the run.',
+    'A resumed run, and a bundle that replaces a lost one, start with an empty replay buffer and a new target network. A replacement also explores again. All workers restart if the server is lost.',
   ],
   tuning:
     'Add servers if the report shows that the bundles wait. With many bundles, lower `learningRate` and raise `copyEvery`, because the gradients are staler and the updates more frequent.',

@@ -1,3 +1,4 @@
+import { restartText } from '../../../engine/records/run-outcome.ts'
 import { reportedText, scoreOfRun, scoreText } from '../../../engine/records/run-score.ts'
 import { unsavedText } from '../../../run/options/events.ts'
 import type { CompareCase, CompareProgress } from '../../../experiments/compare/compare.ts'
@@ -49,6 +50,12 @@ export class CompareDisplay implements Disposable {
         return
       case 'unsaved':
         this.#output.note(`${title}: ${unsavedText(event)}`)
+        return
+      case 'waiting':
+        this.#output.note(`${title}: ${event.message}`)
+        return
+      case 'restarted':
+        this.#output.note(`${title}: ${restartText(event)}`)
         return
       case 'replaced':
       case 'chosen':

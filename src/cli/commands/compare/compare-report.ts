@@ -1,4 +1,5 @@
 import { relative } from 'node:path'
+import { costText } from '../../../engine/records/run-outcome.ts'
 import { networkText } from '../../../experiments/compare/verdict/cell-label.ts'
 import { reportedText, scoreText } from '../../../engine/records/run-score.ts'
 import type { ResultsDocument } from '../../../experiments/compare/report/results.ts'
@@ -98,9 +99,9 @@ function targetOf(row: TableRow): string | undefined {
 }
 
 /** `rank 1 lost on purpose at step 48; resumable`. */
-function lossText({ ranks, step, level }: NonNullable<RunRow['loss']>): string {
+function lossText({ ranks, step, level, recovery }: NonNullable<RunRow['loss']>): string {
   const end = { 3: 'continued', 2: 'resumable', 1: 'not resumable', 0: 'end unknown' }[level]
-  return `rank ${ranks.join(', ')} lost on purpose${level === 3 ? '' : ` at step ${step}`}; ${end}`
+  return `rank ${ranks.join(', ')} lost on purpose${level === 3 ? '' : ` at step ${step}`}; ${end}${costText(recovery)}`
 }
 
 function simulated({ cell }: TableRow, text: string | undefined): string | undefined {

@@ -53,7 +53,9 @@ async function presetCases(settings: CompareSettings, output: Output): Promise<P
   const isDeep = (id: string): boolean => workloads.some((workload) => workload.id === id && workload.kind === 'deep')
   return {
     skipped,
-    cases: cases.map((one) => (until !== undefined && isDeep(one.workload) ? { ...one, until } : one)),
+    cases: cases
+      .map((one) => ({ ...one, ...present({ restarts: settings.restarts }) }))
+      .map((one) => (until !== undefined && isDeep(one.workload) ? { ...one, until } : one)),
     ...present({ train }),
   }
 }

@@ -1,4 +1,5 @@
-import { memoryNotes, restartText, type RunEvent, unsavedText } from '../../../run/options/events.ts'
+import { restartText } from '../../../engine/records/run-outcome.ts'
+import { memoryNotes, type RunEvent, unsavedText } from '../../../run/options/events.ts'
 import { anySteps, type Preflight } from '../../../engine/records/record.ts'
 import { replacementText } from '../../../engine/records/run-outcome.ts'
 import { counted, formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from '../../../base/text/format.ts'

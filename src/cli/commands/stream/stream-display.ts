@@ -1,10 +1,10 @@
+import { restartText } from '../../../engine/records/run-outcome.ts'
 import { listed, shownText } from '../../../base/text/fault-text.ts'
 import type { StreamEvent, StreamProgress, StreamRun } from '../../../run/stream/stream-spec.ts'
 import { withTableFlags } from '../../options/table-flags.ts'
 import { counted, formatCount, formatMetric, formatNumber } from '../../../base/text/format.ts'
 import { Output } from '../../terminal/output.ts'
 import { createProgress, type Progress } from '../../terminal/progress.ts'
-import { restartText } from '../../../run/options/events.ts'
 
 /** Replaces the options of `stream` in a message with flags. */
 export function withStreamFlags(text: string): string {

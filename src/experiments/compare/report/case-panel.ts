@@ -34,6 +34,7 @@ export function casePanel(
       ? ['steps', 'Environment steps, summed over all workers.']
       : ['epochs', 'Passes over the dataset. If two lines coincide, those runs learn equally well from the same number of samples.']
   const virtual = of.cells.some((cell) => cell.paradigm === 'virtual') ? '; virtual runs are excluded, because their time is simulated' : ''
+  const hasRestarts = of.cells.some((cell) => cell.runs.some((run) => run.restarts))
   return html`<article class="panel" id="case-${index}" data-case="${index}" role="tabpanel" aria-label="${of.title}">
 <h3 class="case">${of.title}</h3>
 <p class="lead">${facts(of)}</p>
@@ -57,6 +58,7 @@ ${chart('rounds', 'Rounds per worker and step', 'Number of consecutive messages 
 ${chart('step', 'Where the time of a step goes', 'Mean time per step of each worker. The number is its time for computing and communicating. The mark is T_step, and the gap before it is overhead.', wide)}
 ${stepTable(of)}
 ${chart('timeline', 'A few steps, worker by worker', 'From one trace of each configuration. “Communicate” includes waiting if the trace does not separate them.', wide)}
+${hasRestarts && chart('workers', 'Workers over time', 'Only runs that restarted. No worker trains during a gap.', wide)}
 ${chart('cpu', 'CPU seconds', 'Sum over all workers, for the whole run.', tall)}
 ${chart('memory', 'Peak memory', 'Resident memory of all processes on the busiest host.', tall)}
 </div>

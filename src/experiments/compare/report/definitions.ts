@@ -46,7 +46,7 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   ['Memory', `The peak resident memory of all processes on the busiest host. Differences above ${formatShare(equalBand - 1)} count.`],
   [
     'A lost worker',
-    'From best to worst: the run continues, it stops with a checkpoint to resume from, or it stops with an error that names the worker. This is measured only in runs that lost a worker.',
+    'From best to worst: the run continues, it stops with a checkpoint to resume from, or it stops with an error that names the worker. This is measured only in runs that lost a worker. The delay of a restart is the time from the loss to the next step.',
   ],
 ]
 

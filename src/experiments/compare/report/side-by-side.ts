@@ -1,3 +1,5 @@
+import { worstLoss } from '../verdict/faults.ts'
+import { costText } from '../../../engine/records/run-outcome.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, isOfAgents, middle } from '../verdict/case.ts'
 import {
@@ -123,7 +125,7 @@ ${columns.map(([name]) => html`<th scope="col">${sideName(name)}</th>`)}</tr></t
 }
 
 function lossWords(of: Case, name: string, nameOf: JudgedContest['nameOf']): string {
-  const levels = of.losses.flatMap((run) => (nameOf(run) === name && run.loss ? [run.loss.level] : []))
-  if (levels.length === 0) return 'not measured'
-  return ['outcome unknown', 'stops, no checkpoint', 'stops, can be resumed', 'continues'][Math.min(...levels)] as string
+  const loss = worstLoss(of, name, nameOf)[0]?.loss
+  if (!loss) return 'not measured'
+  return ['outcome unknown', 'stops, no checkpoint', 'stops, can be resumed', `continues${costText(loss.recovery)}`][loss.level] as string
 }

@@ -1,6 +1,6 @@
 import { reportedText } from '../../../engine/records/run-score.ts'
 import { isNoisy } from '../verdict/warnings.ts'
-import { replacementText } from '../../../engine/records/run-outcome.ts'
+import { replacementText, restartText } from '../../../engine/records/run-outcome.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, losesOnPurpose } from '../verdict/case.ts'
 import {
@@ -106,6 +106,7 @@ function status(cell: Cell): Markup {
   const notes = [
     ...new Set(bad.map((run) => (run.error ? `${outcome(run)}: ${run.error.code}` : outcome(run)))),
     ...cell.runs.flatMap(({ loss }) => loss?.replaced?.map(replacementText) ?? []),
+    ...cell.runs.flatMap(({ restarts = [] }) => restarts.map(restartText)),
     ...(cell.done.some(isNoisy) ? ['busy machine'] : []),
     ...(cell.oversubscribed ? ['workers share cores'] : []),
   ]
@@ -113,8 +114,9 @@ function status(cell: Cell): Markup {
 }
 
 /** Explains why a row has no numbers: `rank 1 was lost on purpose at step 48`. */
-function lossWords({ loss }: RunRow): string {
+function lossWords({ loss, restarts }: RunRow): string {
   if (!loss) return 'a fault was injected'
+  if (restarts) return restarts.map(restartText).join('; ')
   if (loss.replaced) return loss.replaced.map(replacementText).join('; ')
   return `rank ${loss.ranks.join(', ') || '?'} was lost on purpose${loss.level === 3 ? '' : ` at step ${loss.step}`}`
 }

@@ -1,4 +1,5 @@
 /** The data that the page's script draws. It is already aggregated, so the script computes only positions. */
+import { restartText } from '../../../engine/records/run-outcome.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, isClassical, losesOnPurpose, scoreCurve, stepsDiffer } from '../verdict/case.ts'
@@ -40,6 +41,11 @@ export interface CurveView {
   readonly points: readonly (readonly [number, number, number])[]
 }
 
+/** The workers of a run that restarted. Each point holds until the next one. */
+export interface WorkersView extends Pick<CurveView, 'cell' | 'name'> {
+  readonly points: readonly { readonly seconds: number; readonly workers: number; readonly text: string }[]
+}
+
 /** One case. */
 export interface CaseView {
   readonly title: string
@@ -48,6 +54,7 @@ export interface CaseView {
   /** The unit of progress: epochs, or steps for reinforcement learning, which has no rows. */
   readonly progress: 'epoch' | 'step'
   readonly curves: readonly CurveView[]
+  readonly workers: readonly WorkersView[]
   /** Samples/s of one worker, for the ideal line. */
   readonly oneRate?: number
   readonly windowSeconds: number
@@ -96,13 +103,32 @@ function caseView(of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>): CaseView 
     curves: cells.flatMap((cell) =>
       cell.runs.map((run) => ({
         cell: cell.index,
-        name: cell.runs.length > 1 ? `${cell.label}, seed ${run.seed}` : cell.label,
+        name: runName(cell, run),
         points: thin(curveOf(run)).map((point) => [point.time, point[progress], point.metric] as const),
       })),
     ),
+    workers: of.cells.flatMap((cell) => cell.runs.flatMap((run) => workersView(cell, run) ?? [])),
     ...(oneRate === undefined ? {} : { oneRate }),
     windowSeconds,
   }
+}
+
+function runName({ label, runs }: Cell, { seed }: RunRow): string {
+  return runs.length > 1 ? `${label}, seed ${seed}` : label
+}
+
+function workersView(cell: Cell, run: RunRow): WorkersView | undefined {
+  const [first] = run.restarts ?? []
+  if (!first) return undefined
+  const points = [{ seconds: 0, workers: first.workersBefore, text: 'start' }]
+  const add = (seconds: number, workers: number, text: string) =>
+    points.push({ seconds: Math.max(seconds, points.at(-1)!.seconds), workers, text })
+  for (const restart of run.restarts!) {
+    add(restart.seconds, 0, restart.cause)
+    add(restart.seconds + restart.delaySeconds, restart.workers, restartText(restart))
+  }
+  add(run.totalSeconds, points.at(-1)!.workers, run.status)
+  return { cell: cell.index, name: runName(cell, run), points }
 }
 
 /** The duration of a record's trace. Empty if there is no trace, or if the time is simulated. */

@@ -2,7 +2,7 @@
  * The verdict on runs that lost a worker. A run continued (level 3), can be resumed from a checkpoint with one command (2), or ended with
  * an error that gives the reason (1). The worst outcome of each contender counts.
  */
-import type { RankLoss } from '../../../engine/records/run-outcome.ts'
+import { costText, type RankLoss } from '../../../engine/records/run-outcome.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { Case } from './case.ts'
 import { type Contest, inOrder } from './contest.ts'
@@ -26,21 +26,23 @@ export function faultsVerdict(of: Case, { nameOf }: Contest): Verdict {
   const sentences = losses.map(sentence)
   if (unknown.length > 0) sentences.push(`Not measured for ${joinWords(unknown)}: no such run lost a worker.`)
   const outcome = losses.length === 1 ? 'no contest' : leaders.length === 1 ? 'wins' : 'tie'
-  const values = Object.fromEntries(losses.map(({ name, loss }) => [name, { level: loss.level, step: loss.step }]))
+  const values = Object.fromEntries(losses.map(({ name, loss }) => [name, { level: loss.level, step: loss.step, ...loss.recovery }]))
   return { dimension: 'faults', outcome, leaders, sentences, values }
 }
 
-function worstLoss(of: Case, name: string, nameOf: Contest['nameOf']): Loss[] {
+/** The worst outcome of a contender, and among equal ones the longest delay. Empty if it lost no worker. */
+export function worstLoss(of: Case, name: string, nameOf: Contest['nameOf']): Loss[] {
   const found = of.losses.flatMap((run) => (nameOf(run) === name && run.loss ? [{ name, run, loss: run.loss }] : []))
-  const worst = found.reduce<Loss | undefined>((low, entry) => (low && low.loss.level <= entry.loss.level ? low : entry), undefined)
-  return worst ? [worst] : []
+  const delayOf = ({ loss }: Loss): number => loss.recovery?.delaySeconds ?? 0
+  return found.sort((a, b) => a.loss.level - b.loss.level || delayOf(b) - delayOf(a)).slice(0, 1)
 }
 
 function sentence({ name, run, loss }: Loss): string {
   const who = loss.ranks.length === 0 ? 'a worker' : `${loss.ranks.length === 1 ? 'rank' : 'ranks'} ${joinWords(loss.ranks.map(String))}`
   const at = loss.plannedSteps > 0 ? `step ${loss.step} of ${loss.plannedSteps}` : `step ${loss.step}`
   const head = `${capital(name)}${name === run.system ? '' : ` (${run.system})`} lost ${who}${loss.injected ? ' on purpose' : ''}`
-  if (loss.level === 3) return `${head}${loss.replaced ? ', started a replacement,' : ''} and continued to the end, ${loss.step} steps.`
+  if (loss.level === 3)
+    return `${head}${loss.replaced ? ', started a replacement,' : ''} and continued to the end, ${loss.step} steps${costText(loss.recovery)}.`
   const said = loss.message ? `: “${oneLine(loss.message)}”` : ''
   if (loss.level === 2) return `${head} and stopped at ${at}${said}; it can be resumed from ${loss.checkpoint}.`
   if (loss.level === 1) return `${head} and stopped at ${at}${said}, without a checkpoint.`

@@ -10,6 +10,7 @@ import { speedupChart } from './speedup-chart.ts'
 import { stepChart } from './step-chart.ts'
 import { timelineChart } from './timeline-chart.ts'
 import { trafficChart } from './traffic-chart.ts'
+import { workersChart } from './workers-chart.ts'
 import { legend } from './legend.ts'
 import { PanelState } from './panel-state.ts'
 import { tabs } from './tabs.ts'
@@ -24,6 +25,7 @@ const charts: Readonly<Record<string, (panel: PanelState, width: number) => Elem
   rounds: (panel, width) => trafficChart(panel, width, 'rounds'),
   step: stepChart,
   timeline: timelineChart,
+  workers: (panel, width) => workersChart(panel.view.workers, width),
   cpu: (panel, width) => resourceChart(panel, width, 'cpu'),
   memory: (panel, width) => resourceChart(panel, width, 'memory'),
 }
