@@ -19,6 +19,7 @@ const inner = [
   'fabric/launchers/native-exit.js',
   'fabric/mpi/resident.js',
   'run/launch/host-pool.js',
+  'systems/recovery.js',
   'nn/graph/ops/table.js',
   'base/kernels/load.js',
   'base/kernels/update-threads.js',

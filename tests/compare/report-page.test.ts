@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { compare } from '../../dist/index.js'
 import { defaultComparison, manyRuns } from './synthetic-comparison.ts'
 import { syntheticRecord } from './synthetic-record.ts'
 import type { RunRecord } from '../../src/engine/records/record.ts'
@@ -50,6 +51,20 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     await page.waitForFunction(() => document.querySelectorAll('[data-chart]').length === document.querySelectorAll('[data-drawn]').length)
     return { page, problems }
   }
+
+  it('shows the cost of a restart, and the workers over time', slow, async () => {
+    const faults = [{ rank: 1, kind: 'crash', afterOperations: 20 }] as const
+    const spec = { workloads: ['mlp/waveform'], systems: ['bsp'], workers: [2], until: { steps: 40 }, faults, restarts: 1 }
+    await expect(compare({ ...spec, workers: [1] })).rejects.toThrow('the faults fit no run')
+    const { records, rows } = await compare(spec)
+    expect(rows.map(({ loss }) => loss?.level)).toEqual([undefined, 3])
+    expect(rows[1]!.loss!.recovery!.delaySeconds).toBe(records[1]!.summary.restarts![0]!.delaySeconds)
+    const { page, problems } = await open(records, 1200)
+    expect(await page.locator('#case-0').textContent()).toMatch(/continued to the end, 40 steps \([01] steps? repeated, [\d.]+ s\)/)
+    expect(await page.locator('[data-chart="workers"] [aria-label="line"] path').count()).toBe(1)
+    expect(problems).toEqual([])
+    await page.close()
+  })
 
   const kinds = ['metric-time', 'metric-epoch', 'throughput', 'efficiency', 'bytes', 'rounds', 'step', 'timeline', 'cpu', 'memory']
 
