@@ -37,10 +37,10 @@ function crashOf({ moment, choice }: Loss, { traffic, config }: WholeRun): Workl
 
 /** Whether a loss must leave the result unchanged. @param hasContinued - The run went on without a restart */
 function isExact({ id, repeats, family }: AnySystem, hasContinued: boolean): boolean {
-  // Agents begin new episodes, and `mosh` saves only the replica of rank 0.
-  if (family === 'reinforcement' || id === 'mosh') return false
-  // A lost client takes its rows with it.
-  return repeats?.startsWith('yes') === true && !(hasContinued && family === 'federated')
+  // Agents begin new episodes.
+  if (family === 'reinforcement') return false
+  // A lost client or peer takes its rows with it.
+  return repeats?.startsWith('yes') === true && !(hasContinued && (family === 'federated' || id === 'mosh'))
 }
 
 it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slow, async ([, loss], { annotate, signal }) => {

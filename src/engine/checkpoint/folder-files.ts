@@ -66,7 +66,8 @@ export class DiskFiles implements FolderFiles {
 
   remove(path: string): void {
     this.#requireOwner()
-    rmSync(path, { force: true })
+    // `force` alone throws for a folder that cannot be entered.
+    if (existsSync(path)) rmSync(path, { force: true })
   }
 
   #requireOwner(): void {

@@ -19,6 +19,9 @@ type Peer = Pick<Site, 'rank' | 'worldSize' | 'send' | 'receive' | 'poll' | 'los
 /** Each group average has two tags of its own: one for the parts, and one for their averages. */
 const tags = { end: 0, part: (meeting: number) => 2 * meeting + 1, average: (meeting: number) => 2 * meeting + 2 } as const
 
+/** Rank 0 asks for the result of a round, and each worker answers. No average reaches these tags. */
+const [askTag, answerTag] = [2 ** 31 - 2, 2 ** 31 - 1]
+
 /** One worker's side of the averages. */
 export class GridAverage {
   readonly #site: Peer
@@ -28,6 +31,10 @@ export class GridAverage {
   readonly #side: number
   /** The last round, which ends with the global mean. */
   last: number
+  /** The results of the last d rounds, by round. No worker can be further ahead of rank 0. */
+  readonly #results = new Map<number, F32>()
+  /** The round whose result rank 0 waits for. */
+  #asked = -1
 
   /**
    * @param axes - d; the size of a group is the d-th root of the number of workers
@@ -53,11 +60,33 @@ export class GridAverage {
     // The final averages have their own numbers, because workers may reach them from different rounds.
     let together = weight
     if (t >= this.last) for (let axis = 0; axis < axes; axis++) together = yield* this.#meet(axis, x, together)
-    let start = 0
-    for (const array of arrays) {
-      array.set(x.subarray(start, start + array.length))
-      start += array.length
+    splitInto(arrays, x)
+    this.#results.set(t, x).delete(t - axes)
+    yield* this.#answer()
+  }
+
+  /**
+   * Rank 0 collects the joined arrays of the other workers, right after round `t`.
+   * @returns them by rank, or none if they equal its own or a worker is lost
+   */
+  *collect(t: number): Task<ReadonlyMap<number, F32>> {
+    const { worldSize, lost, send, receive } = this.#site
+    const results = new Map<number, F32>()
+    if (this.#axes === 1 || t >= this.last || lost.size > 0) return results
+    for (let to = 1; to < worldSize; to++) yield* send(to, askTag, bytesOf(Int32Array.of(t)))
+    while (results.size < worldSize - 1) {
+      const { tag, from, bytes } = yield* receive([answerTag, lostTag])
+      if (tag === lostTag) return new Map()
+      results.set(from, new Float32Array(bytes.slice().buffer))
     }
+    return results
+  }
+
+  *#answer(): Task {
+    const result = this.#results.get(this.#asked)
+    if (result === undefined) return
+    this.#asked = -1
+    yield* this.#site.send(0, answerTag, bytesOf(result))
   }
 
   /** Rank 0 announces that round `t` is the last. A worker that has reached or passed it waits for no other round. */
@@ -97,16 +126,20 @@ export class GridAverage {
     const { receive, lost } = this.#site
     const messages = new Map<number, F32>()
     while (from.some((peer) => !messages.has(peer) && !lost.has(peer))) {
-      const message = yield* receive([tag, tags.end, lostTag])
+      const message = yield* receive([tag, tags.end, askTag, lostTag])
       if (message.tag === tag) messages.set(message.from, new Float32Array(message.bytes.slice().buffer))
       else if (message.tag === tags.end) this.#noteEnd(message)
+      else if (message.tag === askTag) {
+        this.#asked = roundIn(message)
+        yield* this.#answer()
+      }
       if (meeting >= this.#axes + this.last) return undefined
     }
     return messages
   }
 
-  #noteEnd({ bytes }: Letter): void {
-    this.last = Math.min(this.last, new Int32Array(bytes.slice().buffer)[0] as number)
+  #noteEnd(message: Letter): void {
+    this.last = Math.min(this.last, roundIn(message))
   }
 
   /** The workers that differ from this one only along `axis`. */
@@ -115,6 +148,17 @@ export class GridAverage {
     const stride = this.#side ** axis
     const first = rank - (Math.floor(rank / stride) % this.#side) * stride
     return Array.from({ length: this.#side }, (_, coordinate) => first + coordinate * stride).filter((peer) => peer < worldSize)
+  }
+}
+
+const roundIn = ({ bytes }: Letter): number => new Int32Array(bytes.slice().buffer)[0] as number
+
+/** Fills `arrays` with consecutive parts of `joined`. */
+export function splitInto(arrays: readonly F32[], joined: F32): void {
+  let start = 0
+  for (const array of arrays) {
+    array.set(joined.subarray(start, start + array.length))
+    start += array.length
   }
 }
 

@@ -76,6 +76,11 @@ export class NoteFile {
     filesOf(this.#dir).remove(this.#path)
     this.bytes = 0
   }
+
+  /** The checkpoint of `step` was not published, so nothing would read its journal. */
+  abandon(step: number): void {
+    if (this.#path === pathOf(this.#dir, step)) this.hasGap = true
+  }
 }
 
 function pathOf(dir: string, step: number): string {

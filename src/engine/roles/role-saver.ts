@@ -3,7 +3,7 @@
  * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CheckpointError } from '../../base/errors.ts'
+import { CheckpointError, StorageError } from '../../base/errors.ts'
 import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
 import {
   type CheckpointManifest,
@@ -17,7 +17,7 @@ import {
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import { writeRescue } from '../checkpoint/rescue.ts'
-import { type RoleJob, userFilesOf } from '../job/job.ts'
+import { type CheckpointSpec, type RoleJob, userFilesOf } from '../job/job.ts'
 import { type Note, NoteFile } from './note-file.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { Journal, RoleCode, State, Task } from './role.ts'
@@ -34,6 +34,12 @@ export interface RunStatus {
   readonly ended?: boolean
   /** The number of steps after the journal has been replayed. */
   readonly steps?: number
+}
+
+/** Tells the driver that it must not restart the run. */
+export interface Unrepeatable {
+  readonly type: 'unrepeatable'
+  readonly reason: string
 }
 
 /** Saves and restores the state of one rank. */
@@ -139,8 +145,8 @@ export class RoleSaver {
   }
 
   /** Rank 0 saves for all. */
-  saveAlone(step: number, state: () => State, status: RunStatus): void {
-    if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, status, state)
+  saveAlone(step: number, state: () => State, status: RunStatus, from?: number): void {
+    if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, status, state, from)
   }
 
   /** Ends a run after `steps` steps. If the last checkpoint is older, this records that its journal leads to this step. */
@@ -170,12 +176,20 @@ export class RoleSaver {
       const notes = [...this.#held, note]
       // A journal needs a checkpoint, even an empty one.
       if (this.#base === undefined) this.#publish(0, {}, () => ({}))
-      if (this.#base === undefined) return
-      this.#writes.attempt(this.#savedStep ?? this.firstStep, () => {
-        for (const each of notes) this.#notes?.append(each)
-        if (waits) this.#notes?.flush()
-      })
+      if (this.#base !== undefined)
+        this.#writes.attempt(this.#savedStep ?? this.firstStep, () => {
+          for (const each of notes) this.#notes?.append(each)
+          if (waits) this.#notes?.flush()
+        })
+      if (waits && checkpoint.survives && (this.#base === undefined || this.#notes?.hasGap)) this.#forbidRepeating(checkpoint)
     },
+  }
+
+  /** A supervisor may resume a run folder, so such a run ends before it uses the step. Any other run ends only after a loss. */
+  #forbidRepeating({ dir, isTemporary }: CheckpointSpec): void {
+    const reason = `a step that must not be repeated could not be saved in ${dir}`
+    if (!isTemporary) throw new StorageError(`checkpoint: ${reason} (free some disk space, and resume)`)
+    this.#rank.emit({ type: 'unrepeatable', reason } satisfies Unrepeatable)
   }
 
   /** Runs a save that the user has not asked for. An invalid state must not end such a run. */
@@ -212,6 +226,7 @@ export class RoleSaver {
     })
     this.#checkpoints.finished(this.#rank.now())
     if (!isPublished) {
+      this.#notes?.abandon(step)
       removeOthers(dir)
       return
     }
@@ -240,7 +255,7 @@ export async function rescueRoles(job: RoleJob, process: LostProcess): Promise<v
 }
 
 /** Whether this number of workers can resume from a checkpoint. */
-export function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, worldSize: number): boolean {
+function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, worldSize: number): boolean {
   return !saved.perRank || saved.worldSize === worldSize || stateFrom !== undefined
 }
 

@@ -169,8 +169,11 @@ export interface Progress {
    * @param acting - The policy lag and the training return of an agent
    */
   report(step: number, score: number, judged?: Judged | 'later', acting?: Acting): void
-  /** For asynchronous systems: like `step`, but rank 0 saves alone. On resuming, every worker gets this state. */
-  save(state: State | (() => State)): Task<boolean>
+  /**
+   * For asynchronous systems: like `step`, but rank 0 saves alone. On resuming, every worker gets this state.
+   * @param collect - Fetches more state from other workers. It runs only for the periodic checkpoints of a run that may restart.
+   */
+  save(state: State | (() => State), collect?: () => Task<State>): Task<boolean>
   /** Makes the next `step` or `save` write a checkpoint, if the run has a folder. Only the call of rank 0 counts. */
   saveAtNextStep(): void
   /** For streams and batches: states the number of rows so far. The next reports give it as their samples. */
@@ -185,7 +188,10 @@ export interface Progress {
 export interface Journal {
   /** Returns the next note of a resumed run, or undefined after the last one. */
   next(): Uint8Array | undefined
-  /** Writes a note to disk, if the run saves checkpoints. @param waits - Return only when no lost worker can lose the note */
+  /**
+   * Writes a note to disk, if the run saves checkpoints.
+   * @param waits - Return only when no lost worker can lose the note. The run ends rather than restart without it.
+   */
   append(note: Uint8Array, waits?: boolean): void
 }
 

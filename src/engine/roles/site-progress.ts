@@ -152,7 +152,7 @@ export function siteProgress(
         yield* clock.offClock('checkpoint', saver.saveTogether(steps, stateOf, status(isLast && steps < maxSteps)))
       return continues
     },
-    *save(state): Task<boolean> {
+    *save(state, collect): Task<boolean> {
       if (rank.rank !== 0)
         throw new ProtocolError(
           `site.save: only rank 0 may call it — got rank ${rank.rank} (use site.step if every worker has its own state)`,
@@ -160,7 +160,11 @@ export function siteProgress(
       const continues = !stopRequested() && !hasReachedMetric() && steps < maxSteps
       // A copy would replace the journal, which soon leads further.
       if (continues && !isLast && saver.journalMark === 0) saver.keep(steps, asFunction(state))
-      if (continues ? saver.isDue && !isLast : savesEnd()) saver.saveAlone(steps, asFunction(state), status(isLast && steps < maxSteps))
+      if (continues ? saver.isDue && !isLast : savesEnd()) {
+        const from = rank.now()
+        const collected = collect && continues && checkpoint?.survives ? yield* collect() : {}
+        saver.saveAlone(steps, () => ({ ...asFunction(state)(), ...collected }), status(isLast && steps < maxSteps), from)
+      }
       last = continues ? { state: asFunction(state), journalMark: saver.journalMark } : undefined
       return continues && !isLast
     },

@@ -11,7 +11,7 @@ import { isSpread } from '../sharding/parameter-shard.ts'
 export type SurvivingState = 'replicas' | 'survivors' | 'checkpoint'
 
 /** @param isRecurrent - The model carries state from batch to batch */
-export function survivingState(program: Program, worldSize: number, isRecurrent = false): SurvivingState {
+function survivingState(program: Program, worldSize: number, isRecurrent = false): SurvivingState {
   if (program.store !== undefined || isRecurrent || isSpread(program, worldSize)) return 'checkpoint'
   if (savesEveryRank(program)) return 'survivors'
   // If anything but one update per step changes the state, a rank may stop between two steps.

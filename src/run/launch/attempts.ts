@@ -8,11 +8,12 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { bundledFault } from '../../base/bundled.ts'
-import { type ErrorJSON, errorToJSON } from '../../base/errors.ts'
+import { type ErrorJSON, errorToJSON, StorageError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { userFilesOf } from '../../engine/job/job.ts'
 import type { Restart } from '../../engine/records/record.ts'
+import type { Unrepeatable } from '../../engine/roles/role-saver.ts'
 import { answerWorker } from '../../engine/rows/follow-recipe.ts'
 import { recoveryOf } from '../../systems/recovery.ts'
 import { checkpointSpec } from '../options/checkpoint-spec.ts'
@@ -54,6 +55,7 @@ export class Attempts<Plan extends JobPlan> {
   #reportedAtMs = performance.now()
   /** A journal reports the steps up to this one again, without computing them. */
   #replayedStep = -1
+  #unrepeatable: Unrepeatable | undefined
 
   constructor(first: Plan, parts: Parts<Plan>) {
     const { spec } = parts
@@ -91,7 +93,13 @@ export class Attempts<Plan extends JobPlan> {
   withAdvice(error: ErrorJSON): ErrorJSON {
     const { spec, recorder } = this.#parts
     const isLost = error.code === 'PEER_LOST' || error.details['lost'] === 'all'
-    if (this.#temporary && (this.#wasBroken || this.isInterrupted) && !this.#parts.options.answerRank && this.#saved()) {
+    if (
+      this.#temporary &&
+      (this.#wasBroken || this.isInterrupted) &&
+      !this.#parts.options.answerRank &&
+      !this.#unrepeatable &&
+      this.#saved()
+    ) {
       const dir = this.#temporary.keep()
       recorder.copyTo(dir)
       recorder.checkpoint = join(dir, 'checkpoint')
@@ -141,6 +149,10 @@ export class Attempts<Plan extends JobPlan> {
         recorder.add({ type: 'replaced', rank, step: recorder.step, seconds: recorder.seconds, cause })
       },
       onEvent: (raw) => {
+        if ((raw as Unrepeatable).type === 'unrepeatable') {
+          this.#unrepeatable = raw as Unrepeatable
+          return
+        }
         const event = options.seen?.(raw as RunEvent) ?? (raw as RunEvent)
         if (event.type === 'step' || event.type === 'evaluation') onReport()
         if (this.#temporary && (event.type === 'checkpoint' || event.type === 'unsaved')) return
@@ -169,6 +181,7 @@ export class Attempts<Plan extends JobPlan> {
 
   /** Plans the next start, and takes the record back to its checkpoint. */
   async #prepare(ended: Ended): Promise<void> {
+    if (this.#unrepeatable) throw new StorageError(`the run cannot restart, because ${this.#unrepeatable.reason}`)
     const { spec, planner, recorder } = this.#parts
     const [{ loss }, old, saved] = [ended, this.plan, this.#saved()]
     this.#wasBroken = true

@@ -21,7 +21,7 @@ export const spreadOptions = {
   },
   restarts: {
     doc: 'Maximum number of restarts after lost workers',
-    default: 'no limit while the run makes progress, but 0 with injected faults',
+    default: '10 in 5 minutes if the run makes progress, but 0 with injected faults',
     kind: 'wholeNumber',
   },
   mpirunArgs: { doc: 'Extra arguments for mpirun', kind: 'array' },

@@ -40,7 +40,7 @@ export interface SpreadOptions {
   readonly minWorkers?: Count
   /**
    * Maximum number of restarts after lost workers. With 0, a lost worker ends the run, unless its system continues without it.
-   * @default no limit while the run makes progress, but 0 with injected faults
+   * @default 10 in 5 minutes if the run makes progress, but 0 with injected faults
    */
   readonly restarts?: WholeNumber
   /** Extra arguments for mpirun. */

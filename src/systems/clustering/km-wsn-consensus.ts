@@ -56,17 +56,16 @@ export const kmWsnConsensus = defineRoleSystem({
 
       if (site.resumed || site.input.initialCenters) means.centres.set(means.start)
       else yield* electCentres(site, all, means, 'k-means++', () => random.uniform())
-      for (let step = site.firstStep, goesOn = true; goesOn && step < site.maxSteps; ) {
+      for (let step = site.firstStep; step < site.maxSteps; step++) {
         const z = means.assign()
         yield* all.average(z, options.epsilon)
         // Rounding to float32 removes the remaining differences, which could make workers assign borderline rows differently.
         const moved = means.move(z.map(Math.fround))
-        if (rank === 0) {
-          site.report(++step, means.inertia(z))
-          goesOn = yield* site.save(() => means.state)
-        }
-        const end = Float64Array.of(moved, goesOn ? 0 : 1)
+        if (rank === 0) site.report(step + 1, means.inertia(z))
+        const end = Float64Array.of(moved, Number(rank === 0 && site.stopRequested()))
         yield* all.max(end)
+        site.endIf(end[0] < options.tolerance)
+        if (rank === 0) yield* site.save(() => means.state)
         if (end[0] < options.tolerance || end[1] === 1) break
       }
       return means.result()

@@ -1,10 +1,11 @@
+import type { F32 } from '../../base/memory/dtype.ts'
 import { Batches } from '../../data/rows/batches.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
-import { GridAverage } from '../../engine/roles/grid-average.ts'
+import { GridAverage, splitInto } from '../../engine/roles/grid-average.ts'
 import { goOn, learned } from '../../engine/roles/learned.ts'
 import { learningIn, type LearningMemory, layOutLearning, LocalTraining, ownLearning } from '../../engine/roles/local-training.ts'
 import { trainedPart } from '../../engine/roles/network.ts'
-import type { Site, Task } from '../../engine/roles/role.ts'
+import type { Site, State, Task } from '../../engine/roles/role.ts'
 import { runSeconds } from '../../engine/job/virtual-costs.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
@@ -48,7 +49,7 @@ export const mosh = defineRoleSystem({
   deviations: [
     'The rank fixes the position in the grid; the paper reassigns positions with a distributed hash table. The position of a lost worker stays empty, and no new workers join.',
     'All members of a group average equally large parts of the parameters, regardless of their bandwidth.',
-    'On `mpi` and `hybrid`, all peers restart with the replica of rank 0 if one is lost.',
+    'On `mpi` and `hybrid`, all peers restart from the last checkpoint if one is lost.',
   ],
   tuning:
     'Raise `localSteps` as long as accuracy after the same number of epochs does not fall. Raise `axes` for many workers or slow links. Lower it if the score jumps between evaluations.',
@@ -67,9 +68,12 @@ export const mosh = defineRoleSystem({
       goOn(network, site.resumed)
       const averaged = [trainedPart(network.memory), ...network.memory.slots]
       const n = site.range.end - site.range.start
-      const group = new GridAverage(site, axes, Math.ceil((maxSteps - firstStep) / tau))
-      for (let t = 0; t <= group.last; t++) {
-        const start = firstStep + t * tau
+      const replica = site.resumed?.[`replica:${rank}`]
+      if (replica) splitInto(averaged, replica.values as F32)
+      const first = Number(site.resumed?.['rounds:']?.values[0] ?? 0)
+      const group = new GridAverage(site, axes, first + Math.ceil((maxSteps - firstStep) / tau))
+      for (let t = first; t <= group.last; t++) {
+        const start = firstStep + (t - first) * tau
         const end = Math.min(start + tau, maxSteps)
         const loss = new Float32Array(1)
         for (let step = start; step < end; step++) loss[0] = loss[0] + (yield* train(step)) / (end - start)
@@ -78,12 +82,24 @@ export const mosh = defineRoleSystem({
         const isJudged = t === group.last || epochOf(end) > epochOf(start)
         site.report(end, loss[0], isJudged ? yield* training.score() : 'later')
         // One more round averages over all workers before the run stops.
-        if (!(yield* site.save(() => learned(network)))) yield* group.endWith(t + 1)
+        if (
+          !(yield* site.save(
+            () => learned(network),
+            () => gridState(group, t),
+          ))
+        )
+          yield* group.endWith(t + 1)
       }
       return { state: network.state }
     },
   },
 })
+
+/** What a restart after round `t` needs besides the replica of rank 0. */
+function* gridState(group: GridAverage, t: number): Task<State> {
+  const replicas = Array.from(yield* group.collect(t), ([rank, values]) => [`replica:${rank}`, { shape: [values.length], values }])
+  return { ...Object.fromEntries(replicas), 'rounds:': { shape: [1], values: Int32Array.of(t + 1) } }
+}
 
 /** Trains this worker's replica on its own rows. */
 function localSteps(site: Site<LearningMemory>) {

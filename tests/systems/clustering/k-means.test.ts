@@ -70,6 +70,15 @@ describe('km-wsn-consensus', () => {
     expect([...talked(result, 1000)].filter((pair) => !links.has(pair))).toEqual([])
   })
 
+  it('takes no further step after a loss in its last one', slow, async () => {
+    const small = { workers: 2, rows: 100, systemOptions: { tolerance: 1e9 }, restarts: 1, train: { checkpointEverySeconds: 1e-9 } }
+    for (let afterOperations = 1, wasLost = true; wasLost; afterOperations++) {
+      const { summary } = await run('km-wsn-consensus', { ...small, faults: [{ rank: 1, kind: 'crash', afterOperations }] })
+      expect(summary.steps).toBe(1)
+      wasLost = summary.restarts?.length === 1
+    }
+  })
+
   it('makes every row a centre if there are more clusters than rows', async () => {
     const result = await run('km-wsn-consensus', { extra: undefined, workers: 3, rows: 20, systemOptions: { k: 25 }, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeCloseTo(0, 6)

@@ -93,6 +93,17 @@ describe('mosh', () => {
     expect(more.summary).toMatchObject({ status: 'done', steps: steps + 20, resumedAt: steps })
   })
 
+  it.each([
+    ['virtual', 7, 3],
+    ['threads', 3, 2],
+  ] as const)('restarts on %s with the replicas of all %i peers', slow, async (fabric, workers, axes) => {
+    const spec = { fabric, workers, systemOptions: { axes, localSteps: 2 }, until: { steps: 60 } }
+    const faults = [{ rank: 0, kind: 'crash', afterOperations: 40 }] as const
+    const broken = await mosh({ ...spec, faults, restarts: 1, checkpointEverySeconds: 1e-9 })
+    expect(broken.summary.restarts?.map(({ step, repeatedSteps }) => step > repeatedSteps)).toEqual([true])
+    expect(distance(broken, await mosh(spec))).toBe(0)
+  })
+
   it('keeps the frozen parameters', async () => {
     const model = nn.freeze(perceptron, ['d1.*'])
     const [one, more] = [await mosh({ model, until: { steps: 8 } }), await mosh({ model, until: { steps: 24 } })]
