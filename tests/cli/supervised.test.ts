@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { readLock } from '../../src/engine/records/folder-lock.ts'
 import { autofit, data, KMeans, runWorkload } from '../../dist/index.js'
+import { hasMpi } from '../contracts/built.ts'
 import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 import { startCommand } from './start-command.ts'
@@ -19,8 +20,8 @@ const table = join(root, 'table.csv')
 writeFileSync(table, `a,b,y\n${rows.map(([a, b]) => `${a},${b},${a! > b! ? 'yes' : 'no'}\n`).join('')}`)
 const waves = ['run', '--workload', 'mlp/waveform']
 
-async function endlessRun(out: string) {
-  const driver = startCommand([...waves, '--steps', '5000000', '--evaluate-every', '100', '--out', out, '--resume-or-start'])
+async function endlessRun(out: string, ...flags: string[]) {
+  const driver = startCommand([...waves, ...flags, '--steps', '5000000', '--evaluate-every', '100', '--out', out, '--resume-or-start'])
   await until(() => textIn(out, 'metrics.jsonl'))
   return driver
 }
@@ -79,16 +80,34 @@ describe("resume: 'auto'", () => {
   })
 })
 
+describe('the number of workers', slow, () => {
+  it.skipIf(!hasMpi()).for([
+    { args: waves, system: 'bsp', workers: 2 },
+    { args: ['run', '--environment', 'cart-pole'], system: 'rl-ppo', workers: 1 },
+  ])('follows --hosts-from with the default system $system', async ({ args, system, workers }) => {
+    const [out, hosts] = [newFolder(), join(root, 'hosts.txt')]
+    writeFileSync(hosts, `localhost:${workers}\n`)
+    await tutti(...args, '--steps', '2', '--fabric', 'mpi', '--hosts-from', hosts, '--out', out)
+    expect(JSON.parse(textIn(out, 'config.json'))).toMatchObject({ system, workers })
+  })
+
+  it('stays the same after a search restarts', async () => {
+    const flags = '--trials 3 --workers 2 --fault crash:0@10 --restarts 1'.split(' ')
+    expect((await tutti('fit', table, ...flags, '--out', newFolder())).stderr).toContain('continuing with 2 workers')
+  })
+})
+
 describe('--standby', slow, () => {
   it('takes over from a killed driver, while a second standby waits until the user stops the run', async () => {
     const out = newFolder()
     const standbys = [0, 1].map(() => startCommand(['run', '--standby', out]))
-    const driver = await endlessRun(out)
+    const driver = await endlessRun(out, '--fabric', hasMpi() ? 'mpi' : 'threads')
     const config = textIn(out, 'config.json')
     driver.child.kill('SIGKILL')
     await until(() => textIn(out, 'config.json') !== config && textIn(out, 'metrics.jsonl'))
     standbys.find(({ child }) => child.pid === readLock(out)?.pid)!.child.kill('SIGINT')
     expect((await Promise.all(standbys.map(({ ended }) => ended))).sort()).toEqual([0, 130])
+    for (const { stderr } of standbys) expect(stderr()).not.toContain('no effect')
   })
 
   it('has a lock that a busy driver keeps, and whose loss stops all writes', async () => {

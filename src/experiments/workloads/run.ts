@@ -1,4 +1,5 @@
 /** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
+import { defaultSystem } from '../../run/options/default-system.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
@@ -146,8 +147,8 @@ export async function describeWorkload(
 }
 
 /** The system of the options, or else the workload's default. */
-export function systemOf(workload: Pick<Workload, 'defaultSystems'>, { system, workers, hostsFrom }: WorkloadOptions): string | AnySystem {
-  return system ?? workload.defaultSystems[(workers ?? 1) > 1 || hostsFrom !== undefined ? 1 : 0]
+export function systemOf(workload: Pick<Workload, 'defaultSystems'>, options: WorkloadOptions): string | AnySystem {
+  return options.system ?? defaultSystem(workload.defaultSystems, options)
 }
 
 /** The global batch size, after the system has scaled it. */

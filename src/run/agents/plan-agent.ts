@@ -1,4 +1,5 @@
 /** The options of `train` for an agent, and everything that is decided before its workers start. */
+import { defaultSystem } from '../options/default-system.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
 import type { StateBody } from '../../nn/models/state-body.ts'
@@ -78,7 +79,7 @@ export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Prom
   const { until = {} } = spec
   requireOptions('until', until, { steps: kinds.count, return: kinds.number })
   const found = await environmentNamed(spec.environment)
-  const chosen = findSystem(spec.system ?? defaultSystemsOf(found.environment)[workersOf(spec) > 1 ? 1 : 0])
+  const chosen = findSystem(spec.system ?? defaultSystem(defaultSystemsOf(found.environment), { ...spec, workers: workersOf(spec) }))
   const { agent } = agentSystem(chosen, found.environment)
   const plan = await planWith(spec, options, found, chosen as RoleSystem, agent)
   const resume = plan.job.checkpoint?.resume

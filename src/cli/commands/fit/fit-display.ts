@@ -105,6 +105,9 @@ export class FitDisplay implements WorkflowListener, Disposable {
     if (event.type === 'unsaved' && event.what === 'record' && this.stage !== 'refit') endWith(exitCodes.failed)
     if (event.type === 'preflight' && this.#options.hostsFrom !== undefined) this.#workers = event.preflight.ranks
     if (event.type === 'restarted') {
+      // A search may have an extra rank that only assigns trials.
+      if (this.stage === 'search' && this.#options.hostsFrom === undefined)
+        event = { ...event, workers: Math.min(event.workers, searchWorkers(this.#options)) }
       this.#workers = event.workers
       // The next bar of a search has the new title.
       if (this.stage === 'search') this.close()

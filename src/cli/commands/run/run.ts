@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path'
 import { Option } from 'commander'
 import type { RunEvent } from '../../../run/options/events.ts'
+import { defaultSystem } from '../../../run/options/default-system.ts'
 import { automatic } from '../../../run/options/spec.ts'
 import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
@@ -10,6 +11,7 @@ import { shownText } from '../../../base/text/fault-text.ts'
 import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
+import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
 import { importsModule } from '../../../systems/reinforcement/parts/gym/gym-id.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
@@ -111,8 +113,8 @@ interface RunFlags extends Readonly<Record<string, unknown>> {
 
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
 function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
-  const { minWorkers = 1, fabric, restarts } = { ...recallSettings(dir), ...flags }
-  const mayShrink = (fabric === 'mpi' || fabric === 'hybrid') && restarts !== 0
+  const { minWorkers = 1, fabric, restarts, hosts, mpirunArg = [] } = { ...recallSettings(dir), ...flags }
+  const mayShrink = (fabric === 'mpi' || fabric === 'hybrid') && restarts !== 0 && namedSlots(hosts, mpirunArg, 1).length > 0
   return { ...flags, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 
@@ -132,7 +134,7 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const listedOptions = listed && workloadOptions(settings, listed)
   const { id, defaultSystems } = listed ?? { id: ownWorkloadId(settings), defaultSystems: api.defaultSystems }
   if (isAutomatic) requirePlannable(listed)
-  const systemId = system?.id ?? defaultSystems[(settings.workers ?? 1) > 1 ? 1 : 0]
+  const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
