@@ -5,7 +5,7 @@ import type { Segment } from '../../base/memory/segment.ts'
 const word = { gate: 0, step: 1, scoredStep: 2, isCopied: 3 }
 const gate = { whole: 0, writing: 1, frozen: 2 }
 
-/** What the arrays of a rank hold. */
+/** The content of the arrays of a rank. */
 export interface MarkedState {
   /** The completed steps, or 0 if the state is not worth saving. */
   readonly step: number

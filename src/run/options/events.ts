@@ -22,7 +22,7 @@ export type RunEvent =
   | ({ readonly type: 'replaced' } & Replacement)
   /** All workers have started again. */
   | ({ readonly type: 'restarted' } & Restart)
-  /** Too few hosts respond, so the run waits for more. `message` says so in one line. */
+  /** Too few hosts respond, so the run waits for more. `message` is a line for the user. */
   | { readonly type: 'waiting'; readonly message: string }
   /** A failure ends the run. */
   | { readonly type: 'lost'; readonly error: ErrorJSON }

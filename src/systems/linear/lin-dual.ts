@@ -50,7 +50,7 @@ export const linDual = defineRoleSystem({
     'Steps are over-relaxed by a factor of up to 1.6 (Mangasarian, Musicant 1999), and large gradients are treated before small ones.',
     'Two classes need only one SVM, so one worker trains and the others wait.',
   ],
-  recovery: { fixedWorkers: 'each worker has the multipliers of its own classes' },
+  recovery: { fixedWorkers: 'each worker has the multipliers of its classes' },
   tuning: 'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster.',
   rows: 'all',
   epochsPerStep: () => visitsPerStep,

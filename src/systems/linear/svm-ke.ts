@@ -43,7 +43,7 @@ export const svmKe = defineRoleSystem({
     'The SVM is linear, and the local solver is dual coordinate descent. The paper also separates spirals, which needs a kernel function.',
     'The multipliers are stored only on their mappers, so the run returns to its last checkpoint if one is lost.',
   ],
-  recovery: { fixedWorkers: 'each worker has the multipliers of its own splits' },
+  recovery: { fixedWorkers: 'each worker has the multipliers of its splits' },
   tuning:
     'Rank 0 only assigns tasks, so set `splits` to the number of the other workers. More splits and a smaller `l2` need more iterations. ' +
     'Raise `sweeps` if the report shows that workers wait for messages.',

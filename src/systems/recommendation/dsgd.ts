@@ -40,7 +40,7 @@ export const dsgd = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the RMSE of the training ratings, measured before each update',
   bytesPerStep: '4(f+1)·I for f factors and I items with a rating; one all-reduce at the end collects all factors',
-  recovery: { fixedWorkers: 'each worker has the factors of its own users and items' },
+  recovery: { fixedWorkers: 'each worker has the factors of its users and items' },
   faultOutcome: 2,
   workloads: ['mf/movielens'],
   deviations: [

@@ -85,7 +85,7 @@ export const stVht = defineStreamSystem({
     'For naive Bayes in the leaves, the workers also return the likelihoods of their columns.',
     'The time of a decision is counted in rows, so that a run can be repeated. The variant that buffers and replays rows is left out.',
   ],
-  recovery: { fixedWorkers: 'each worker has the statistics of its own columns' },
+  recovery: { fixedWorkers: 'each worker has the statistics of its columns' },
   tuning:
     'With fewer than about 100 columns per worker, `st-vfdt` is faster. On a slow network, raise `blockRows`, and set `delay` and `leafPrediction=mc`. The other options are those of `st-vfdt`.',
   outboxBytes: 2 ** 20,

@@ -36,7 +36,7 @@ export const svmDks = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the dual objective, summed over all SVMs; in the first stage, that of the blocks of a step',
   bytesPerStep: '8·2(p−1)/p in the first stage; once n·(classes − 1)/8·2(p−1)/p for the marks; then as `svm-smo` on the marked rows',
-  recovery: { fixedWorkers: 'each worker has the multipliers of its own part of the problem' },
+  recovery: { fixedWorkers: 'each worker has the multipliers of its part of the problem' },
   faultOutcome: 2,
   workloads: ['svm/waveform', 'svm/mnist'],
   deviations: [

@@ -30,7 +30,7 @@ export const svmSmo = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the dual objective ½βᵀKβ − zᵀβ + ε·Σ|β|, summed over all SVMs',
   bytesPerStep: '4·n·(p−1)/p per row of K, for a large SVM with n rows; once 8·n·(classes − 1)',
-  recovery: { fixedWorkers: 'each worker has the multipliers of its own part of the problem' },
+  recovery: { fixedWorkers: 'each worker has the multipliers of its part of the problem' },
   faultOutcome: 2,
   workloads: ['svm/ringnorm', 'svm/a9a'],
   deviations: [

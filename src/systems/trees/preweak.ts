@@ -37,7 +37,7 @@ export const boostPreweak = defineRoleSystem({
   evaluates: 'the error of the vote on the rows of all workers',
   bytesPerStep:
     '16(pT + 2)·(p−1)/p for T local rounds; once before, (4 + T·(12 + 16(L−1) + 4KL))·(p−1) for trees with L leaves and K classes',
-  recovery: { fixedWorkers: 'each worker has the weights of its own rows' },
+  recovery: { fixedWorkers: 'each worker has the weights of its rows' },
   faultOutcome: 2,
   workloads: ['boosting/twonorm', 'boosting/waveform', 'boosting/covtype'],
   deviations: [

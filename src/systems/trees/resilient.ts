@@ -67,7 +67,7 @@ export const boostResilient = defineRoleSystem({
   evaluates: 'the error of the stumps of the last attempt on all rows, including the removed ones',
   bytesPerStep:
     '(r·(53 + m·(4d + 4)) + 32)·(p−1)/p for an attempt of r rounds on float32 rows; at the end, the removed rows that the stumps get wrong',
-  recovery: { fixedWorkers: 'each worker has removed some of its own rows' },
+  recovery: { fixedWorkers: 'each worker has removed some of its rows' },
   faultOutcome: 2,
   workloads: ['boosting/thresholds'],
   deviations: [
