@@ -93,7 +93,9 @@ describe('the number of workers', slow, () => {
 
   it('stays the same after a search restarts', async () => {
     const flags = '--trials 3 --workers 2 --fault crash:0@10 --restarts 1'.split(' ')
-    expect((await tutti('fit', table, ...flags, '--out', newFolder())).stderr).toContain('continuing with 2 workers')
+    const out = newFolder()
+    expect((await tutti('fit', table, ...flags, '--out', out)).stderr).toContain('continuing with 2 workers')
+    expect(textIn(out, 'report.html')).toContain('Rank 0 lost (')
   })
 })
 

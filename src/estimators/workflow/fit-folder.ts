@@ -1,5 +1,6 @@
 import { existsSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import type { Restart } from '../../engine/records/record.ts'
 import { CheckpointError, errorToJSON, TuttiError } from '../../base/errors.ts'
 import { replaceFile, writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -50,6 +51,7 @@ export class FitFolder {
   readonly #earlierId: string | undefined
   /** Whether the files in the folder belong to this workflow. */
   readonly #isOwn: boolean
+  readonly #restarts: Restart[] = []
   #hasBegun = false
   #plan: SearchPlan | undefined
 
@@ -77,6 +79,7 @@ export class FitFolder {
   /** Passes an event of the workers on to the option `onEvent`. The first one shows that the run has accepted its options. */
   passOn(event: RunEvent): void {
     if (event.type === 'preflight' && !this.#hasBegun) this.#begin()
+    if (event.type === 'restarted') this.#restarts.push(event)
     if (this.#options.onEvent) this.#options.onEvent(event)
     else for (const note of notesOf(event)) this.#listener.onNote(note)
   }
@@ -133,7 +136,7 @@ export class FitFolder {
     ]
     this.#files.pictures.push(...pictures.filter((path) => typeof path === 'string'))
     try {
-      this.#files.report = this.#write('report.html', reportPage({ ...fit, model: fit.scored, importances }))
+      this.#files.report = this.#write('report.html', reportPage({ ...fit, model: fit.scored, importances, restarts: this.#restarts }))
     } catch (error) {
       this.#listener.onNote(`no report was written: ${errorToJSON(error).message}`)
     }

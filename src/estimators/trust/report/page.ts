@@ -1,3 +1,5 @@
+import { costText } from '../../../engine/records/run-outcome.ts'
+import type { Restart } from '../../../engine/records/record.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
 import { capital, counted, formatCount, formatSeconds, formatShare } from '../../../base/text/format.ts'
 import type { Found } from '../../automl/search-models.ts'
@@ -23,6 +25,7 @@ export interface FitReport extends Findings {
   readonly columns?: readonly ColumnUse[] | undefined
   /** The pretrained encoder of free text. */
   readonly encoder?: object | undefined
+  readonly restarts?: readonly Restart[]
   readonly search?: (Search & Partial<Pick<Found, 'skipped'>>) | undefined
 }
 
@@ -44,6 +47,7 @@ export function reportPage(report: FitReport): string {
   const end = html`${clusters && clusterSection(clusters, train.rows)}
 ${columns && columnSections(columns)}
 ${scores && untriedSection(report)}
+${restartSection(report)}
 ${search ? searchSection(search) : optionSection([{ name, options: model.estimator_.options }])}`
   return findingsPage(report, { command: 'fit', title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
 }
@@ -79,6 +83,11 @@ function columnSections(columns: readonly ColumnUse[]): Markup {
   return html`<h2>How the columns were used</h2>${facts(groups)}
 <p class="soft">To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.</p>
 <h2>Dropped columns</h2>${dropped.length > 0 ? facts(dropped) : html`<p class="soft">No column was dropped.</p>`}`
+}
+
+function restartSection({ restarts = [] }: FitReport): Markup | false {
+  const lines = restarts.map((each) => [`After ${formatSeconds(each.seconds)}`, `${capital(each.cause)}${costText(each)}.`] as const)
+  return lines.length > 0 && html`<h2>Restarts</h2>${facts(lines)}`
 }
 
 function untriedSection({ search, columns, encoder }: FitReport): Markup | false {
