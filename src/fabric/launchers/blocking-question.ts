@@ -1,12 +1,13 @@
 /** `ProcessInfo.ask` for synchronous code on a rank thread. The control thread passes the question on, and wakes the rank thread. */
-import { MessageChannel, type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads'
+import { MessageChannel, parentPort, receiveMessageOnPort } from 'node:worker_threads'
 import { errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import type { ProcessInfo } from '../launch.ts'
 
 export interface BlockingQuestion {
   readonly type: 'blockingQuestion'
   readonly question: unknown
-  readonly port: MessagePort
+  /** A `MessagePort`. Public types reach this one, and must not need the types of Node. */
+  readonly port: { postMessage(answer: unknown): void; close(): void }
   readonly isAnswered: Int32Array
 }
 
