@@ -183,7 +183,7 @@ it('permutationImportance', long, async () => {
       threadsPerProcess: { value: 2, rejected: 'no effect' },
       hosts: { value: ['localhost:2'], rejected: 'no effect' },
       mpirunArgs: { value: ['--oversubscribe'], rejected: 'no effect' },
-      hostsFrom: { value: 'hosts.txt', rejected: 'no effect' },
+      hostsFrom: { value: 'hosts.txt', rejected: 'this machine only' },
       minWorkers: { value: 1, rejected: 'no effect' },
       restarts: { value: 1, same: 'only matters after a loss' },
     },

@@ -22,7 +22,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
 const lighter: readonly (readonly [RegExp, string])[] = [
   [/ --(epochs|steps|until|repeat) \S+/g, ''],
   [/^(run|compare) /, '$1 --steps 2 '],
-  [/^(run (?!--resume).*--out .*)/, '$1 --force'],
+  [/^(run (?!.*--resume).*--out .*)/, '$1 --force'],
   [/--steps 2 (--resume)/, '$1'],
   // A search tries two models.
   [/ --minutes \S+/, ''],

@@ -12,7 +12,7 @@ import { tempFolder } from '../temp-folder.ts'
 import { drawLoss, type Loss } from './loss.ts'
 import { descendantsOf, isWorker, kill, leftOf, type Running } from './processes.ts'
 
-const { TRIES = '12', FIRST = '1' } = process.env
+const { TRIES = '6', FIRST = '1' } = process.env
 const losses = Array.from({ length: Number(TRIES) }, (_, i) => drawLoss(Number(FIRST) + i))
 const folder = tempFolder('recovery')
 

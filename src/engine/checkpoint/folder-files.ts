@@ -30,6 +30,8 @@ export interface Attempt {
   readonly ownsFolder: boolean
   /** The workers are processes, which may be on other hosts. */
   readonly isRemote: boolean
+  /** All workers are on the driver's host, so their rank threads can save the time and memory of a transfer. */
+  readonly isLocal?: boolean
 }
 
 /** The files on this host. With an attempt, every change first checks that it still owns the folder. */

@@ -7,6 +7,8 @@
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import type { Job } from '../../engine/job/job.ts'
+import type { LaunchOptions } from '../../fabric/launch.ts'
 import { bundledFault } from '../../base/bundled.ts'
 import { type ErrorJSON, errorToJSON, StorageError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
@@ -120,7 +122,7 @@ export class Attempts<Plan extends JobPlan> {
     if (!existsSync(module)) throw bundledFault('run/launch/rank-module.js')
     const { spec, options, planner, recorder } = this.#parts
     const { job, described } = this.plan
-    const { fabric, workers, threadsPerProcess, hosts } = described.spread
+    const { fabric, workers, threadsPerProcess, hosts, isLocal } = described.spread
     const { mpirunArgs, timeoutMs, network: shape } = { ...spec, ...planner.placement }
     const restarts = this.#restarts
     const stop = new AbortController()
@@ -131,7 +133,7 @@ export class Attempts<Plan extends JobPlan> {
       if (restarts.areOn && planner.pool.isElastic) watching ??= this.#watch(stop)
     }
     if (restarts.areOn) options.onStart?.(recorder.step)
-    const ended = await launchJob({
+    const launch: LaunchOptions<Job> = {
       ...{ fabric, workers, threadsPerProcess, module, job },
       ...present({ mpirunArgs, timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
       ...(spec.faults && { faults: restarts.faults.filter(({ rank }) => rank < workers) }),
@@ -158,7 +160,8 @@ export class Attempts<Plan extends JobPlan> {
         if (this.#temporary && (event.type === 'checkpoint' || event.type === 'unsaved')) return
         recorder.add(event, 'step' in event && event.step <= this.#replayedStep)
       },
-    }).finally(() => watching?.[Symbol.dispose]())
+    }
+    const ended = await launchJob(launch, isLocal).finally(() => watching?.[Symbol.dispose]())
     if (this.#pending && ended.error?.code !== 'ABORT') this.#noteReport()
     return { ...ended, change: stop.signal.reason as Change | undefined }
   }

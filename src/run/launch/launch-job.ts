@@ -11,7 +11,7 @@ import { launch } from '../../fabric/launchers/index.ts'
 export type LaunchedJob = Job & { readonly attempt?: Attempt }
 
 /** Launches one attempt of a job, and serves its checkpoint folder. Afterwards, the state of any survivors is the checkpoint. */
-export async function launchJob(options: LaunchOptions<Job>): Promise<LaunchResult<RankResult>> {
+export async function launchJob(options: LaunchOptions<Job>, isLocal: boolean): Promise<LaunchResult<RankResult>> {
   const { job, fabric, onEvent } = options
   if (job.checkpoint === undefined) return launch(options)
   const { dir, isTemporary } = job.checkpoint
@@ -20,7 +20,7 @@ export async function launchJob(options: LaunchOptions<Job>): Promise<LaunchResu
   // No other run knows a temporary folder, and a short fit must not touch the disk.
   const ownsFolder = !isTemporary && writeFailure(() => setOwner(dir, id)) === undefined
   removeRescues(dir)
-  const attempt = { ...job.checkpoint, id, ownsFolder, isRemote }
+  const attempt = { ...job.checkpoint, id, ownsFolder, isRemote, isLocal }
   try {
     using server = new FileServer(attempt)
     const answer = (question: unknown) =>

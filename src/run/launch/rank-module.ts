@@ -27,7 +27,7 @@ export const rankModule: RankModule<LaunchedJob, RankResult> = {
     return job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)
   },
   *run(rank): RankTask<RankResult> {
-    using _ = useFolders(rank.job, askBlocking, rank.emit)
+    using _ = useFolders(rank.job, rank.job.attempt?.isLocal ? undefined : askBlocking, rank.emit)
     if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, findRoles)
     return yield* runTraining(rank as typeof rank & { job: TrainJob })
   },
@@ -45,8 +45,8 @@ export const rankModule: RankModule<LaunchedJob, RankResult> = {
   },
 }
 
-function useFolders({ attempt }: LaunchedJob, ask: AskDriver, emit: (event: unknown) => void): Disposable | undefined {
-  return attempt && useAccess({ attempt, files: attempt.isRemote ? new DriverFiles(ask) : new DiskFiles(attempt), emit })
+function useFolders({ attempt }: LaunchedJob, ask: AskDriver | undefined, emit: (event: unknown) => void): Disposable | undefined {
+  return attempt && useAccess({ attempt, files: attempt.isRemote && ask ? new DriverFiles(ask) : new DiskFiles(attempt), emit })
 }
 
 /** Loads the worker code that a job names. Only its file is loaded, because loading all systems takes longer than a short run. */
