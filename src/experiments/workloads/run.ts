@@ -1,5 +1,5 @@
 /** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
-import { defaultSystem } from '../../run/options/default-system.ts'
+import { defaultSystem } from '../../systems/default-system.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'

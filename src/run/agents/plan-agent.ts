@@ -1,5 +1,5 @@
 /** The options of `train` for an agent, and everything that is decided before its workers start. */
-import { defaultSystem } from '../options/default-system.ts'
+import { defaultSystem } from '../../systems/default-system.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
 import type { StateBody } from '../../nn/models/state-body.ts'

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path'
 import { Option } from 'commander'
 import type { RunEvent } from '../../../run/options/events.ts'
-import { defaultSystem } from '../../../run/options/default-system.ts'
+import { defaultSystem } from '../../../systems/default-system.ts'
 import { automatic } from '../../../run/options/spec.ts'
 import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
