@@ -95,7 +95,7 @@ export const mosh = defineRoleSystem({
   },
 })
 
-/** What a restart after round `t` needs besides the replica of rank 0. */
+/** The state that a restart after round `t` needs besides the replica of rank 0. */
 function* gridState(group: GridAverage, t: number): Task<State> {
   const replicas = Array.from(yield* group.collect(t), ([rank, values]) => [`replica:${rank}`, { shape: [values.length], values }])
   return { ...Object.fromEntries(replicas), 'rounds:': { shape: [1], values: Int32Array.of(t + 1) } }
