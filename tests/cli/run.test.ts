@@ -101,9 +101,11 @@ describe('tutti run', () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--fault', 'hang:1@0', '--out', out])
     await command.says('2 workers')
+    await expect.poll(() => existsSync(join(out, 'checkpoint')), { timeout: 30_000 }).toBe(true)
     command.child.kill('SIGKILL')
     await command.ended
-    expect((await runCommand(['run', ...small, '--out', out])).exitCode).toBe(0)
+    const { exitCode, stderr } = await runCommand(['run', ...small, '--out', out])
+    expect(exitCode, stderr).toBe(0)
   })
 
   it('removes the files of a killed run once the next run in its folder has learned something', slow, async () => {

@@ -56,6 +56,6 @@ export function forgetUnbegunRun(dir: string): void {
   if (!readConfig(dir) || hasForeignConfig(dir)) return
   requireUnlocked(dir)
   const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
-  const learned = ['summary.json', 'checkpoint', 'model.onnx', 'model.safetensors']
-  if (!hasStepped && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })
+  const learned = ['summary.json', 'model.onnx', 'model.safetensors']
+  if (!hasStepped && !hasCheckpoint(dir) && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })
 }
