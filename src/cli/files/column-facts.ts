@@ -109,9 +109,9 @@ export function leftOut(names: readonly string[], dataset: Dataset): string[] {
   return [`not used as ${reason} the rows: ${names.map(namesInFile(dataset)).join(', ')} (${flags} keeps such a column${ignore})`]
 }
 
-/** The note about the columns that the automatic preprocessing drops. @param embedded - The positions of those that become embeddings */
-export function droppedIds(dataset: Dataset, embedded: readonly number[] = []): string[] {
-  return leftOut(idColumns(tableOf(dataset), embedded), dataset)
+/** The note about the columns that the automatic preprocessing drops. @param kept - The positions of ids that are used anyway */
+export function droppedIds(dataset: Dataset, kept: readonly number[] = []): string[] {
+  return leftOut(idColumns(tableOf(dataset), kept), dataset)
 }
 
 /** The note about classes that seem to mean the same, unless the reader has already made it. */

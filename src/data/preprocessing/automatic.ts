@@ -18,6 +18,7 @@ import { StringEncoder } from './string-encoder.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { TargetEncoder } from './target-encoder.ts'
 import { type AutomaticTarget, mayHaveGaps, tellingGaps } from './telling-gaps.ts'
+import { tellingIds } from './telling-ids.ts'
 import { termsIn } from './terms.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
@@ -30,7 +31,7 @@ export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 
 /**
  * Linear models and naive Bayes do best with a sparse column for each word and category. Other models get few dense columns. A search also
- * tries trees on `lean codes`, where names and texts give only the means of the target, because trees overfit many weak columns.
+ * tries trees on `lean codes`, where a column of words gives one plain number, its rank in sorted order. Trees overfit the other encodings of some tables.
  */
 export type ModelInput = Taken | 'sparse' | 'sparse shares' | 'lean codes'
 
@@ -79,7 +80,7 @@ export function automaticPreparation(
   const scaler = takes.endsWith('shares') ? new MinMaxScaler({ clip: true }) : new StandardScaler()
   const numbers = isForTrees ? [] : [new SimpleImputer(), scaler]
   const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target }
-  const numeric = places('number', 'code', 'date')
+  const numeric = [...new Set([...places('number', 'code', 'date'), ...tellingIds(table, target)])]
   const many = places('code', 'many categories', 'text')
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
   const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
@@ -89,7 +90,7 @@ export function automaticPreparation(
     // Trees see for themselves whether gaps go with the target.
     ['missing', new MissingIndicator(), tellingGaps(table, gaps, isForTrees ? null : target)],
     [
-      isForTrees ? codesPart : 'words',
+      isForTrees && !isLean ? codesPart : 'words',
       isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN }) : new OneHotEncoder(),
       places('category'),
     ],
@@ -117,10 +118,10 @@ function categorySteps(
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
+  if (isLean) return table.columns[at].words ? [[`ranks ${at}`, new OrdinalEncoder({ unknownValue: Number.NaN }), [at]]] : []
   const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
   const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
-  if (isLean && usesTarget) return means
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot

@@ -31,9 +31,9 @@ export function columnKinds(table: Table): JudgedColumn[] {
   })
 }
 
-/** The names of the columns that automatic preprocessing drops. @param embedded - The positions of those that become embeddings */
-export function idColumns(table: Table, embedded: readonly number[] = []): string[] {
-  return columnKinds(table).flatMap(({ name, kind }, at) => (kind === 'id' && !embedded.includes(at) ? [name] : []))
+/** The names of the columns that automatic preprocessing drops. @param kept - The positions of ids that are used anyway */
+export function idColumns(table: Table, kept: readonly number[] = []): string[] {
+  return columnKinds(table).flatMap(({ name, kind }, at) => (kind === 'id' && !kept.includes(at) ? [name] : []))
 }
 
 /** The values of a column. A long table gives 64 runs of rows from its start to its end, because files are often sorted. */
@@ -65,6 +65,7 @@ const isPostcodeName = (name: string): boolean =>
 
 function kindOfNumbers(table: Table, at: number): ColumnKind {
   const { name, declared } = table.columns[at]
+  if (declared === 'serial') return 'id'
   if (declared || table.rows < fewRows) return 'number'
   const isPostcode = isPostcodeName(name)
   if (!isPostcode && isUniqueId(table, at)) return 'id'

@@ -45,7 +45,7 @@ export interface Family {
   readonly early?: Candidate
   /**
    * Two options choose the preprocessing, and are not passed to the estimator. With `scaling: 'range'`, numbers are scaled to 0 … 1 instead
-   * of standardised. With `columns: 'lean'`, names and texts give only the means of the target.
+   * of standardised. With `columns: 'lean'`, each column of words gives one plain number.
    */
   space(shape: TableShape): Space
   /** Converts a point of the space to the options of the estimator (default: unchanged). */
@@ -85,11 +85,11 @@ export const families: Readonly<Record<string, Family>> = {
         { learningRate: 0.08, maxIter: 300, maxLeafNodes: rows < 1000 ? 4 : 10, minSamplesLeaf: Math.min(leaf, 5), l2Regularization: 1 },
         { learningRate: 0.08, maxIter: 160, maxLeafNodes: rows < 1000 ? 16 : 96, minSamplesLeaf: Math.min(leaf, 8), l2Regularization: 0.1 },
       ]
-      const lean = { ...starts[0], learningRate: 0.07, l2Regularization: 1, columns: 'lean' }
+      const lean = { ...starts[2], maxIter: 100, minSamplesLeaf: Math.min(leaf, 3), l2Regularization: 1, maxFeatures: 0.5, columns: 'lean' }
       // Each class has its own trees and its own encoded columns. With few rows for a class, large trees are slow and overfit.
       if (derived && classes > 2 && rows < 2000 * classes)
         starts.unshift({ learningRate: 0.12, maxIter: 50, maxLeafNodes: 8, minSamplesLeaf: leaf, l2Regularization: 2 })
-      if (derived?.mayBeLean) starts = starts.toSpliced(1, 0, lean).map((start) => ({ columns: 'all', ...start }))
+      if (derived?.mayBeLean) starts = starts.toSpliced(1, 0, lean).map((start) => ({ columns: 'all', maxFeatures: 1, ...start }))
       return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
     early: { learningRate: 0.25, maxIter: 25, maxLeafNodes: 8 },
@@ -100,7 +100,7 @@ export const families: Readonly<Record<string, Family>> = {
       minSamplesLeaf: logCount(2, Math.min(100, rows / 10)),
       l2Regularization: logScale(0.01, 30),
       ...(isPositive && { loss: losses }),
-      ...(derived?.mayBeLean && { columns: ['all', 'lean'] }),
+      ...(derived?.mayBeLean && { columns: ['all', 'lean'], maxFeatures: [1, 0.5] }),
     }),
     options: (candidate, { fewCodes }) => ({
       ...candidate,

@@ -7,7 +7,7 @@ import { colours, greys, image, narrow, shortened } from './svg.ts'
 export interface LeaderboardRow {
   readonly name: string
   readonly options: object
-  /** Present if names and texts gave this model only the means of the target. */
+  /** Present if each column of words gave this model only one plain number. */
   readonly isLean?: true
   /** The mean of the metric over the folds. */
   readonly score: number

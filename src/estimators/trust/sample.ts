@@ -50,7 +50,7 @@ export function sampleColumns(data: Dataset): { readonly columns: readonly Sampl
   const table = tableOf(some)
   const kinds = columnKinds(tableOf(data))
   const columns = table.columns.flatMap((column, at) => {
-    if (kinds[at].kind === 'id') return []
+    if (kinds[at].kind === 'id' && column.declared !== 'serial') return []
     const number = table.isNamed ? undefined : (data.columnNumbers?.[at] ?? at)
     const names = number === undefined ? { label: column.name, key: column.name } : { label: `column ${number}`, key: String(number) }
     return [{ ...column, ...names, at, values: table.read(at, 0, some.rows) }]

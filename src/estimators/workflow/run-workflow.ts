@@ -10,7 +10,7 @@ import { fitBest } from './fit-best.ts'
 import { FitFolder } from './fit-folder.ts'
 import { fitOne } from './fit-one.ts'
 import { judge } from './judge.ts'
-import { withTellingIds } from './telling-ids.ts'
+import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
 import type { Candidate, Fitted, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
 
 /**
@@ -29,13 +29,14 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   const dir = out ?? resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
   const isLegacy = folder?.isLegacy === true
-  const parts = isLegacy || task === 'nothing' ? heldOut : withTellingIds(heldOut, (text) => listener.onNote(text))
+  const parts = isLegacy || task === 'nothing' ? heldOut : withSerialNumbers(heldOut)
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener }
 
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
   const embedded = chosen && { ...chosen, isLegacy }
-  listener.onColumns?.(parts.all, embedded?.columns)
+  const serials = noteSerialNumbers(workflow.refits ? parts.all : parts.train, (text) => listener.onNote(text))
+  listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])])
   const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
   if (encoder) {
     await listener.onStage?.({ name: 'embed' })

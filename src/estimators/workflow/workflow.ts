@@ -40,8 +40,8 @@ export type Stage =
 
 /** Receives the events of the workflow. Those of the workers go to the options `onEvent` and `onProgress`. */
 export interface WorkflowListener {
-  /** The kinds of the columns of these rows are settled. @param embedded - The positions of those that become embeddings */
-  onColumns?(rows: Dataset, embedded?: readonly number[]): void
+  /** The kinds of the columns of these rows are settled. @param kept - The positions of ids that are used anyway */
+  onColumns?(rows: Dataset, kept?: readonly number[]): void
   onStage?(stage: Stage): void | Promise<void>
   /** The progress of a stage that runs on this machine. */
   onWork?(progress: { readonly done: number; readonly total: number }): void

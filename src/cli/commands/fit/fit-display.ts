@@ -42,8 +42,8 @@ export class FitDisplay implements WorkflowListener, Disposable {
     this.#facts = facts
   }
 
-  onColumns(rows: Dataset, embedded?: readonly number[]): void {
-    for (const text of isTable(rows) ? droppedIds(rows, embedded) : []) this.onNote(text)
+  onColumns(rows: Dataset, kept?: readonly number[]): void {
+    for (const text of isTable(rows) ? droppedIds(rows, kept) : []) this.onNote(text)
   }
 
   async onStage(stage: Stage): Promise<void> {

@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest'
 import { permutation, rng } from '../../base/rng.ts'
+import type { Dataset } from '../../data/dataset.ts'
 import { fromRecords } from '../../data/index.ts'
-import { idColumns } from '../../data/preprocessing/column-kinds.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
-import { withTellingIds } from './telling-ids.ts'
+import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
+
+const usesId = (rows: Dataset) => automaticPreparation(rows).fitTransform(rows).featureNames!.includes('partId')
 
 /** Parts are made in batches of 100, and every second batch has the fault rate `rate`. */
 function judged({ step = 7, rate = 0.8, isSorted = false }) {
@@ -15,12 +18,19 @@ function judged({ step = 7, rate = 0.8, isSorted = false }) {
     return { partId: step * serial, size: random.uniform(), state: isFaulty ? 'faulty' : 'good' }
   })
   const notes: string[] = []
-  const { train, all } = withTellingIds(holdOut(fromRecords(records, { target: 'state' })), (text) => notes.push(text))
-  return { notes, dropped: [train, all].flatMap((rows) => idColumns(tableOf(rows))) }
+  const { train } = withSerialNumbers(holdOut(fromRecords(records, { target: 'state' })))
+  noteSerialNumbers(train, (text) => notes.push(text))
+  return { notes, train, isUsed: usesId(train) }
 }
 
 it('keeps a serial number that goes with the target, and says so', () => {
-  expect(judged({})).toEqual({ dropped: [], notes: [expect.stringContaining('--ignore partId')] })
+  expect(judged({})).toMatchObject({ isUsed: true, notes: [expect.stringContaining('--ignore partId')] })
+})
+
+it('decides again by the targets of each fold', () => {
+  const { train } = judged({})
+  const values = train.target!.values.map((_, row) => row % 2)
+  expect(usesId(changeDataset(train, { target: { ...train.target!, values } }))).toBe(false)
 })
 
 it.each([
@@ -29,5 +39,5 @@ it.each([
   ['count the rows', { step: 1 }],
   ['follow the order of the file', { isSorted: true }],
 ])('drops ids that %s', (_, options) => {
-  expect(judged(options)).toEqual({ dropped: ['partId', 'partId'], notes: [] })
+  expect(judged(options)).toMatchObject({ isUsed: false, notes: [] })
 })
