@@ -16,8 +16,8 @@ export const lockExpiresMs = 10_000
 /** The same for a lock without that thread, which a busy driver cannot refresh. */
 const lostAfterMs = 120_000
 const refreshEveryMs = 1000
-/** The thread starts after this time, so that short runs do not pay for it. */
-const heartbeatAfterMs = 500
+/** The thread takes 50 ms of a core, so it starts only after this time. Threads begin to train much sooner than the processes of a cluster. */
+const heartbeatAfterMs = { cluster: 500, threads: 3000 }
 /**
  * The time allowed between creating the lock file and writing it. A file that stays empty for longer is left over, as after a power cut.
  */
@@ -43,7 +43,7 @@ export interface FolderLock extends Disposable {
  * Locks a folder against other runs until the result is disposed. The lock of a killed run is ignored.
  * @throws {ConfigError} if another run writes to the folder
  */
-export function lockFolder(dir: string): FolderLock {
+export function lockFolder(dir: string, runsOn: keyof typeof heartbeatAfterMs = 'cluster'): FolderLock {
   const path = resolve(dir, fileName)
   const holder: Holder = { host: hostname(), pid: process.pid, since: startOf(process.pid), boot: bootId() }
   let own = JSON.stringify(holder)
@@ -77,7 +77,7 @@ export function lockFolder(dir: string): FolderLock {
       // The permissions of the process may forbid threads.
     }
   }
-  const timers = [setInterval(refresh, refreshEveryMs).unref(), setTimeout(startHeartbeat, heartbeatAfterMs).unref()]
+  const timers = [setInterval(refresh, refreshEveryMs).unref(), setTimeout(startHeartbeat, heartbeatAfterMs[runsOn]).unref()]
   const release = (): void => {
     for (const timer of timers) clearTimeout(timer)
     void heartbeat?.terminate()
