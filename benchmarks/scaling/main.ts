@@ -1,125 +1,30 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { data, nn, optim, train } from 'tutti'
-import { type BenchContext, type BenchRow, mean, median, relativeSpread } from 'tutti/bench'
-import { applyUpdate, computeGradients, defineSystem, trainingProgram } from 'tutti/systems'
+import { ConfigError } from 'tutti'
+import type { BenchContext, BenchRow } from 'tutti/bench'
+import { jobs } from './jobs.ts'
+import { largerBatch } from './larger-batch.ts'
+import { manyWorkers } from './many-workers.ts'
+import { meanSpeedUps, secondWorker } from './second-worker.ts'
 
-const batchPerWorker = 64
-
-/** Each worker trains its own model, and waits for the other in every step. No synchronous system can be faster. */
-const barrierOnly = defineSystem({
-  id: 'barrier-only',
-  build: (context) =>
-    trainingProgram(
-      context,
-      { evaluates: 'average', replicasDiffer: true, divisor: 'local' },
-      ...computeGradients(),
-      // This is the barrier: the workers exchange only the flags to stop and to save.
-      { do: 'agree', by: 'exchange' },
-      ...applyUpdate(),
-    ),
-})
-
-/** The values of one case, by round. */
-interface Rounds {
-  readonly rates: number[]
-  /** The percentage of the training time in which a worker computes. */
-  readonly shares: number[]
-}
-
-/** Measures LeNet-5 samples per second with one worker, two workers and two independent processes. The batch per worker is constant. */
 export async function run(context: BenchContext): Promise<BenchRow[]> {
-  const mnist = await data.load('mnist', { testRows: 200 })
-  const steps = context.quick ? 40 : 1000
-  const rounds = context.rounds ?? 5
-  const measure = async (into: Rounds, system: 'solo' | 'bsp' | typeof barrierOnly, fabric: 'threads' | 'mpi'): Promise<void> => {
-    const workers = system === 'solo' ? 1 : 2
-    const { samplesPerSecond, ranks } = await train({
-      model: nn.lenet5(),
-      data: mnist,
-      optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }),
-      system,
-      fabric,
-      workers,
-      globalBatchSize: batchPerWorker * workers,
-      until: { steps },
-      evaluateEvery: steps,
-      warmUpSteps: 5,
-    })
-    into.rates.push(samplesPerSecond)
-    into.shares.push(100 * mean(ranks.map(({ computeSeconds, trainSeconds }) => computeSeconds / trainSeconds)))
-  }
-  const none = (): Rounds => ({ rates: [], shares: [] })
-  const solo = none()
-  const independent: number[] = []
-  const fabrics = (['threads', 'mpi'] as const).map((fabric) => ({ fabric, bsp: none(), floor: none() }))
-  for (let round = 0; round < rounds; round++) {
-    context.log(`scaling: round ${round + 1} of ${rounds}`)
-    await measure(solo, 'solo', 'threads')
-    independent.push(await twoSolos(context.dir, steps))
-    for (const { fabric, bsp, floor } of fabrics) {
-      await measure(bsp, 'bsp', fabric)
-      await measure(floor, barrierOnly, fabric)
+  const only = process.env['TUTTI_BENCH_CASES'] ?? ''
+  const parts = Object.entries({ times: secondWorker, counts: manyWorkers }).flatMap(([kind, measure]) =>
+    jobs.map(([system, workload]) => ({
+      title: `${kind} of ${system}, ${workload}`,
+      measure: () => measure(context, `${system}, ${workload}`, `--system ${system} --workload ${workload}`),
+    })),
+  )
+  const chosen = [{ title: 'larger batch', measure: () => largerBatch(context) }, ...parts].filter(({ title }) => title.includes(only))
+  if (chosen.length === 0) throw new ConfigError(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
+  const rows: BenchRow[] = []
+  for (const { title, measure } of context.quick ? chosen.slice(0, 2) : chosen) {
+    context.log(`scaling: ${title}`)
+    try {
+      rows.push(...(await measure()))
+    } catch (error) {
+      // A missing dataset must not end the other jobs.
+      context.log(`scaling: left out, because ${(error as Error).message}`)
     }
   }
-  const apart = '2 independent solo processes'
-  return [
-    ...fabrics.flatMap(({ fabric, bsp, floor }) => {
-      const name = `2 workers on ${fabric === 'mpi' ? 'MPI' : fabric}`
-      return [
-        row(name, bsp.rates, 'one worker', solo.rates),
-        row(name, bsp.rates, apart, independent),
-        row(`${name} that only meet at a barrier`, floor.rates, apart, independent),
-        { ...row(name, bsp.shares, 'the same with only a barrier', floor.shares), unit: '% of the time computing' },
-      ]
-    }),
-    row(apart, independent, 'one worker', solo.rates),
-  ]
-}
-
-function row(name: string, ours: readonly number[], peerName: string, peer: readonly number[]): BenchRow {
-  const ratios = ours.map((value, round) => value / (peer[round] as number))
-  return {
-    case: name,
-    unit: 'samples/s',
-    ours: median(ours),
-    peer: median(peer),
-    peerName,
-    ratio: median(ratios),
-    spread: relativeSpread(ratios),
-  }
-}
-
-/** The summed rate of two independent processes, which is the most that two workers could reach on this machine. */
-async function twoSolos(dir: string, steps: number): Promise<number> {
-  const main = join(dir, '../../dist/cli/main.js')
-  const args = [
-    'run',
-    '--system',
-    'solo',
-    '--workload',
-    'lenet-5/mnist',
-    '--global-batch-size',
-    String(batchPerWorker),
-    '--steps',
-    String(steps),
-    '--evaluate-every',
-    String(steps),
-  ]
-  const folder = mkdtempSync(join(tmpdir(), 'tutti-scaling-'))
-  const one = async (name: string): Promise<number> => {
-    const child = spawn(process.execPath, [main, ...args, '--json', '--out', join(folder, name)], { stdio: ['ignore', 'pipe', 'ignore'] })
-    let text = ''
-    child.stdout.on('data', (chunk) => {
-      text += chunk
-    })
-    await once(child, 'close')
-    return JSON.parse(text).samplesPerSecond
-  }
-  const [first, second] = await Promise.all([one('a'), one('b')])
-  rmSync(folder, { recursive: true, force: true })
-  return first + second
+  if (rows.length === 0) throw new ConfigError('bench: no job could run')
+  return [...rows, ...meanSpeedUps(rows)]
 }

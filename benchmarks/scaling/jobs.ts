@@ -1,0 +1,21 @@
+/** Ordinary jobs, as the system and the workload with its flags. */
+export const jobs: readonly (readonly [system: string, workload: string])[] = [
+  ['gbt-hist', 'boosting/covtype'],
+  ['gbt-hist', 'boosting/ringnorm'],
+  ['boost-adaboost', 'boosting/waveform --rows 100k'],
+  ['rf-dist', 'forest/waveform --rows 50k'],
+  ['bsp', 'ctr-dnn/ctr --steps 800'],
+  ['bsp', 'mlp/mnist --steps 600'],
+  ['bsp', 'lenet-5/mnist --steps 300'],
+  ['bsp', 'lstm-lm/ptb --steps 15'],
+  ['svm-smo', 'svm/mnist --rows 5k'],
+  ['lin-lbfgs', 'linear/waveform --rows 500k'],
+  ['lin-ols', 'ols/linear'],
+  ['km-lloyd', 'kmeans/mnist'],
+  ['gmm-em', 'gmm/blobs --rows 500k'],
+  ['dbscan-pds', 'dbscan/blobs'],
+  ['pca-dist', 'pca/mnist'],
+  ['knn-search', 'knn/mnist'],
+  ['mf-als', 'mf/movielens'],
+  ['ar-pfp', 'itemsets/quest'],
+]

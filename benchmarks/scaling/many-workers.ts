@@ -1,0 +1,18 @@
+/** What each worker communicates in a step. The virtual fabric counts this for more workers than the machine has cores. */
+import type { BenchContext, BenchRow } from 'tutti/bench'
+import { freshRun } from './fresh-run.ts'
+import { figure } from './second-worker.ts'
+
+export async function manyWorkers({ dir }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
+  // All steps of a network send about the same. Its batch needs a row for each worker.
+  const short = flags.replace(/--steps \d+/, '--steps 3 --global-batch-size 64')
+  const rows: BenchRow[] = []
+  for (const workers of [8, 32]) {
+    const { roundsPerWorkerStep, bytesPerWorkerStep } = await freshRun(dir, `${short} --workers ${workers} --fabric virtual`)
+    rows.push(
+      figure(`${name}: ${workers} workers`, 'operations per worker and step', roundsPerWorkerStep),
+      figure(`${name}: ${workers} workers`, 'bytes per worker and step', bytesPerWorkerStep),
+    )
+  }
+  return rows
+}

@@ -1,0 +1,39 @@
+/** The training time of a job with two workers, against one. */
+import { type BenchContext, type BenchRow, mean, median, relativeSpread } from 'tutti/bench'
+import { freshRun } from './fresh-run.ts'
+
+const [threads, mpi, apart] = ['2 threads', '2 MPI processes', '2 independent processes']
+
+export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
+  const seconds = async (workers: string): Promise<number> => (await freshRun(dir, `${flags} --workers ${workers}`)).trainSeconds
+  const side = (title: string, measure: () => Promise<number>) => ({ title, measure, times: [] as number[] })
+  const one = side('one worker', () => seconds('1'))
+  const onThreads = side(threads, () => seconds('2'))
+  // These processes finish two jobs, so one job takes half of their time.
+  const limit = side(apart, async () => mean(await Promise.all([seconds('1'), seconds('1')])) / 2)
+  const sides = [onThreads, one, side(mpi, () => seconds('2 --fabric mpi')), limit]
+  for (let round = 0; round < rounds; round++)
+    for (const { times, measure } of round % 2 === 0 ? sides : sides.toReversed()) times.push(await measure())
+
+  const speedUp = ({ title, times }: typeof one): BenchRow => {
+    const ratios = times.map((time, round) => one.times[round]! / time)
+    const values = { ours: median(times), peer: median(one.times), ratio: median(ratios), spread: relativeSpread(ratios) }
+    return { case: `${name}: ${title}`, unit: 's', peerName: one.title, ...values }
+  }
+  // By Amdahl's law, two workers take 1 + s times the time of a perfect division, where s is the serial share.
+  const serialShare = Math.max(0, median(onThreads.times) / median(limit.times) - 1)
+  return [...sides.filter((each) => each !== one).map(speedUp), figure(`${name}: serial share`, '%', 100 * serialShare)]
+}
+
+/** The geometric means of the speed-ups. */
+export function meanSpeedUps(rows: readonly BenchRow[]): BenchRow[] {
+  return [threads, mpi, apart].flatMap((title) => {
+    const logs = rows.filter((row) => row.case.endsWith(`: ${title}`)).map(({ ratio }) => Math.log(ratio!))
+    return logs.length > 1 ? figure(`geometric mean of ${logs.length} jobs: ${title}`, 'speed-up', Math.exp(mean(logs))) : []
+  })
+}
+
+/** A row without a baseline. */
+export function figure(name: string, unit: string, ours: number): BenchRow {
+  return { case: name, unit, ours, peer: null, peerName: '', ratio: null, spread: 0 }
+}
