@@ -1,4 +1,3 @@
-import { ConfigError } from 'tutti'
 import type { BenchContext, BenchRow } from 'tutti/bench'
 import { jobs } from './jobs.ts'
 import { largerBatch } from './larger-batch.ts'
@@ -14,7 +13,7 @@ export async function run(context: BenchContext): Promise<BenchRow[]> {
     })),
   )
   const chosen = [{ title: 'larger batch', measure: () => largerBatch(context) }, ...parts].filter(({ title }) => title.includes(only))
-  if (chosen.length === 0) throw new ConfigError(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
+  if (chosen.length === 0) throw new Error(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
   const rows: BenchRow[] = []
   for (const { title, measure } of context.quick ? chosen.slice(0, 2) : chosen) {
     context.log(`scaling: ${title}`)
@@ -25,6 +24,6 @@ export async function run(context: BenchContext): Promise<BenchRow[]> {
       context.log(`scaling: left out, because ${(error as Error).message}`)
     }
   }
-  if (rows.length === 0) throw new ConfigError('bench: no job could run')
+  if (rows.length === 0) throw new Error('bench: no job could run')
   return [...rows, ...meanSpeedUps(rows)]
 }
