@@ -121,7 +121,7 @@ export function productKernels(rows: RowsOfProducts): ProductKernels {
 }
 
 /** `Kind` of assembly/products.ts. */
-function kindOf(values: RowsOfProducts['features'], isSparse: boolean): number {
+export function kindOf(values: RowsOfProducts['features'], isSparse: boolean): number {
   if (isSparse) return values instanceof Float32Array ? 4 : 5
   return [Float32Array, Uint8Array, Float64Array, Int32Array].findIndex((kind) => values instanceof kind)
 }

@@ -93,7 +93,7 @@ function lowerDecisions(machine: KernelMachine, { onnx, x: given, dtype }: Graph
   const one = constant([1], 1)
   // Rows far from 0 are shifted to an origin near the support vectors, so that squares and products keep their precision.
   const compared = comparedVectors(machine)
-  const origin = compared?.isMoved && compared.origin.some((value) => value !== 0) ? compared.origin : undefined
+  const origin = compared.isMoved && compared.isFar ? compared.origin : undefined
   const vectors = origin ? Float64Array.from(machine.vectors, (value, at) => value - origin[at % d]) : machine.vectors
   const x = origin ? node('Sub', given, constant([...origin], d)) : given
   const columns = Array.from({ length: d * m }, (_, i) => vectors[(i % m) * d + Math.floor(i / m)])
@@ -105,7 +105,7 @@ function lowerDecisions(machine: KernelMachine, { onnx, x: given, dtype }: Graph
     const own = node('MatMul', node('Mul', x, x), constant(Array<number>(d).fill(1), d, 1))
     const apart = node('Sub', node('Add', own, constant(squares, m)), node('Mul', k, constant([2], 1)))
     const exponent = node('Mul', node('Relu', apart), constant([-gamma], 1))
-    k = compared?.isNear ? lessThanOne(exponent) : node('Exp', exponent)
+    k = compared.isNear() ? lessThanOne(exponent) : node('Exp', exponent)
   } else if (kernel.kernel !== 'linear') {
     const scaled = node('Add', node('Mul', k, constant([gamma], 1)), constant([coef0], 1))
     k = kernel.kernel === 'poly' ? node('Pow', scaled, constant([degree], 1)) : node('Tanh', scaled)
@@ -119,7 +119,7 @@ function lowerDecisions(machine: KernelMachine, { onnx, x: given, dtype }: Graph
     }),
   )
   const offsets = Array.from(intercepts, (intercept, pair) =>
-    factors.reduce((sum, own, i) => sum + (origin ? own[pair] * compared!.atOrigin[i] : 0), intercept),
+    factors.reduce((sum, own, i) => sum + (origin ? own[pair] * compared.atOrigin[i] : 0), intercept),
   )
   return node('Add', node('MatMul', k, constant(factors.flat(), m, pairs.length)), constant(offsets, pairs.length))
 }

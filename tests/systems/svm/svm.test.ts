@@ -10,6 +10,7 @@ import { messageBytes, summedBytes } from '../traffic.ts'
 const folder = tempFolder('svm')
 const two = await data.load('twonorm', { rows: 600, testRows: 200 })
 const three = await data.load('waveform-21', { rows: 300, testRows: 0 })
+const eight = await data.load('blobs', { rows: 480, testRows: 0, dims: 3, classes: 8, noise: 5 })
 const coast = await data.load('bathymetry', { rows: 500, testRows: 300, seed: 2 })
 
 const on = (system: string, rows: Dataset, systemOptions = {}, workers = 3): FitSpec => ({
@@ -24,6 +25,27 @@ const valuesOf = ({ state }: FitRun, name: string): number[] => Array.from(state
 const scoreOf = ({ summary }: FitRun): number => summary.finalMetric!
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
 
+describe('svm-smo', () => {
+  it('divides many small SVMs even among many workers, and learns the same', async () => {
+    const [one, many] = [await learn(on('svm-smo', eight, {}, 1)), await learn(on('svm-smo', eight, {}, 16))]
+    expect(many.state).toEqual(one.state)
+    expect(summedBytes(many)).toBeLessThan(2 * 16 * 8 * 8 * eight.rows)
+  })
+
+  it('resumes in the middle of one of many SVMs', slow, async () => {
+    const spec = on('svm-smo', eight, { C: 100 }, 2)
+    const whole = await learn(spec)
+    expect(whole.summary.steps).toBeGreaterThan(1)
+    expect((await resumedFit(spec, 1, folder)).state).toEqual(whole.state)
+  })
+
+  it.each([2, 41])('learns the same from %i rows if the first workers have only equal rows, or none', slow, async (n) => {
+    const features = Float32Array.from({ length: n }, (_, i) => (i < n / 2 ? 0.001 : Math.sin(i)))
+    const rows = data.fromArrays({ features, shape: [n, 1], target: Int32Array.from(features, (_, i) => i % 2) })
+    expect((await learn(on('svm-smo', rows))).state).toEqual((await learn(on('svm-smo', rows, {}, 1))).state)
+  })
+})
+
 describe('svm-dks', () => {
   it('drops most rows in its first stage, and stays near the optimum of all rows', async () => {
     const [whole, staged] = [await learn(on('svm-smo', two, {}, 1)), await learn(on('svm-dks', two, { blockRows: 200 }))]
@@ -34,11 +56,11 @@ describe('svm-dks', () => {
   })
 
   it('sends the bytes of its formula', async () => {
-    // Two workers divide the three SVMs of the second stage, except for those whose kernel rows they gather.
-    const run = await learn(on('svm-dks', three, { blockRows: 50 }, 2))
+    // Two workers divide the 28 SVMs of the second stage, and solve none together.
+    const run = await learn(on('svm-dks', eight, {}, 2))
     const { steps } = run.summary
-    const [places, blockSteps] = [2 * three.rows, 1]
-    const perWorker = 8 * blockSteps + 4 * Math.ceil(places / 32) + 16 * (steps - blockSteps) + 8 * places + 8 * 4
+    const [places, blockSteps] = [7 * eight.rows, 2]
+    const perWorker = 8 * blockSteps + 4 * Math.ceil(places / 32) + 16 * (steps - blockSteps) + 8 * places + 8 * 29
     expect(summedBytes(run)).toBe(2 * perWorker)
   })
 

@@ -140,7 +140,7 @@ export function scaleFloat64(alpha: f64, x: usize, n: usize): void {
 // eˣ to float32 precision, for results from 1e-38 to 3e38: e^x = 2^n·e^r with |r| ≤ ln 2 / 2 (Moshier, Cephes, expf).
 @inline
 function expLanes(x: v128): v128 {
-  const inside = f32x4.min(f32x4.max(x, f32x4.splat(-87)), f32x4.splat(88))
+  const inside = f32x4.pmin(f32x4.pmax(x, f32x4.splat(-87)), f32x4.splat(88))
   const n = f32x4.nearest(f32x4.mul(inside, f32x4.splat(1.44269504088896341)))
   const high = f32x4.sub(inside, f32x4.mul(n, f32x4.splat(0.693359375)))
   const r = f32x4.add(high, f32x4.mul(n, f32x4.splat(2.12194440e-4)))

@@ -13,7 +13,7 @@ export enum Kind { float32, uint8, float64, int32, sparse32, sparse64 }
 
 // Two elements as float64.
 @inline
-function two<T>(at: usize): v128 {
+export function two<T>(at: usize): v128 {
   if (sizeof<T>() == 8) return v128.load(at)
   if (sizeof<T>() == 1) return f64x2.replace_lane(f64x2.splat(load<u8>(at) as f64), 1, load<u8>(at, 1) as f64)
   return isFloat<T>() ? f64x2.promote_low_f32x4(v128.load64_zero(at)) : f64x2.convert_low_i32x4_s(v128.load64_zero(at))
@@ -28,7 +28,7 @@ function isZero<T>(at: usize): bool {
 }
 
 @inline
-function addPair(at: usize, pair: v128): void {
+export function addPair(at: usize, pair: v128): void {
   v128.store(at, f64x2.add(v128.load(at), pair))
 }
 

@@ -1,6 +1,10 @@
+import { productKernels, powerBytes } from '../../../base/kernels/products.ts'
+import { lanes } from '../../../base/kernels/svm.ts'
 import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import type { State } from '../../../engine/roles/role.ts'
-import { ComparedRows, type Kernel, kernelNames, lighter } from './kernel.ts'
+import { ComparedRows, type HeldRows, type Kernel, kernelNames, lighter } from './kernel.ts'
+import { KernelBlock } from './kernel-block.ts'
 
 /**
  * A kernel SVM, f(x) = Σ coef_i·K(x_i, x) + b. f is the predicted value, or, if it is above 0, selects the second of two classes.
@@ -23,44 +27,70 @@ export interface KernelMachine extends Kernel {
   readonly sigmoids?: Float64Array
 }
 
-/** Prepares the support vectors for kernel evaluations. Returns undefined if there are none. */
-export function comparedVectors(machine: KernelMachine): ComparedRows | undefined {
-  const { vectors, width } = machine
-  const rows = vectors.length / width
-  const features = { dtype: vectors instanceof Float64Array ? 'float64' : 'float32', shape: [rows, width], values: vectors } as never
-  const largest = machine.coef.reduce((most, each) => Math.max(most, Math.abs(each)), 0)
-  return rows === 0 ? undefined : new ComparedRows(lighter({ features, rows, normalize: { scale: 1, shift: 0 } }), machine, largest)
+function asRows(values: Float32Array | Float64Array, width: number): HeldRows {
+  const rows = values.length / width
+  const features = { dtype: values instanceof Float64Array ? 'float64' : 'float32', shape: [rows, width], values } as never
+  return { features, rows, normalize: { scale: 1, shift: 0 } }
+}
+
+/** Prepares the support vectors for kernel evaluations. */
+export const comparedVectors = (machine: KernelMachine): ComparedRows =>
+  new ComparedRows(lighter(asRows(machine.vectors, machine.width)), machine)
+
+/** The coefficients as sparse rows, `[pairs, vectors]`. Most vectors support only a few pairs of their class. */
+function coefOfPairs({ coef, counts }: KernelMachine, m: number): Readonly<Record<'starts' | 'columns' | 'values', number[]>> {
+  const [starts, columns, values, ends]: number[][] = [[0], [], [], [0]]
+  for (const count of counts ?? [m, 0]) ends.push(ends.at(-1)! + count)
+  const addClass = (c: number, place: number): void => {
+    for (let i = ends[c]; i < ends[c + 1]; i++) {
+      if (coef[place * m + i] === 0) continue
+      columns.push(i)
+      values.push(coef[place * m + i])
+    }
+  }
+  for (const [first, second] of pairsOf(ends.length - 1)) {
+    addClass(first, second - 1)
+    addClass(second, first)
+    starts.push(columns.length)
+  }
+  return { starts, columns, values }
 }
 
 /** Returns the decision function, which maps rows `[n, width]` to f for every pair of classes, `[n, pairs]`. */
 export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64Array {
-  const { width, coef, intercepts, counts } = machine
-  const [m, pairs] = [coef.length / (counts ? counts.length - 1 : 1), intercepts.length]
   const known = comparedVectors(machine)
+  const [m, pairs] = [known.held.rows, machine.intercepts.length]
+  const all = new Int32Array(m).map((_, i) => i)
+  const { starts, columns, values } = coefOfPairs(machine, m)
+  const largest = values.reduce((most, each) => Math.max(most, Math.abs(each)), 0)
   // Rows are compared relative to an origin, which changes the intercepts.
-  const moved = intercepts.slice()
-  const starts = counts && Array.from(counts, (_, c) => counts.subarray(0, c).reduce((a, b) => a + b, 0))
-  const sum = (k: ArrayLike<number>, row: number, place: number, start: number, end: number): number => {
-    let total = 0
-    for (let i = start, at = row * m, of = place * m; i < end; i++) total += coef[of + i] * k[at + i]
-    return total
-  }
-  /** Adds Σ coef·K of some rows for every pair. */
-  const addRows = (k: ArrayLike<number>, n: number, answers: Float64Array): void => {
-    for (let row = 0, at = 0; row < n; row++) {
-      if (!starts) answers[at++] += sum(k, row, 0, 0, m)
-      else
-        for (let i = 0; i < starts.length; i++)
-          for (let j = i + 1; j < starts.length; j++)
-            answers[at++] += sum(k, row, j - 1, starts[i], starts[i] + counts[i]) + sum(k, row, i, starts[j], starts[j] + counts[j])
-    }
-  }
-  if (known) addRows(known.atOrigin, 1, moved)
+  const moved = machine.intercepts.slice()
+  for (let pair = 0, at = 0; pair < pairs; pair++)
+    for (; at < starts[pair + 1]; at++) moved[pair] += values[at] * known.atOrigin[columns[at]]
   return (x) => {
-    const n = x.length / width
-    const answers = new Float64Array(n * pairs)
-    for (let row = 0; row < n; row++) answers.set(moved, row * pairs)
-    if (known) addRows(known.compare(x, n), n, answers)
+    const { block, offsets, sums, scratch, ...sparse } = workbench((allocate) => ({
+      block: new KernelBlock(known, all, known.isExact(all, largest), allocate),
+      starts: allocate('int32', starts.length, 'starts'),
+      columns: allocate('int32', columns.length, 'vectors of coefficients'),
+      values: allocate('float64', values.length, 'coefficients'),
+      offsets: allocate('float64', lanes, 'offsets').fill(0),
+      sums: allocate('float64', pairs * lanes, 'decisions'),
+      scratch: allocate('uint8', powerBytes(m, lanes), 'scratch'),
+    }))
+    block.fill()
+    sparse.starts.set(starts)
+    sparse.columns.set(columns)
+    sparse.values.set(values)
+    const { multiply } = productKernels({ features: sparse.values, sparse, width: m, scale: 1 })
+    const given = asRows(x, machine.width)
+    const answers = new Float64Array(given.rows * pairs)
+    for (let first = 0, at = 0; first < given.rows; first += lanes) {
+      const some = Array.from({ length: Math.min(lanes, given.rows - first) }, (_, lane) => first + lane)
+      block.compare(given, some)
+      multiply(0, pairs, offsets, { weights: block.values, offsets }, sums, scratch)
+      for (let lane = 0; lane < some.length; lane++)
+        for (let pair = 0; pair < pairs; pair++) answers[at++] = moved[pair] + sums[pair * lanes + lane]
+    }
     return answers
   }
 }
@@ -77,15 +107,14 @@ export function pairsOf(classes: number): readonly (readonly [number, number])[]
 
 /** Combines the decisions of all pairs into `[rows, classes]`: either the votes, or the sums of the decision values. */
 export function sayOf(ofPairs: Float64Array, classes: number, what: 'votes' | 'sums'): Float64Array {
-  const pairs = pairsOf(classes)
-  const said = new Float64Array((ofPairs.length / pairs.length) * classes)
-  for (let at = 0, row = 0; at < ofPairs.length; row += classes) {
-    for (const [first, second] of pairs) {
-      const value = ofPairs[at++]
-      if (what === 'votes') said[row + (value > 0 ? second : first)]++
-      else {
-        said[row + second] += value
-        said[row + first] -= value
+  const said = new Float64Array((2 * ofPairs.length) / (classes - 1))
+  const isVote = what === 'votes'
+  for (let at = 0, end = classes; at < ofPairs.length; end += classes) {
+    for (let first = end - classes; first < end; first++) {
+      for (let second = first + 1; second < end; second++, at++) {
+        const value = isVote ? Number(ofPairs[at] > 0) : ofPairs[at]
+        said[second] += value
+        said[first] += isVote ? 1 - value : -value
       }
     }
   }

@@ -1,50 +1,158 @@
-import type { Task } from '../../../engine/roles/role.ts'
-import type { KernelValues } from './kernel.ts'
+import { lanes, mostTogether, svmKernels } from '../../../base/kernels/svm.ts'
+import type { F64 } from '../../../base/memory/dtype.ts'
+import { borrowWorkbench } from '../../../data/metrics/workbench.ts'
+import type { Site, Task } from '../../../engine/roles/role.ts'
+import { blockRange } from '../../../fabric/communicator.ts'
+import type { ComparedRows } from './kernel.ts'
+import { KernelBlock } from './kernel-block.ts'
 
-/** Size of the cache for one kernel matrix, as in scikit-learn. */
-const cacheBytes = 200 * 2 ** 20
+export interface KernelRowsOptions {
+  /** The largest multiplier that K is multiplied with. */
+  readonly largest: number
+  /** If all workers solve the SVM together, each computes and stores only its block of the columns of K. */
+  readonly team?: Pick<Site, 'rank' | 'worldSize' | 'sum'> | undefined
+  /** Size of the cache, which holds at least a working set (default: 200 MiB, as in scikit-learn). */
+  readonly cacheBytes?: number
+}
 
-/** Computes rows of the kernel matrix K on demand, with an LRU cache. So memory grows with the number of points, not with its square. */
+/** Computes rows of the kernel matrix K on demand, with a cache. So memory grows with the number of points, not with its square. */
 export class KernelRows {
-  readonly points: number
-  readonly #make: (numbers: Int32Array) => Task<KernelValues>
-  readonly #mostBytes: number
-  /** In the order of their last use. */
-  readonly #kept = new Map<number, KernelValues>()
+  /** The solver uses `within` for K within the working set, and `ofSet` for the arrays of `movePairs`. */
+  readonly memory
+  /** Lets the next SVM use the memory. */
+  readonly close: () => void
+  readonly #compared: ComparedRows
+  readonly #rows: Int32Array
+  readonly #team: KernelRowsOptions['team']
+  /** This worker's first column, and the distance between two rows of the cache. */
+  readonly #start: number
+  readonly #stride: number
+  #requests = 0
+  #nextSlot = 0
 
-  /** @param make - Computes rows of K, `[numbers, points]` */
-  constructor(points: number, make: (numbers: Int32Array) => Task<KernelValues>, mostBytes = cacheBytes) {
-    this.points = points
-    this.#make = make
-    this.#mostBytes = mostBytes
+  /** @param rows - The row number of each point */
+  constructor(compared: ComparedRows, rows: Int32Array, { largest, team, cacheBytes = 200 * 2 ** 20 }: KernelRowsOptions) {
+    const { start, end } = blockRange(rows.length, team?.worldSize ?? 1, team?.rank ?? 0)
+    const isExact = compared.isExact(rows, largest)
+    const dtype = isExact ? 'float64' : 'float32'
+    // Kernels work on pairs of columns.
+    const stride = 2 * Math.ceil((end - start) / 2)
+    const slots = Math.min(rows.length, Math.max(mostTogether, Math.floor(cacheBytes / (stride * (isExact ? 8 : 4)))))
+    const { memory, close } = borrowWorkbench((allocate) => ({
+      within: allocate(dtype, mostTogether ** 2, 'kernel matrix of the working set'),
+      ofSet: allocate('float64', 8 * mostTogether, 'working set'),
+      picked: allocate(dtype, mostTogether ** 2, 'picked kernel values'),
+      addresses: allocate('int32', mostTogether, 'addresses of rows'),
+      factors: allocate('float64', mostTogether, 'factors of rows'),
+      sums: allocate('float64', end - start, 'sums of rows'),
+      slotOf: allocate('int32', rows.length, 'slot of each point').fill(-1),
+      pointOf: allocate('int32', slots, 'point of each slot').fill(-1),
+      lastUse: allocate('int32', slots, 'last request of each slot').fill(0),
+      block: new KernelBlock(compared, rows.subarray(start, end), isExact, allocate),
+      cache: allocate(dtype, slots * stride, 'kernel rows'),
+    }))
+    memory.block.fill()
+    this.memory = memory
+    this.close = close
+    this.#compared = compared
+    this.#rows = rows
+    this.#team = team
+    this.#start = start
+    this.#stride = stride
   }
 
-  /** Returns rows of K, `[points]` each. They stay valid until the next call. */
-  *of(numbers: Int32Array): Task<readonly KernelValues[]> {
-    const missing = numbers.filter((number) => !this.#kept.has(number))
-    for (const number of numbers) {
-      const row = this.#kept.get(number)
-      if (!row) continue
-      this.#kept.delete(number)
-      this.#kept.set(number, row)
+  /** Updates `memory.within` after new points have taken these places of the working set. */
+  *join(set: readonly number[], places: readonly number[]): Task {
+    const points = places.map((place) => set[place])
+    this.#load(points)
+    for (let i = 0; i < points.length; i++) this.#pick(points[i], set, i * set.length)
+    // Each value is 0 on all workers but one, so these sums are exact.
+    if (this.#team) yield* this.#team.sum(this.memory.picked.subarray(0, points.length * set.length))
+    for (let i = 0; i < places.length; i++) this.#place(places[i], set.length, i * set.length)
+  }
+
+  /** into += Σ factor·row, for at most 256 points. */
+  *addTo(into: F64, points: readonly number[], factors: readonly number[]): Task {
+    const { memory } = this
+    const { addresses, sums, cache } = memory
+    const count = 4 * Math.ceil(points.length / 4)
+    this.#load(points)
+    this.#address(points)
+    addresses.fill(addresses[0], points.length, count)
+    memory.factors.fill(0, points.length, count).set(factors)
+    sums.set(into.subarray(this.#start, this.#start + sums.length))
+    const { addKernelRows } = svmKernels(sums)
+    addKernelRows(addresses.byteOffset, memory.factors.byteOffset, count, sums.length, sums.byteOffset, cache.BYTES_PER_ELEMENT)
+    if (this.#team) into.fill(0)
+    into.set(sums, this.#start)
+    if (this.#team) yield* this.#team.sum(into)
+  }
+
+  #pick(point: number, set: readonly number[], at: number): void {
+    const { picked, cache, slotOf, sums } = this.memory
+    const first = slotOf[point] * this.#stride
+    for (let other = 0; other < set.length; other++) {
+      const column = set[other] - this.#start
+      picked[at + other] = column >= 0 && column < sums.length ? cache[first + column] : 0
     }
-    const made = missing.length > 0 ? yield* this.#make(missing) : new Float32Array(0)
-    for (const [i, number] of missing.entries()) {
-      this.#kept.set(number, this.#store(made.subarray(i * this.points, (i + 1) * this.points), numbers.length))
+  }
+
+  #place(place: number, size: number, at: number): void {
+    const { picked, within } = this.memory
+    for (let other = 0; other < size; other++)
+      within[place * mostTogether + other] = within[other * mostTogether + place] = picked[at + other]
+  }
+
+  #address(points: readonly number[]): void {
+    const { addresses, cache, slotOf } = this.memory
+    const { byteOffset, BYTES_PER_ELEMENT } = cache
+    for (let i = 0; i < points.length; i++) addresses[i] = byteOffset + slotOf[points[i]] * this.#stride * BYTES_PER_ELEMENT
+  }
+
+  /** Computes the rows that the cache lacks. */
+  #load(points: readonly number[]): void {
+    const { block, addresses, cache, sums } = this.memory
+    const missing = this.#reserve(points)
+    for (let first = 0; first < missing.length; first += lanes) {
+      const some = missing.slice(first, first + lanes)
+      const rows = some.map((point) => this.#rows[point])
+      block.compare(this.#compared.held, rows)
+      if (cache instanceof Float64Array) this.#steady(some)
+      this.#address(some)
+      svmKernels(cache).storeBlock(block.values.byteOffset, sums.length, some.length, addresses.byteOffset, cache.BYTES_PER_ELEMENT)
     }
-    return Array.from(numbers, (number) => this.#kept.get(number)!)
+  }
+
+  /** Gives every point a slot of the cache, by the clock algorithm. @returns the points that had none */
+  #reserve(points: readonly number[]): readonly number[] {
+    const { slotOf, pointOf, lastUse } = this.memory
+    const request = ++this.#requests
+    const missing: number[] = []
+    for (const point of points) {
+      if (slotOf[point] < 0) missing.push(point)
+      else lastUse[slotOf[point]] = request
+    }
+    for (const point of missing) {
+      let slot = this.#nextSlot
+      for (; lastUse[slot] > 0; slot = (slot + 1) % lastUse.length) if (lastUse[slot] < request) lastUse[slot] = 0
+      if (pointOf[slot] >= 0) slotOf[pointOf[slot]] = -1
+      slotOf[point] = slot
+      pointOf[slot] = point
+      lastUse[slot] = request
+      this.#nextSlot = (slot + 1) % lastUse.length
+    }
+    return missing
   }
 
   /**
-   * Copies a row to new memory, or, if the cache is full, over the least recently used row. @param asked - Number of rows in the current
-   * request
+   * Raises the diagonal of K by the possible rounding error. Otherwise K can have negative eigenvalues, which large multipliers would
+   * exploit if columns differ widely in scale.
    */
-  #store(made: KernelValues, asked: number): KernelValues {
-    const capacity = Math.floor(this.#mostBytes / made.byteLength)
-    if (this.#kept.size < Math.max(asked, capacity)) return made.slice()
-    const [oldest, row] = this.#kept.entries().next().value!
-    this.#kept.delete(oldest)
-    row.set(made)
-    return row
+  #steady(points: readonly number[]): void {
+    const { block, sums } = this.memory
+    for (const [lane, point] of points.entries()) {
+      const column = point - this.#start
+      if (column >= 0 && column < sums.length) block.values[column * lanes + lane] *= 1 + 2 * Number.EPSILON * Math.sqrt(this.#rows.length)
+    }
   }
 }

@@ -1,49 +1,64 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { State, Task } from '../../../engine/roles/role.ts'
-import { type KernelValues, readRows } from './kernel.ts'
+import { type ComparedRows, type KernelValues, readRows } from './kernel.ts'
 import { machineState } from './kernel-machine.ts'
 import type { KernelRows } from './kernel-rows.ts'
-import { interceptsIn, type KernelSpace, kernelOf, type Machine, type MachineSite, startMachine } from './machine.ts'
+import { interceptsIn, kernelOf, type Machine, type MachineSite, startMachine } from './machine.ts'
 import { placesOf, type SvmRows } from './svm-rows.ts'
 
-/** The number of working sets that a worker solves per step. */
+/** The number of working sets that a worker solves per step, at least. */
 const setsPerStep = 8
+
+/** With many SVMs, a step lasts for a number of kernel values instead, so that all workers reach its end together. */
+const valuesPerStep = (svms: readonly SvmRows[]): number =>
+  svms.length < 16 ? 0 : Math.min(2 ** 23, 16 * svms.reduce((sum, svm) => sum + svm.rows.length, 0))
+
+/** With fewer rows per worker, solving one of many SVMs together is slower than leaving some workers idle. */
+const leastShare = 250
 
 /** The SVMs that a worker solves. All workers solve the large SVMs together, and the others are divided among them, largest first. */
 export class Machines {
   readonly #site: MachineSite
-  readonly #space: KernelSpace
+  readonly #space: ComparedRows
   readonly #count: number
+  readonly #valuesPerStep: number
   readonly #machines: readonly Machine[]
   /** The SVMs that this worker contributes to sums. */
   readonly #own: readonly Machine[]
+  /** The SVMs that are not solved yet; the last one is next. */
   readonly #left: Machine[]
-  /** The kernel matrix of the first SVM that is left. */
+  /** The kernel matrix of the next SVM. */
   #kernel: KernelRows | undefined
 
   /** @param saved - A result of {@link saved} from which to continue */
-  constructor(site: MachineSite, svms: readonly SvmRows[], space: KernelSpace, saved?: State) {
+  constructor(site: MachineSite, svms: readonly SvmRows[], space: ComparedRows, saved?: State) {
     const { rank, worldSize: p } = site
     const work = svms.reduce((sum, svm) => sum + svm.rows.length ** 2, 0)
-    const isShared = (svm: SvmRows): boolean => p > 1 && 2 * p * svm.rows.length ** 2 > work
+    const isShared = ({ rows: { length: n } }: SvmRows): boolean =>
+      p > 1 && 2 * p * n ** 2 > work && (8 * n ** 2 > work || n >= leastShare * p)
     const others = svms.filter((svm) => !isShared(svm)).sort((a, b) => b.rows.length - a.rows.length || a.number - b.number)
     const mine = [...svms.filter(isShared), ...others.filter((_, at) => at % p === rank)]
     this.#site = site
     this.#space = space
     this.#count = svms.length
+    this.#valuesPerStep = valuesPerStep(svms)
     this.#machines = mine.map((svm) => startMachine(site, svm, isShared(svm)))
     this.#own = this.#machines.filter((machine) => rank === 0 || !machine.isShared)
     if (saved) for (const { number, smo } of this.#machines) smo.restore((name) => saved[`${name}:${number}`]?.values as KernelValues)
-    this.#left = this.#machines.filter(({ smo }) => !smo.isOptimal)
+    this.#left = this.#machines.filter(({ smo }) => !smo.isOptimal).reverse()
   }
 
   /** Solves a few working sets. @returns the dual objective of the SVMs of all workers, and whether all are solved */
   *improve(): Task<{ readonly objective: number; readonly isSolved: boolean }> {
     const left = this.#left
-    for (let sets = 0; sets < setsPerStep && left[0]; sets++) {
-      this.#kernel ??= kernelOf(this.#site, left[0], this.#space)
-      if (yield* left[0].smo.improve(this.#kernel)) continue
-      left.shift()
+    for (let sets = 0, values = 0; (sets < setsPerStep || values < this.#valuesPerStep) && left.length > 0; sets++) {
+      const machine = left[left.length - 1]
+      this.#kernel ??= kernelOf(this.#site, machine, this.#space)
+      const hasMore = yield* machine.smo.improve(this.#kernel)
+      values += (machine.smo.joined + 1) * machine.rows.length
+      if (hasMore) continue
+      left.pop()
+      this.#kernel.close()
       this.#kernel = undefined
     }
     const sums = Float64Array.of(
@@ -64,7 +79,7 @@ export class Machines {
     return Object.fromEntries(named)
   }
 
-  /** Combines the SVMs of all workers into the learned state. */
+  /** Combines the SVMs of all workers into the learned state, which only rank 0 needs. */
   *join(): Task<State> {
     const coef = new Float64Array(placesOf(this.#site))
     // The last element counts the SVMs that did not converge.
@@ -72,12 +87,13 @@ export class Machines {
     const interceptOf = interceptsIn(this.#space)
     for (const machine of this.#own) {
       const { number, places, smo } = machine
-      for (const [at, place] of places.entries()) coef[place] = smo.coef[at]
+      for (let at = 0; at < places.length; at++) coef[places[at]] = smo.coef[at]
       intercepts[number] = interceptOf(machine)
       if (smo.isUnfinished) intercepts[this.#count]++
     }
     yield* this.#site.sum(coef)
     yield* this.#site.sum(intercepts)
+    if (this.#site.rank > 0) return {}
     return learnedMachines(this.#site, this.#space, { coef, intercepts: intercepts.slice(0, -1), unfinished: intercepts[this.#count] })
   }
 }
@@ -94,23 +110,26 @@ interface Solutions {
 /** The learned state, which has only the rows that are support vectors. */
 export function learnedMachines(
   { data, rows, width, classes }: MachineSite,
-  { held, kernel }: KernelSpace,
+  { held, kernel }: ComparedRows,
   { coef, intercepts, unfinished }: Solutions,
 ): State {
-  const offsets = Array.from({ length: coef.length / rows }, (_, place) => place * rows)
-  const support = Int32Array.from({ length: rows }, (_, row) => row).filter((row) => offsets.some((offset) => coef[offset + row] !== 0))
-  if (classes > 0) support.sort((a, b) => data.targets[a] - data.targets[b] || a - b)
-  const counts = new Int32Array(classes)
-  if (classes > 0) for (const row of support) counts[data.targets[row]]++
+  const isSupport = new Uint8Array(rows)
+  for (let at = 0; at < coef.length; at++) if (coef[at] !== 0) isSupport[at % rows] = 1
+  const ofClass = Array.from({ length: Math.max(1, classes) }, (): number[] => [])
+  for (let row = 0; row < rows; row++) if (isSupport[row]) ofClass[classes === 0 ? 0 : data.targets[row]].push(row)
+  const support = new Int32Array(ofClass.flat())
+  const kept = new Float64Array((coef.length / rows) * support.length)
+  for (let at = 0, first = 0; at < kept.length; first += rows)
+    for (let i = 0; i < support.length; i++) kept[at++] = coef[first + support[i]]
   const vectors = readRows(held, support)
   const state = machineState({
     ...kernel,
-    vectors: data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? vectors : Float32Array.from(vectors),
+    vectors: data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? vectors : new Float32Array(vectors),
     width,
-    coef: Float64Array.from(offsets.flatMap((offset) => Array.from(support, (row) => coef[offset + row]))),
+    coef: kept,
     intercepts,
     support,
-    ...(classes > 2 && { counts }),
+    ...(classes > 2 && { counts: Int32Array.from(ofClass, (own) => own.length) }),
   })
   return unfinished > 0 ? { ...state, unfinished: { shape: [1], values: Float64Array.of(unfinished) } } : state
 }

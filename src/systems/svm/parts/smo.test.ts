@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { rng } from '../../../base/rng.ts'
+import { ComparedRows } from './kernel.ts'
 import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'
 import { type PointsOptions, type Solution, solvePoints } from './solve-points.ts'
@@ -89,26 +90,24 @@ describe('smo', () => {
 })
 
 describe('KernelRows', () => {
-  it('computes each row once, and again after it was evicted', () => {
-    const asked: number[][] = []
-    const rows = new KernelRows(
-      4,
-      function* (numbers) {
-        asked.push([...numbers])
-        return Float32Array.from({ length: 4 * numbers.length }, (_, at) => 10 * numbers[Math.floor(at / 4)] + (at % 4))
-      },
-      3 * 16,
-    )
-    const ask = (...numbers: number[]) => rows.of(Int32Array.from(numbers)).next().value as Float32Array[]
-    expect(ask(2, 0).map((row) => [...row])).toEqual([
-      [20, 21, 22, 23],
-      [0, 1, 2, 3],
-    ])
-    ask(0, 1, 2)
-    ask(3, 0)
-    ask(1, 2)
-    // Request more rows at once than the cache holds.
-    expect(ask(0, 1, 2, 3).map((row) => row[1])).toEqual([1, 11, 21, 31])
-    expect(asked).toEqual([[2, 0], [1], [3], [2], [0]])
+  // A large multiplier needs float64, in which the values are K − 1.
+  it.each([
+    [1, 0, 4],
+    [1e6, 1, 10],
+  ])('adds the right rows although its cache evicts them (multipliers up to %i)', (largest, less, digits) => {
+    const [n, gamma] = [301, 0.7]
+    const p = clouds(n, 5)
+    const held = { features: { dtype: 'float32', shape: [n, 2], values: p.x }, rows: n, normalize: { scale: 1, shift: 0 } } as const
+    const rows = new KernelRows(new ComparedRows(held, { kernel: 'rbf', gamma, coef0: 0, degree: 0 }), p.ids, { largest, cacheBytes: 0 })
+    for (const count of [1, 9, 256, 131, 255, 18]) {
+      const some = Array.from({ length: count }, (_, i) => (count + 11 * i) % n)
+      const sums = new Float64Array(n)
+      rows.addTo(sums, some, some.map(Math.sin)).next()
+      for (const t of [0, 63, 64, n - 1]) {
+        const plain = some.reduce((sum, point) => sum + Math.sin(point) * (gauss(p, gamma, point, t) - less), 0)
+        expect(sums[t]).toBeCloseTo(plain, digits)
+      }
+    }
+    rows.close()
   })
 })

@@ -1,8 +1,9 @@
+import { mostTogether } from '../../../base/kernels/svm.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Task } from '../../../engine/roles/role.ts'
-import { type KernelValues, valuesLike } from './kernel.ts'
+import type { KernelValues } from './kernel.ts'
 import type { KernelRows } from './kernel-rows.ts'
-import { mostTogether, solveWithin } from './working-set.ts'
+import { findViolators, solveWithin } from './working-set.ts'
 
 /**
  * min ½βᵀKβ − zᵀβ + ε·Σ|β_t|, Σβ_t = 0, low ≤ β ≤ high. For classes, z is 1 or −1, and β_t has its sign. For a regression, z is the target.
@@ -54,12 +55,13 @@ export class Smo {
   readonly errors: F64
   /** The number of pair updates. Other work counts as the number of updates that take the same time. */
   turns = 0
+  /** The number of points that joined the last working set. */
+  joined = 0
   #sets = 0
+  /** Undefined if β has changed since it was computed. */
+  #objective: number | undefined = 0
   #lastObjective = Number.POSITIVE_INFINITY
   readonly #tolerance: number
-  /** The gain from raising each multiplier, and from lowering it. −∞ if it is at its bound. */
-  readonly #rise: F64
-  readonly #fall: F64
   /** The working set, the position that is replaced next if it is full, and K within the set, `[256, 256]`. */
   readonly #set: number[] = []
   #next = 0
@@ -72,22 +74,18 @@ export class Smo {
     this.coef = new Float64Array(n)
     this.errors = problem.target.slice()
     this.#tolerance = tolerance
-    this.#rise = new Float64Array(n)
-    this.#fall = new Float64Array(n)
   }
 
   /** Starts from a given β, which must be feasible. */
   *start(coef: F64, kernel: KernelRows): Task {
+    this.#objective = undefined
     this.coef.set(coef)
     this.errors.set(this.problem.target)
-    const moved = Int32Array.from(this.coef.keys()).filter((t) => this.coef[t] !== 0)
+    const moved = [...this.coef.keys()].filter((t) => this.coef[t] !== 0)
     for (let first = 0; first < moved.length; first += joining) {
-      const some = moved.subarray(first, first + joining)
-      addRows(
-        this.errors,
-        yield* kernel.of(some),
-        Array.from(some, (t) => -this.coef[t]),
-      )
+      const some = moved.slice(first, first + joining)
+      const factors = some.map((t) => -this.coef[t])
+      yield* kernel.addTo(this.errors, some, factors)
     }
   }
 
@@ -98,13 +96,16 @@ export class Smo {
     return {
       coef,
       errors,
-      within: this.#within,
+      within: this.#within.slice(),
       search: Float64Array.of(this.turns, this.#sets, this.#lastObjective, this.#next, ...this.#set),
     }
   }
 
   /** @param arrayOf - Returns an array of {@link saved} by its name */
   restore(arrayOf: (name: string) => KernelValues | undefined): void {
+    // A release may have given this SVM to another worker. It then starts again.
+    if (!arrayOf('coef')) return
+    this.#objective = undefined
     this.coef.set(arrayOf('coef')!)
     this.errors.set(arrayOf('errors')!)
     const search = arrayOf('search')
@@ -116,36 +117,45 @@ export class Smo {
 
   /** Solves for one working set. @returns whether there is more to do */
   *improve(kernel: KernelRows): Task<boolean> {
-    const { coef, errors, problem } = this
-    const gap = this.#look()
+    const { within, ofSet } = kernel.memory
+    // A restored matrix is not yet in the memory of the kernels.
+    if (this.#within && this.#within !== within) within.set(this.#within)
+    this.#within = within
+    this.joined = 0
+    const { gap, points } = this.#look(perSide(this.#set.length))
     if (gap > this.#tolerance && this.#mayImprove()) {
-      const [most, least] = [largestOf(this.#rise), largestOf(this.#fall)]
-      const count = perSide(this.#set.length)
-      const within = yield* this.#join([...highest(this.#rise, count, -least), ...highest(this.#fall, count, -most)], kernel)
-      const set = Int32Array.from(this.#set)
-      const pick = (values: F64): F64 => valuesAt(values, set)
-      const own = { target: pick(problem.target), epsilon: problem.epsilon, low: pick(problem.low), high: pick(problem.high) }
-      const found = pick(coef)
-      const goal = Math.max(0.1 * gap, 0.5 * this.#tolerance)
-      this.turns += solveWithin(
-        { problem: own, k: within, coef: found, errors: pick(errors), has: set.length === coef.length ? 'all' : 'some' },
-        goal,
-      )
-      const moved: number[] = []
-      const factors: number[] = []
-      for (let i = 0; i < set.length; i++) {
-        const point = set[i]
-        if (found[i] === coef[point]) continue
-        moved.push(point)
-        factors.push(coef[point] - found[i])
-        coef[point] = found[i]
-      }
-      addRows(errors, yield* kernel.of(Int32Array.from(moved)), factors)
+      const places = this.#join(points)
+      this.joined = places.length
+      yield* kernel.join(this.#set, places)
+      const { moved, factors } = this.#solve(within, ofSet, Math.max(0.1 * gap, 0.5 * this.#tolerance))
+      yield* kernel.addTo(this.errors, moved, factors)
+      this.#objective = undefined
       if (moved.length > 0) return true
     }
     this.#within = undefined
     this.#set.length = 0
     return false
+  }
+
+  /** Changes β within the working set. @returns the points that moved, and by how much their β fell */
+  #solve(k: KernelValues, memory: F64, goal: number): { readonly moved: number[]; readonly factors: number[] } {
+    const { coef, problem } = this
+    const set = this.#set
+    const [found, errors, low, high] = [coef, this.errors, problem.low, problem.high].map((values, at) =>
+      pick(values, set, memory.subarray(at * mostTogether, at * mostTogether + set.length)),
+    )
+    const has = set.length === coef.length ? 'all' : 'some'
+    this.turns += solveWithin({ problem: { epsilon: problem.epsilon, low, high }, k, coef: found, errors, has }, goal)
+    const moved: number[] = []
+    const factors: number[] = []
+    for (let i = 0; i < set.length; i++) {
+      const point = set[i]
+      if (found[i] === coef[point]) continue
+      moved.push(point)
+      factors.push(coef[point] - found[i])
+      coef[point] = found[i]
+    }
+    return { moved, factors }
   }
 
   /** Whether the last working sets have lowered the objective, and the limit on updates is not reached. */
@@ -158,51 +168,44 @@ export class Smo {
     return isFalling
   }
 
-  /** Adds points to the working set, replacing the oldest ones. @returns K within the set */
-  *#join(points: readonly number[], kernel: KernelRows): Task<KernelValues> {
+  /** Adds points to the working set, replacing the oldest ones. @returns the places of the new points */
+  #join(points: readonly number[]): readonly number[] {
     const set = this.#set
-    const wanted = new Set(points)
     const places: number[] = []
-    for (const point of wanted) {
+    for (const point of points) {
       if (set.includes(point)) continue
-      while (set.length === mostTogether && wanted.has(set[this.#next])) this.#next = (this.#next + 1) % mostTogether
+      while (set.length === mostTogether && points.includes(set[this.#next])) this.#next = (this.#next + 1) % mostTogether
       const place = set.length < mostTogether ? set.length : this.#next
       if (set.length === mostTogether) this.#next = (place + 1) % mostTogether
       set[place] = point
       places.push(place)
     }
-    const rows = yield* kernel.of(Int32Array.from(places, (place) => set[place]))
-    const within = this.#within ?? valuesLike(rows[0], mostTogether ** 2)
-    this.#within = within
-    for (const [i, place] of places.entries()) {
-      const row = rows[i]
-      for (let other = 0; other < set.length; other++)
-        within[place * mostTogether + other] = within[other * mostTogether + place] = row[set[other]]
-    }
-    return within
+    return places
   }
 
   /** The largest possible multiplier. */
   get largest(): number {
     const { low, high } = this.problem
-    return Math.max(-low.reduce((least, each) => Math.min(least, each), 0), largestOf(high))
+    return Math.max(largestOf(low), largestOf(high))
   }
 
   /** Whether no pair violates the optimality conditions by more than the tolerance. */
   get isOptimal(): boolean {
-    return !(this.#look() > this.#tolerance)
+    return !(this.#look(1).gap > this.#tolerance)
   }
 
   /** Whether the search has stopped before the optimum, and rounding is not the reason. */
   get isUnfinished(): boolean {
-    return this.#look() > Math.max(this.#tolerance, 1e-6 * largestOf(this.problem.target.map(Math.abs)))
+    return this.#look(1).gap > Math.max(this.#tolerance, 1e-6 * largestOf(this.problem.target))
   }
 
   /** ½βᵀKβ − zᵀβ + ε·Σ|β| */
   get objective(): number {
+    if (this.#objective !== undefined) return this.#objective
     const { coef, errors, problem } = this
     let sum = 0
     for (let t = 0; t < coef.length; t++) sum += problem.epsilon * Math.abs(coef[t]) - 0.5 * coef[t] * (problem.target[t] + errors[t])
+    this.#objective = sum
     return sum
   }
 
@@ -229,65 +232,21 @@ export class Smo {
     return Number.isFinite(least) ? least : 0
   }
 
-  /** Updates `#rise` and `#fall`. @returns the largest violation of the optimality conditions */
-  #look(): number {
+  /** The largest violation of the optimality conditions, and up to `count` points from each side that violate them most. */
+  #look(count: number): ReturnType<typeof findViolators> {
     const { coef, errors, problem } = this
-    const { low, high, epsilon } = problem
-    const [rise, fall] = [this.#rise, this.#fall]
-    let most = Number.NEGATIVE_INFINITY
-    let least = Number.NEGATIVE_INFINITY
-    for (let t = 0; t < coef.length; t++) {
-      const a = coef[t]
-      const e = errors[t]
-      const up = a < high[t] ? e - (a >= 0 ? epsilon : -epsilon) : Number.NEGATIVE_INFINITY
-      const down = a > low[t] ? (a > 0 ? epsilon : -epsilon) - e : Number.NEGATIVE_INFINITY
-      rise[t] = up
-      fall[t] = down
-      if (up > most) most = up
-      if (down > least) least = down
-    }
-    return most + least
+    return findViolators([coef, errors, problem.low, problem.high], problem.epsilon, count)
   }
 }
 
-/** The values at some indexes. This loop is several times faster than `Float64Array.from`. */
-export function valuesAt(values: ArrayLike<number>, indexes: Int32Array): F64 {
-  const picked = new Float64Array(indexes.length)
-  for (let i = 0; i < indexes.length; i++) picked[i] = values[indexes[i]]
-  return picked
+function pick(values: F64, points: readonly number[], into: F64): F64 {
+  for (let i = 0; i < points.length; i++) into[i] = values[points[i]]
+  return into
 }
 
-/** The indices of the `count` highest values above a bound, highest first. The lower index wins a tie. */
-function highest(values: F64, count: number, above: number): readonly number[] {
-  const [numbers, found] = [new Int32Array(count), new Float64Array(count)]
-  let size = 0
-  for (let t = 0; t < values.length; t++) {
-    const value = values[t]
-    if (!(value > (size < count ? above : found[count - 1]))) continue
-    let at = size < count ? size++ : count - 1
-    for (; at > 0 && found[at - 1] < value; at--) {
-      found[at] = found[at - 1]
-      numbers[at] = numbers[at - 1]
-    }
-    found[at] = value
-    numbers[at] = t
-  }
-  return [...numbers.subarray(0, size)]
-}
-
+/** The largest absolute value. */
 function largestOf(values: F64): number {
-  let most = Number.NEGATIVE_INFINITY
-  for (let t = 0; t < values.length; t++) if (values[t] > most) most = values[t]
+  let most = 0
+  for (let t = 0; t < values.length; t++) if (Math.abs(values[t]) > most) most = Math.abs(values[t])
   return most
-}
-
-/** into += Σ factor·row, four rows at a time. */
-function addRows(into: F64, rows: readonly KernelValues[], factors: readonly number[]): void {
-  let i = 0
-  for (; i + 4 <= rows.length; i += 4) {
-    const [a, b, c, d] = rows.slice(i, i + 4) as [KernelValues, KernelValues, KernelValues, KernelValues]
-    const [p, q, r, s] = factors.slice(i, i + 4) as [number, number, number, number]
-    for (let t = 0; t < into.length; t++) into[t] += p * a[t] + q * b[t] + r * c[t] + s * d[t]
-  }
-  for (; i < rows.length; i++) for (let t = 0, row = rows[i], factor = factors[i]; t < into.length; t++) into[t] += factor * row[t]
 }

@@ -1,6 +1,6 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Task } from '../../../engine/roles/role.ts'
-import { ComparedRows, readRows } from './kernel.ts'
+import { ComparedRows } from './kernel.ts'
 import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'
 import { Smo } from './smo.ts'
@@ -30,10 +30,8 @@ export interface Solution {
 export function* solvePoints({ y, alphas, x, width }: Points, { C, gamma, tolerance = 1e-3 }: PointsOptions): Task<Solution> {
   const n = y.length
   const rows = { features: { dtype: 'float32', shape: [n, width], values: x }, rows: n, normalize: { scale: 1, shift: 0 } } as const
-  const compared = new ComparedRows(rows, { kernel: 'rbf', gamma, coef0: 0, degree: 0 }, C)
-  const kernel = new KernelRows(n, function* (numbers) {
-    return compared.compare(readRows(rows, numbers), numbers.length)
-  })
+  const compared = new ComparedRows(rows, { kernel: 'rbf', gamma, coef0: 0, degree: 0 })
+  const kernel = new KernelRows(compared, Int32Array.from(y.keys()), { largest: C })
   const target = Float64Array.from(y)
   const low = target.map((side) => Math.min(0, side * C))
   const high = target.map((side) => Math.max(0, side * C))
@@ -43,6 +41,7 @@ export function* solvePoints({ y, alphas, x, width }: Points, { C, gamma, tolera
     kernel,
   )
   while (yield* smo.improve(kernel));
+  kernel.close()
   const { coef, intercept, objective, turns } = smo
   return { alphas: coef.map(Math.abs), intercept, objective, turns }
 }

@@ -2,7 +2,6 @@ import { drawnOrder } from '../../../data/rows/order.ts'
 import { DataError } from '../../../base/errors.ts'
 import type { Site } from '../../../engine/roles/role.ts'
 import { pairsOf } from './kernel-machine.ts'
-import { concatenate } from '../../../base/memory/concatenate.ts'
 
 /** The training rows of the SVM for one pair of classes, or for a regression. */
 export interface SvmRows {
@@ -26,13 +25,26 @@ export const placesOf = ({ rows, classes }: Pick<Site, 'rows' | 'classes'>): num
 export function svmRowsOf({ data, rows, classes }: Pick<Site, 'data' | 'rows' | 'classes'>): readonly SvmRows[] {
   const { targets, targetWidth, weight } = data
   if (targetWidth !== 1) throw new DataError(`svm: the target cannot be learned — expected one class or value per row, got ${targetWidth}`)
-  const all = Int32Array.from({ length: rows }, (_, row) => row).filter((row) => (weight?.[row] ?? 1) > 0)
-  if (classes === 0) return [{ number: 0, rows: all, places: all }]
-  const ofClass = Array.from({ length: Math.max(2, classes) }, (_, c) => all.filter((row) => targets[row] === c))
-  return pairsOf(ofClass.length).map(([i, j], number) => {
-    const own = concatenate(Int32Array, [ofClass[i], ofClass[j]]).sort()
-    return { number, rows: own, places: own.map((row) => (targets[row] === i ? j - 1 : i) * rows + row), positive: j }
-  })
+  const ofClass = Array.from({ length: Math.max(2, classes) }, (): number[] => [])
+  for (let row = 0; row < rows; row++) if (!weight || weight[row] > 0) ofClass[classes === 0 ? 0 : targets[row]].push(row)
+  if (classes === 0) return [{ number: 0, ...merged(ofClass[0], [], 0, 0) }]
+  return pairsOf(ofClass.length).map(([i, j], number) => ({
+    number,
+    positive: j,
+    ...merged(ofClass[i], ofClass[j], (j - 1) * rows, i * rows),
+  }))
+}
+
+/** Merges the ascending rows of two classes, whose coefficients start at these offsets. */
+function merged(a: readonly number[], b: readonly number[], offsetA: number, offsetB: number): Pick<SvmRows, 'rows' | 'places'> {
+  const rows = new Int32Array(a.length + b.length)
+  const places = new Int32Array(rows.length)
+  for (let at = 0, i = 0, j = 0; at < rows.length; at++) {
+    const isA = j === b.length || (i < a.length && a[i] < b[j])
+    rows[at] = isA ? a[i++] : b[j++]
+    places[at] = rows[at] + (isA ? offsetA : offsetB)
+  }
+  return { rows, places }
 }
 
 /** The rows at the positions for which `keep` returns true. */

@@ -1,18 +1,14 @@
+import { mostTogether, svmKernels } from '../../../base/kernels/svm.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import { solvePositive } from '../../shared/solve-positive.ts'
 import type { KernelValues } from './kernel.ts'
 import type { DualProblem } from './smo.ts'
 
-/** Maximum number of points in a working set. */
-export const mostTogether = 256
-
-/** Replaces a curvature that is not positive, as for two equal points. */
-const tau = 1e-12
-
-/** The subproblem of a working set. */
+/** The subproblem of a working set. Its arrays lie where the kernel `movePairs` expects them. */
 export interface WorkingSet {
   /** The dual problem, restricted to these points. */
-  readonly problem: DualProblem
+  readonly problem: Omit<DualProblem, 'target'>
   /** K, `[256, 256]` */
   readonly k: KernelValues
   /** β; changed in place. */
@@ -21,6 +17,19 @@ export interface WorkingSet {
   readonly errors: F64
   /** Whether the set contains all points, or only some. */
   readonly has: 'all' | 'some'
+}
+
+/** Finds the points that should join a working set. @param arrays - β, e, and the lower and upper bounds */
+export function findViolators(arrays: readonly F64[], epsilon: number, count: number): { readonly gap: number; readonly points: number[] } {
+  const n = arrays[0].length
+  const memory = workbench((allocate) => allocate('float64', 4 * (count + n), 'violations'))
+  for (let i = 0; i < 4; i++) memory.set(arrays[i], 4 * count + i * n)
+  svmKernels(memory).rankViolators(memory.byteOffset + 32 * count, n, epsilon, count, memory.byteOffset)
+  const rise = memory[0]
+  const fall = memory[2 * count]
+  const points: number[] = []
+  for (let i = 0; i < 2 * count; i++) if (memory[2 * i] > -(i < count ? fall : rise)) points.push(memory[2 * i + 1] | 0)
+  return { gap: rise + fall, points }
 }
 
 /** Maximum operations of {@link moveFree}: a few tenths of a second if the set has all points, and less if it is one of many sets. */
@@ -35,12 +44,13 @@ const workPerPoint = { all: 200, some: 40 }
  * @returns the work, in pair updates
  */
 export function solveWithin(set: WorkingSet, goal: number): number {
-  const n = Math.max(32, set.coef.length)
+  const { coef, k, problem } = set
+  const n = Math.max(32, coef.length)
   let work = 0
   // float32 values come from `rbf`, for which a joint move costs as much as many pair updates.
-  const patience = set.k instanceof Float64Array ? 10 : 100
+  const patience = k instanceof Float64Array ? 10 : 100
   for (let pairs = patience * n; work < workPerPoint[set.has] * n; ) {
-    const moved = movePairs(set, goal, pairs)
+    const moved = svmKernels(k).movePairs(coef.byteOffset, k.byteOffset, k.BYTES_PER_ELEMENT, coef.length, problem.epsilon, goal, pairs)
     work += moved
     if (moved < pairs) break
     const cost = moveFree(set)
@@ -48,52 +58,6 @@ export function solveWithin(set: WorkingSet, goal: number): number {
     pairs = Math.ceil(cost / 16)
   }
   return work
-}
-
-/** Updates the pair with the largest gain, at most `mostTurns` times. @returns the number of updates */
-function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: WorkingSet, goal: number, mostTurns: number): number {
-  const n = a.length
-  for (let turn = 0; turn < mostTurns; turn++) {
-    let i = -1
-    let most = Number.NEGATIVE_INFINITY
-    let least = Number.POSITIVE_INFINITY
-    for (let t = 0; t < n; t++) {
-      const at = a[t]
-      if (at < high[t]) {
-        const rise = e[t] - (at >= 0 ? epsilon : -epsilon)
-        if (rise > most) {
-          i = t
-          most = rise
-        }
-      }
-      if (at > low[t]) least = Math.min(least, e[t] - (at > 0 ? epsilon : -epsilon))
-    }
-    if (!(most - least > goal)) return turn
-    const first = i * mostTogether
-    const own = k[first + i]
-    let j = -1
-    let best = 0
-    let step = 0
-    for (let t = 0; t < n; t++) {
-      const at = a[t]
-      if (!(at > low[t])) continue
-      const b = most - e[t] + (at > 0 ? epsilon : -epsilon)
-      if (b <= 0) continue
-      const curve = Math.max(tau, own + k[t * mostTogether + t] - 2 * k[first + t])
-      if (b * b <= best * curve) continue
-      j = t
-      best = (b * b) / curve
-      step = b / curve
-    }
-    // Land exactly on a bound despite rounding. 0 is a bound too, because the slope of |β| changes there.
-    const top = a[i] < 0 ? 0 : high[i]
-    const bottom = a[j] > 0 ? 0 : low[j]
-    const by = Math.min(step, top - a[i], a[j] - bottom)
-    a[i] = by === top - a[i] ? top : a[i] + by
-    a[j] = by === a[j] - bottom ? bottom : a[j] - by
-    for (let t = 0, other = j * mostTogether; t < n; t++) e[t] -= by * (k[first + t] - k[other + t])
-  }
-  return mostTurns
 }
 
 /**
