@@ -1,13 +1,24 @@
-import { workersOf } from '../run/launch/spread.ts'
+import { type AutoOptions, choosesWorkers, fastestWorkers, mostWorkers } from '../run/launch/auto-workers.ts'
+import { workersFor, workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
 
 /**
- * Limits the number of workers, for fits where more workers would only wait and the result does not depend on their number. The limit is
- * not applied if the caller sets a fabric, a system, a partition, faults, a network, hosts or threads per process.
+ * Limits the workers to the number of parts of a fit, because further ones would have no work. A number is not limited if the caller sets a
+ * fabric, a system, a partition, faults, a network, hosts or threads per process.
  */
-export function atMostWorkers(most: number, how: FitOptions): FitOptions {
+export function atMostWorkers(most: number, how: FitOptions & AutoOptions): FitOptions & AutoOptions {
+  if (how.workers === 'auto') return { ...how, [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
   const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.threadsPerProcess].every(
     (each) => each === undefined,
   )
   return isOpen && workersOf(how) > most ? { ...how, workers: most } : how
+}
+
+/** The options for one of several fits that run at the same time. */
+export const withShare = (workers: number, how: FitOptions): FitOptions =>
+  how.workers === 'auto' ? atMostWorkers(workers, how) : { ...how, ...workersFor(how, workers) }
+
+/** The workers for independent fits of any model. `auto` assumes the cost of a small forest. */
+export function workersForFits(how: FitOptions, fits: number, rows: number): number {
+  return choosesWorkers(how) ? fastestWorkers(how, { seconds: fits * (0.01 + 1e-4 * rows) }) : workersOf(how)
 }

@@ -1,3 +1,5 @@
+import { onChosenWorkers } from './launch/auto-workers.ts'
+import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { requireFinite } from '../data/require-finite.ts'
@@ -155,6 +157,10 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
 export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   requireOptions('fit', given, fitOptions)
   const spec = await withAutoResume(given)
+  return await onChosenWorkers(spec, fitSize, (chosen) => runFit(chosen, options))
+}
+
+async function runFit(spec: FitSpec, options: RunOptions): Promise<FitRun> {
   using _ = keepRows(spec.data ? [spec.data] : [])
   await using _threads = threadsAhead(spec)
   const { record, results, plan } = await runJob<RolePlan>(spec, options, async (changes) => {

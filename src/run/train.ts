@@ -1,3 +1,6 @@
+import { present } from '../base/present.ts'
+import { onChosenWorkers } from './launch/auto-workers.ts'
+import { trainingSize } from '../systems/job-sizes.ts'
 import { frameRows } from '../engine/buffers/buffers.ts'
 import { countBytes } from '../base/memory/allocate.ts'
 import { layOutFlat, layOutShared } from '../engine/trainer/rank-memory.ts'
@@ -43,10 +46,15 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
 
   const prepared = prepareModelAndRows(spec)
   using _ = keepRows(prepared.rows)
+  const sizeOf = () => trainingSize(prepared)
+  return await onChosenWorkers(spec, sizeOf, (chosen) => trainPrepared(chosen, prepared, options))
+}
+
+async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepareModelAndRows>, options: RunOptions): Promise<TrainRun> {
   const planJob: PlanJob<TrainPlan & JobPlan> = async (placement, first) => {
     // The default system depends on the number of workers, which may change.
     const system = first?.system ?? spec.system ?? ((spec.hostsFrom ?? spec.minWorkers) === undefined ? undefined : 'bsp')
-    const changes = { ...placement, ...(system && { system }) }
+    const changes = { ...present({ workers: spec.workers }), ...placement, ...(system && { system }) }
     const placed = { ...spec, ...changes }
     const again = planTraining(placed, { ...prepared, spec: { ...prepared.spec, ...changes } }, first?.spread.workers)
     const { plan, described } = await describeTraining(placed, options, again)

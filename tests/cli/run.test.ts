@@ -151,7 +151,7 @@ describe('tutti run', () => {
   })
 
   it.each([
-    [['--workers', '0'], '--workers <n>'],
+    [['--workers', '0'], '--workers <n|auto>'],
     [['--system', 'bspp'], /unknown system .*bspp.*bsp/],
     [['--workload', 'mlp/wavefrom'], 'mlp/waveform'],
     [['--fabric', 'thread'], 'expected virtual | threads'],

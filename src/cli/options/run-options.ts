@@ -306,7 +306,7 @@ export const planOptions: readonly RunOption[] = [
   ...tableOf(
     'Workers and fabric:',
     ofTrain({
-      workers: { default: 'the cores of this machine, at least 2' },
+      workers: { doc: 'number of workers; auto means the cores of this machine, but at least 2 (default: auto)' },
       network: {
         ...spreading.network,
         doc: `plan for one worker per machine, with this network: ${networks} (default: threads on this machine)`,

@@ -7,7 +7,7 @@ import { withEmbeddings, withoutEmbedder } from './prepared-folds.ts'
 import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
 import { present } from '../../base/present.ts'
-import { memoryOf, workersFor } from '../../run/launch/spread.ts'
+import { memoryOf, givenWorkers, workersFor } from '../../run/launch/spread.ts'
 import { budgetOf, type SearchBudget } from './search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
@@ -257,7 +257,7 @@ export function relativeWeights(weights: Float64Array): Float64Array {
 }
 
 /** The number of workers that run trials (default: one per core). */
-export const searchWorkers = ({ workers }: SpreadOptions): number => workers ?? availableCores()
+export const searchWorkers = (how: SpreadOptions): number => givenWorkers(how) ?? availableCores()
 
 /** Checks the options that depend on the task. */
 export function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {

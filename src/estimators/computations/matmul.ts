@@ -1,4 +1,5 @@
 /** The product of two matrices on several workers. */
+import { givenWorkers, workersOf } from '../../run/launch/spread.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
@@ -45,11 +46,11 @@ export async function matmul(a: Rows, b: Rows, options: MatmulOptions = {}): Pro
   const [m, k, n] = [left.rows, widthOf(left), widthOf(right)]
   if (k !== right.rows)
     throw new ShapeError(`matmul: the shapes do not fit — expected ${k} rows in b, one for each column of a, got ${right.rows}`)
-  if (m + n < (options.workers ?? 1))
+  if (m + n < workersOf(options))
     throw new ConfigError(`matmul: a product of ${m} × ${n} is too small — expected at most ${m + n} workers, got ${options.workers}`)
   const systemOptions = { ...options.systemOptions, leftRows: m }
   // No system takes more steps than there are columns of `a`, or workers.
-  const maxSteps = k + (options.workers ?? 1)
+  const maxSteps = k + (givenWorkers(options) ?? (options.workers ? m + n : 1))
   const { state, ofRows: _, ...run } = await fit({ ...options, system, systemOptions, maxSteps, data: stacked(left, right) }, options)
   if (state['product']) return { values: state['product'].values as Product['values'], rows: m, columns: n, run }
   const advice = run.summary.checkpoint === undefined ? 'set out to make the next run resumable' : 'resume continues it'

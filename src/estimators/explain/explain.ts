@@ -1,3 +1,4 @@
+import { givenWorkers } from '../../run/launch/spread.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
@@ -18,7 +19,7 @@ import {
   type Unit,
 } from './model-outputs.ts'
 import type { Importance } from './permutation-importance.ts'
-import { usesWorkers, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
+import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 import { chooseMethod, headLength, meanSizes, type Method, methodNames, splitRows } from './split-rows.ts'
 
 /** Options of {@link explain}. */
@@ -104,7 +105,7 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
   requireOptions('explain', options ?? {}, known)
   if (options?.background === undefined)
     throw new ConfigError('explain: background is missing — expected rows to compare with, such as the training rows, got none')
-  const { maxBackground = backgroundSize, maxEvaluations = 4000, seed = 1, workers = 1 } = options
+  const { maxBackground = backgroundSize, maxEvaluations = 4000, seed = 1 } = options
   const given = tableRowsFor('explain', 'rows', model, rows)
   const sample = sampleRows(tableRowsFor('explain', 'background', model, options.background), maxBackground, seed)
   await using outputs = await openOutputs(model, given)
@@ -119,15 +120,16 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
   const { method, unit, backgroundRows } = suited
 
   let results: Float64Array
-  const rowsPerStep = (suited.isSlow ? 1 : fastRows) * workers
+  const how = withWorkersFor(options, model, aligned, suited.isSlow ? maxEvaluations : background.rows)
+  const rowsPerStep = (suited.isSlow ? 1 : fastRows) * (givenWorkers(how) ?? 1)
   // Sending a linear model's rows to workers takes longer than explaining them.
-  if (usesWorkers(options) && method !== 'linear') {
+  if (usesWorkers(how) && method !== 'linear') {
     const systemOptions = { rowsPerStep, background: background.rows, ...(suited.isSlow && { evaluations: maxEvaluations }) }
     const details: RowDetails = { background: background.features.values, classes }
     results = await workOnWorkers(
       { system: method, systemOptions, model, rows: aligned, details },
       Math.ceil(aligned.rows / rowsPerStep),
-      options,
+      how,
     )
   } else {
     await using work = await splitRows(suited, aligned, classes, rowsPerStep)

@@ -44,11 +44,12 @@ export async function openWork(method: ExplainingId, site: ExplainingSite, examp
   const placed = siteRows(site)
   const features = request ? datasetOf(request.layout, placed.features.values) : alignRows(method, [placed])[0]
   const rows = changeDataset(features, { target: placed.target, classes: request?.classes ?? placed.classes })
-  if (method === 'permutation') return shuffleColumns(model as Scoring, rows, options.repeats!, site.seed)
+  const places = (): number[] => (request?.details as number[] | undefined) ?? upTo(widthOf(rows))
+  if (method === 'permutation') return shuffleColumns(model as Scoring, rows, options.repeats!, site.seed, places())
   const outputs = await openOutputs(model, rows)
   const work =
     method === 'pdp'
-      ? averageRows(outputs, rows, (request?.details as number[] | undefined) ?? upTo(widthOf(rows)), options.grid!)
+      ? averageRows(outputs, rows, places(), options.grid!)
       : await openRows(method, site, { model, outputs }, rows, request as Request<RowDetails> | undefined)
   return {
     ...work,

@@ -21,7 +21,7 @@ import {
   requireModel,
   type Unit,
 } from './model-outputs.ts'
-import { usesWorkers, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
+import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 
 /** Options of {@link partialDependence}. */
 export interface DependenceOptions extends WorkOptions {
@@ -85,8 +85,9 @@ export async function partialDependence(
     if (Number.isInteger(at) && at >= 0 && at < names.length) return at
     throw new ConfigError(`${who}: unknown column ${shown(column)} — expected one of ${listed(names)}${didYouMean(String(column), names)}`)
   })
-  const results = usesWorkers(options)
-    ? await workOnWorkers({ system: 'pdp', systemOptions: { grid }, model, rows: aligned, details: places }, places.length, options)
+  const how = withWorkersFor(options, model, aligned, places.length * grid)
+  const results = usesWorkers(how)
+    ? await workOnWorkers({ system: 'pdp', systemOptions: { grid }, model, rows: aligned, details: places }, places.length, how)
     : await workHere(averageRows(outputs, aligned, places, grid), options)
   const K = outputWidth(outputs)
   let end = 0

@@ -14,7 +14,7 @@ import type { Work } from '../../systems/explain/parts/explaining.ts'
 import { upTo } from '../../base/up-to.ts'
 import { alignRows } from './aligned-rows.ts'
 import { type Explainable, taskOf } from './model-outputs.ts'
-import { usesWorkers, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
+import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 
 /** The importance of one feature to a model. */
 export interface Importance {
@@ -53,6 +53,16 @@ export async function permutationImportance(
   rows: Dataset,
   options: ImportanceOptions = {},
 ): Promise<readonly Importance[]> {
+  return await importanceOf(model, rows, options)
+}
+
+/** @param chosen - The positions of the columns to shuffle (default: all) */
+export async function importanceOf(
+  model: Scoring,
+  rows: Dataset,
+  options: ImportanceOptions,
+  chosen?: readonly number[],
+): Promise<Importance[]> {
   const who = 'permutationImportance'
   const { maxSamples = 2000, nRepeats = 3, seed = 1 } = options
   checkOptions(who, options, known)
@@ -61,20 +71,23 @@ export async function permutationImportance(
   if (unused && !usesWorkers(options)) warn(`${who}: ${unused} has no effect without workers (set workers and fabric)`)
   const evenly = (): Int32Array => Int32Array.from({ length: maxSamples }, (_, i) => Math.floor((i * rows.rows) / maxSamples))
   const some = rows.rows > maxSamples ? take(rows, evenly()) : rows
+  const places = chosen ?? upTo(widthOf(some))
+  const canDivide = (taskOf(model) ?? 'nothing') !== 'nothing'
+  const how = canDivide ? withWorkersFor(options, model as Explainable, some, places.length * nRepeats) : options
   let drops: Float64Array
-  if (usesWorkers(options)) {
-    if ((taskOf(model) ?? 'nothing') === 'nothing')
+  if (usesWorkers(how)) {
+    if (!canDivide)
       throw new ConfigError(
         `${who}: the workers cannot divide this score — expected a classifier or a regressor (leave out workers and fabric)`,
       )
     // The model reports invalid rows before any worker starts.
     await model.score(some)
     const labelled = changeDataset(alignRows(who, [some])[0], { target: some.target, classes: some.classes })
-    const run = { system: 'permutation', systemOptions: { repeats: nRepeats }, rows: labelled, details: undefined } as const
-    drops = await workOnWorkers({ ...run, model: model as unknown as Explainable }, widthOf(some), options)
-  } else drops = await workHere(shuffleColumns(model, some, nRepeats, seed), options)
-  return Array.from(drops, (drop, column) => ({
-    column: some.featureNames?.[column] ?? `x${column}`,
+    const run = { system: 'permutation', systemOptions: { repeats: nRepeats }, rows: labelled, details: places } as const
+    drops = await workOnWorkers({ ...run, model: model as unknown as Explainable }, places.length, how)
+  } else drops = await workHere(shuffleColumns(model, some, nRepeats, seed, places), options)
+  return Array.from(drops, (drop, at) => ({
+    column: some.featureNames?.[places[at]] ?? `x${places[at]}`,
     // A difference this small is only rounding error.
     importance: Math.abs(drop) < 1e-12 ? 0 : drop,
   })).sort((a, b) => b.importance - a.importance)
@@ -84,15 +97,16 @@ export async function permutationImportance(
 const importanceStream = 11
 
 /** Each step measures the drop in the score for one column. */
-export function shuffleColumns(model: Scoring, rows: Dataset, repeats: number, seed: number): Work {
+export function shuffleColumns(model: Scoring, rows: Dataset, repeats: number, seed: number, places: readonly number[]): Work {
   const width = widthOf(rows)
   const { features } = rows
   const values = features.values.slice()
   const shuffled = changeDataset(rows, { features: { ...features, values } as Dataset['features'], source: undefined, test: undefined })
   let before: number | undefined
   return {
-    steps: width,
-    async partOf(column, rank, worldSize) {
+    steps: places.length,
+    async partOf(step, rank, worldSize) {
+      const column = places[step]
       const score = (all: Dataset): number | Promise<number> =>
         worldSize === 1 && !scoresByError(model) ? model.score(all) : partOfScore(model, all, blockRange(rows.rows, worldSize, rank))
       before ??= await score(rows)

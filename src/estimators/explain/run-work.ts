@@ -1,4 +1,8 @@
 /** Runs the computation of an explanation, on this thread or on workers. */
+import { withChosenWorkers } from '../../run/launch/auto-workers.ts'
+import { spreadOptions } from '../../run/options/known-options.ts'
+import { predictionCost } from './prediction-cost.ts'
+import { givenWorkers } from '../../run/launch/spread.ts'
 import { restartText } from '../../engine/records/run-outcome.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
 import { setImmediate } from 'node:timers/promises'
@@ -30,7 +34,7 @@ export interface WorkOptions
 
 /** The rules of {@link WorkOptions}. */
 export const workOptions: KnownOptions = {
-  workers: kinds.count,
+  workers: spreadOptions.workers,
   fabric: kinds.text,
   threadsPerProcess: kinds.count,
   hosts: kinds.array,
@@ -63,7 +67,16 @@ export interface WorkRun<Details> {
 
 /** Whether the options ask for a run on workers. */
 export const usesWorkers = ({ workers = 1, fabric, hostsFrom, minWorkers }: WorkOptions): boolean =>
-  workers > 1 || (fabric ?? hostsFrom ?? minWorkers) !== undefined
+  (workers !== 'auto' && workers > 1) || (fabric ?? hostsFrom ?? minWorkers) !== undefined
+
+/** Replaces `auto` with the number of workers for this many predictions of each row. */
+export function withWorkersFor<Options extends WorkOptions>(options: Options, model: Explainable, rows: Dataset, times: number): Options {
+  return withChosenWorkers(options, () => {
+    const { seconds, bytes } = predictionCost(model, rows)
+    // Each worker loads the code of the estimators and a copy of the model.
+    return { seconds: times * rows.rows * seconds, syncSeconds: 0.25 + 1e-8 * bytes }
+  })
+}
 
 /** Computes all steps on this thread, and returns their results in one array. */
 export async function workHere(work: Work, { signal, onProgress }: WorkOptions): Promise<Float64Array> {
@@ -81,7 +94,8 @@ export async function workHere(work: Work, { signal, onProgress }: WorkOptions):
 /** Like {@link workHere}, but with a system. It starts at most one worker per row. */
 export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: number, options: WorkOptions): Promise<Float64Array> {
   const { system, systemOptions, rows, details } = run
-  const { signal, onProgress, minWorkers, workers = options.hostsFrom === undefined ? 1 : 65_536 } = options
+  const { signal, onProgress, minWorkers } = options
+  const workers = givenWorkers(options) ?? (options.hostsFrom === undefined ? 1 : 65_536)
   throwIfAborted(signal)
   const spread = Object.entries(options).filter(([name]) => name in workOptions && name !== 'signal' && name !== 'onProgress')
   const request: Request<Details> = { model: modelBytes(run.model), layout: layoutOf(rows), classes: rows.classes, details }

@@ -1,5 +1,5 @@
 import { type GroupedFitOptions, optionsForRows } from './groups.ts'
-import { workersFor } from '../../run/launch/spread.ts'
+import { withShare, workersForFits } from '../at-most-workers.ts'
 import type { Target } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
 import type { Fold } from './folds.ts'
@@ -42,9 +42,10 @@ export interface FoldRun {
  * @throws the error of the first fit that fails; the other fits are aborted
  */
 export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
-  const { workers = 1, fabric = 'threads', signal, ...others } = how
+  const { fabric = 'threads', signal, ...others } = how
+  const workers = workersForFits(how, folds.length, folds[0][0].length)
   const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
-  const each = { ...others, fabric, ...workersFor(how, Math.max(1, Math.floor(workers / atOnce))) }
+  const each = withShare(Math.floor(workers / atOnce), { ...others, fabric })
   const scores: FoldScore[] = []
   let done = 0
   await inLanes(folds, { lanes: atOnce, signal }, async (rows, stop, fold) => {

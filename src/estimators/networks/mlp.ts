@@ -95,7 +95,7 @@ export class MLPClassifier extends Classifier<MLPOptions, State> {
 
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     if (isFederated(how)) return learnFederated(this, [data, plan, how], (...fit) => super.learn(data, ...fit))
-    return super.learn(data, plan, atMostWorkers(1, how))
+    return super.learn(data, plan, atMostWorkers(data.rows, how))
   }
 
   /** The outputs of the last layer, float64 `[rows, classes]`. For two classes, they are the log-odds of the second class, `[rows]`. */
@@ -166,7 +166,7 @@ export class MLPRegressor extends Regressor<MLPRegressorOptions, State> {
 
   protected override async learn(data: Dataset, plan: Plan, asked: FitOptions): Promise<FitRun> {
     if (isFederated(asked)) return learnFederated(this, [data, plan, asked], (...fit) => super.learn(data, ...fit))
-    const how = atMostWorkers(1, asked)
+    const how = atMostWorkers(data.rows, asked)
     if (!this.options.scaleTarget) return super.learn(data, plan, how)
     const target = withTargetInMemory(data).target!
     const {

@@ -1,3 +1,5 @@
+import { withChosenWorkers } from '../../run/launch/auto-workers.ts'
+import { fitSize } from '../../systems/job-sizes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
@@ -59,9 +61,6 @@ const hoeffdingTree = defineForm<HoeffdingModel>(
   lowerHoeffding,
 )
 
-/** With fewer columns than this, a worker of `st-vht` waits longer than it computes. */
-const columnsPerWorker = 100
-
 /**
  * A decision tree that learns from each row once, in their order and in limited memory. It supports missing values (NaN) and categories.
  *
@@ -99,7 +98,8 @@ export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierO
 
   /** Several workers divide the columns, which gives the same tree. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    const limited = atMostWorkers(Math.max(1, Math.floor(widthOf(data) / columnsPerWorker)), how)
+    const parts = Math.min(widthOf(data), data.rows)
+    const limited = withChosenWorkers(atMostWorkers(parts, how), () => fitSize({ system: how.system ?? 'st-vht', data }))
     const run = await super.learn(data, workersOf(limited) > 1 ? { ...plan, system: 'st-vht' } : plan, limited)
     if (run.summary.status !== 'done') return run
     this.#watch = new ExtremeWatch(this.#nominalColumns(data), data.featureNames)

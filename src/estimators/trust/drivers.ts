@@ -30,11 +30,12 @@ export async function driversOf(
   rows: Dataset,
   ranked: readonly Importance[],
   { code }: Verdict,
+  curveRows = 100,
 ): Promise<Driver[]> {
   if (code === 'no-better' || code === 'worse') return []
   const top = ranked.slice(0, mostDrivers).filter(({ importance }) => importance > Math.max(1e-3, leastShare * ranked[0].importance))
   const effects: Effect[] = []
-  if (model) for (const { column } of top) effects.push(await effectOf(model, rows, column))
+  if (model) for (const { column } of top) effects.push(await effectOf(model, rows, column, curveRows))
   // A column that matters only together with others has a nearly flat curve.
   const flat = leastShare * Math.max(...effects.map((effect) => (typeof effect === 'object' ? rangeOf(effect) : 0)))
   const textOf = (effect: Effect) => {
@@ -51,7 +52,7 @@ function hasArbitraryValues(table: Table, at: number): boolean {
   return new Set(codes).size > codes.length / 2 || columnKinds(table)[at].kind === 'text'
 }
 
-async function effectOf(model: Explainable, rows: Dataset, column: string): Promise<Effect> {
+async function effectOf(model: Explainable, rows: Dataset, column: string, maxSamples: number): Promise<Effect> {
   const table = tableOf(rows)
   const { columns } = table
   const at = columns.findIndex(({ name }) => name === column)
@@ -61,5 +62,5 @@ async function effectOf(model: Explainable, rows: Dataset, column: string): Prom
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
   return columns[at].date
     ? await calendarCurve(model, evenSample(rows, 1000), at)
-    : strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples: 100 }), column)
+    : strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples }), column)
 }

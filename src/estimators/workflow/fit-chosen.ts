@@ -1,3 +1,4 @@
+import { atMostWorkers } from '../at-most-workers.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -31,7 +32,7 @@ export async function fitChosen(
   const { first, members } = prepare(choice, changeDataset(data, { test: undefined, assumed: undefined }))
   const threads = Math.min(searchWorkers(how), availableCores())
   const lanes = Math.min(threads, members.length)
-  const each = { workers: Math.floor(threads / lanes), ...(weights && { sampleWeight: relativeWeights(weights) }) }
+  const each = atMostWorkers(Math.floor(threads / lanes), { workers: 'auto', ...(weights && { sampleWeight: relativeWeights(weights) }) })
   const fitted: Member[] = []
   let done = 0
   await inLanes(members, { lanes, signal: how.signal }, async ({ rows, selector }, signal, at) => {

@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { preparationFor } from '../preparation-for.ts'
-import { memoryOf, workersFor } from '../../run/launch/spread.ts'
+import { memoryOf } from '../../run/launch/spread.ts'
 import { largeModelNote } from '../automl/search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
@@ -14,6 +14,8 @@ import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
 import { unrecorded } from '../unrecorded.ts'
 import { chooseEstimator } from './choose-estimator.ts'
+import type { FitOptions } from '../estimator.ts'
+import type { EarlyRefit } from './early-refit.ts'
 import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './workflow.ts'
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
@@ -21,10 +23,11 @@ export async function fitOne(
   { parts, refits, folder, listener }: Workflow,
   { id, estimator }: { readonly id: string; readonly estimator: AnyEstimator },
   { set: _, ...others }: AutofitOptions,
+  early: EarlyRefit,
   embedded?: Embedded,
 ): Promise<Candidate> {
   const { train, all, weights } = parts
-  const how = { ...others, ...workersFor(others, others.workers ?? 1) }
+  const how: FitOptions = { ...others, workers: others.workers ?? 'auto' }
   const warning = largeModelNote(id, all, memoryOf(how))
   if (warning) listener.onNote(warning)
   const preparation =
@@ -33,22 +36,24 @@ export async function fitOne(
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })
   const started = performance.now()
-  const fit = (): Promise<Pipeline> =>
-    pipeline.fit(train, { ...how, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
+  const fit = (options: FitOptions): Promise<Pipeline> =>
+    pipeline.fit(train, { ...options, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
       if (!(weights && error instanceof ConfigError && refusesWeights(error.message))) throw error
       throw new ConfigError(
         `weight: ${how.system === undefined ? id : 'this system'} takes no row weights (choose another one, or leave out the option)`,
       )
     })
-  const scored = earlier ? pipeline.load(earlier.path) : await fit()
-  const seconds = earlier?.seconds ?? (performance.now() - started) / 1000
-  folder?.saveFit(scored, seconds)
   // Only a fit on rows from the disk takes long enough to need checkpoints of its own.
-  const refit = (): Promise<Pipeline> =>
-    pipeline
-      .clone()
-      .fit(all, { ...unrecorded(how), ...present({ sampleWeight: weights?.all }), ...(lazyOf(all.features) && folder?.refitRecord()) })
-  return { id, name: scored.estimator_.constructor.name, scored, seconds, refit }
+  const isLarge = lazyOf(all.features) !== undefined
+  const fitAll = (options: FitOptions): Promise<Pipeline> =>
+    pipeline.clone().fit(all, { ...unrecorded(options), ...present({ sampleWeight: weights?.all }), ...(isLarge && folder?.refitRecord()) })
+  let refit = () => fitAll(how)
+  if (earlier) pipeline.load(earlier.path)
+  else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)
+  else await fit(how)
+  const seconds = earlier?.seconds ?? (performance.now() - started) / 1000
+  folder?.saveFit(pipeline, seconds)
+  return { id, name: pipeline.estimator_.constructor.name, scored: pipeline, seconds, refit }
 }
 
 /** Checks whether one estimator could be fitted on `factor` times the rows of `first`. @throws {MemoryError} if not */

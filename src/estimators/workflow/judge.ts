@@ -4,7 +4,7 @@ import { isBroad } from '../automl/fit-costs.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { classNumbers, hasUnlabelled, labelledRows, rowsThatAre } from '../../data/rows/unlabelled.ts'
-import { type ImportanceOptions, permutationImportance } from '../explain/permutation-importance.ts'
+import { type ImportanceOptions, importanceOf } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { fitWarnings } from '../trust/fit-warnings.ts'
 import { eachPrediction, mainScore, scoreRows } from '../trust/held-out-scores.ts'
@@ -13,6 +13,7 @@ import { driversOf } from '../trust/drivers.ts'
 import { predictSample } from '../trust/predicted-sample.ts'
 import type { Findings } from '../trust/report/findings.ts'
 import { rankingOf, untested, verdictOf } from '../trust/verdict.ts'
+import { effortAfterFit, effortWithin, fullEffort } from './ranking-effort.ts'
 import type { Candidate, Workflow } from './workflow.ts'
 
 /** The training rows that a model without a target puts into one group. */
@@ -35,6 +36,7 @@ export async function judge(
   { parts, task, folder, listener }: Workflow,
   { scored, search }: Candidate,
   table: Dataset,
+  threads: Pick<ImportanceOptions, 'workers'>,
 ): Promise<Judgement> {
   // Scores and warnings need labels.
   const known = { ...parts, train: labelledRows(parts.train), all: labelledRows(parts.all) }
@@ -53,22 +55,24 @@ export async function judge(
   if (!columns) return unranked
 
   await listener.onStage?.({ name: 'importances' })
-  const effort = isBroad(rows) ? await importanceEffort(scored, rows, search ? Math.max(2, search.seconds / 4) : 30) : {}
-  if (!effort) {
-    listener.onNote('the columns are not ranked, because that would take too long (call permutationImportance in a script)')
-    return unranked
-  }
-  const options: ImportanceOptions = { ...effort, onProgress: (work) => listener.onWork?.(work) }
-  const { maxSamples = 2000 } = effort
+  let effort = search ? fullEffort : effortAfterFit(scored, rows, known.train)
+  if (search && isBroad(rows)) effort = await effortWithin(Math.max(2, search.seconds / 4), scored, rows, known.train)
+  const { maxSamples, nRepeats, places } = effort
+  const options: ImportanceOptions = { maxSamples, nRepeats, onProgress: (work) => listener.onWork?.(work) }
   const sampled = weights && evenValues(weights, maxSamples)
-  const rankBy = (score: (x: Dataset) => Promise<number>) => permutationImportance({ score }, evenSample(rows, maxSamples), options)
+  const rankBy = (score: (x: Dataset) => Promise<number>) => importanceOf({ score }, evenSample(rows, maxSamples), options, places)
   const importances = weights
     ? await rankBy(async (x) => mainScore(await scoreRows(scored, x, x, { test: sampled })))
-    : await permutationImportance(scored, rows, options)
+    : await importanceOf(scored, rows, { ...options, ...threads }, places)
   // The accuracy of a model that only ranks well hardly depends on any column.
   const ranksOnly = scores.task === 'classes' && verdict.code === 'ranks-better'
   const ranked = ranksOnly ? await rankBy(async (x) => rankingOf(scores, await predictSample(scored, x, sampled)).area) : importances
-  return { ...unranked, importances, drivers: await driversOf(scored, rows, ranked, verdict) }
+  if (places)
+    listener.onNote(
+      `only the ${places.length} likeliest of ${widthOf(rows)} columns are ranked, to save time (permutationImportance ranks all)`,
+    )
+  const curveRows = maxSamples < Math.min(rows.rows, 1000) ? 30 : undefined
+  return { ...unranked, importances, drivers: await driversOf(scored, rows, ranked, verdict, curveRows) }
 }
 
 const wrongSigns =
@@ -81,21 +85,6 @@ function hasWrongSigns(predicted: Float64Array, rows: Dataset): boolean {
 
 const labelledWeights = (rows: Dataset, weights: Float64Array): Float64Array =>
   hasUnlabelled(rows) ? Float64Array.from(rowsThatAre('labelled', classNumbers(rows)), (row) => weights[row]) : weights
-
-/** Importances of fewer rows are mostly noise. */
-const fewestRows = 200
-
-/** The rows and shuffles that take about `seconds`, because each shuffle of each column needs a prediction. Undefined if none do. */
-async function importanceEffort(model: Pipeline, rows: Dataset, seconds: number): Promise<ImportanceOptions | undefined> {
-  const sample = evenSample(rows, fewestRows)
-  const started = performance.now()
-  // A user's estimator may return a promise.
-  await Promise.resolve(model.score(sample))
-  const affordable = Math.floor((sample.rows * 1000 * seconds) / (widthOf(rows) * (performance.now() - started)))
-  if (affordable < sample.rows) return undefined
-  const maxSamples = Math.min(affordable, rows.rows, 2000)
-  return { maxSamples, nRepeats: Math.min(3, Math.floor(affordable / maxSamples)) }
-}
 
 async function countClusters(model: Pipeline, rows: Dataset): Promise<Cluster[]> {
   const sizes = new Map<number, number>()

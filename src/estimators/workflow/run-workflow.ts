@@ -1,3 +1,6 @@
+import { givenWorkers } from '../../run/launch/spread.ts'
+import { atMostWorkers } from '../at-most-workers.ts'
+import { EarlyRefit } from './early-refit.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -20,7 +23,8 @@ import type { Candidate, Fitted, Workflow, WorkflowListener, WorkflowOptions } f
  */
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const { estimator: id, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
-  const { seed, signal, workers } = options
+  const { seed, signal } = options
+  const workers = givenWorkers(options)
   const one = id === undefined ? undefined : { id, ...chooseEstimator(id, table, options.set, seed) }
   const task = one?.task ?? (table.classes ? 'classes' : 'values')
   if (task === 'nothing' && split !== undefined)
@@ -48,10 +52,14 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
     ...folder?.record,
     ...(folder && { onEvent: (event) => folder.passOn(event) }),
   }
-  const candidate = one ? await fitOne(workflow, one, how, embedded) : await fitBest(workflow, how, embedded)
+  await using early = new EarlyRefit()
+  const candidate = one ? await fitOne(workflow, one, how, early, embedded) : await fitBest(workflow, how, embedded)
   await listener.onStage?.({ name: 'score', rows: parts.train.rows, path: folder?.file.path })
   throwIfAborted(signal)
-  const judged = { ...candidate, ...(await judge(workflow, candidate, table)), parts, task, encoder: encoder?.facts.origin }
+  // Each thread would need its own copy of an encoder, and the memory plan does not count copies of the model.
+  const isAlone = !one || encoder || options.reproducible || options.memory !== undefined
+  const threads = isAlone ? {} : atMostWorkers(workers ?? Infinity, { workers: 'auto' })
+  const judged = { ...candidate, ...(await judge(workflow, candidate, table, threads)), parts, task, encoder: encoder?.facts.origin }
   await folder?.describe(judged)
   const fitted = { ...judged, ...(await refitted(workflow, candidate)) }
   return { ...fitted, files: folder?.finish(fitted) }

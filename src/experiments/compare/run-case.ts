@@ -1,3 +1,4 @@
+import { workersOf } from '../../run/launch/spread.ts'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -95,7 +96,7 @@ function plain({ case: { workload }, options }: PlannedCase): Pick<CaseSpec, 'wo
 
 function lossOf({ name, options }: PlannedCase, { pid, how }: Extract<CaseEnd, { type: 'died' }>): ErrorJSON {
   const which = pid === undefined ? 'could not start its process' : `its process ${pid} ended unexpectedly`
-  const ranks = upTo(options.workers ?? 1)
+  const ranks = upTo(workersOf(options))
   const hint = how === 'SIGKILL' ? ' (the operating system does this when it runs out of memory)' : ''
   return { code: 'PEER_LOST', message: `${name}: ${which} — expected a record, got ${how}${hint}`, details: { ranks } }
 }

@@ -1,4 +1,5 @@
 /** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
+import { workersOf } from '../../run/launch/spread.ts'
 import { defaultSystem } from '../../systems/default-system.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -153,10 +154,10 @@ export function systemOf(workload: Pick<Workload, 'defaultSystems'>, options: Wo
 
 /** The global batch size, after the system has scaled it. */
 function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Dataset): number {
-  const { system: named, systemOptions = {}, workers = 1, globalBatchSize = 1 } = spec
+  const { system: named, systemOptions = {}, globalBatchSize = 1 } = spec
   const system = named === undefined || named === automatic ? undefined : findSystem(named)
   if (system?.kind !== 'deep' || !system.recipe) return globalBatchSize
-  return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), workers).globalBatchSize
+  return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), workersOf(spec)).globalBatchSize
 }
 
 /** Converts a workload and its options into the options of `train`. */

@@ -13,7 +13,7 @@ import { readManifest, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
 import { environmentNamed, type FoundEnvironment } from '../user-code/environment-reference.ts'
 import { defaultSteps, defaultSystemsOf } from './agent-defaults.ts'
 import { planRoles, type RolePlan } from '../plan-roles.ts'
-import { spreadOf, workersOf } from '../launch/spread.ts'
+import { givenWorkers, spreadOf, workersOf } from '../launch/spread.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit, systemsWhose } from './check-agent.ts'
@@ -119,7 +119,7 @@ async function planWith(
   const set = Object.fromEntries(Object.entries(spec.systemOptions ?? {}).filter(([, value]) => value !== undefined))
   const episodes = spec.evaluationEpisodes !== undefined && agent.episodesOption && { [agent.episodesOption]: spec.evaluationEpisodes }
   const options = resolveOptions(system, { ...agent.defaults?.(environment, set, workersOf(spec)), ...episodes, ...set })
-  const workers = spec.workers ?? fewestWorkers(system, options)
+  const workers = givenWorkers(spec) ?? fewestWorkers(system, options)
   requireEveryRole(system, workers, options)
   const model = modelFor(system, environment, options, spec.model)
   requireFit(model, system, environment, options)

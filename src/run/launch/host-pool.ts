@@ -1,3 +1,4 @@
+import { givenWorkers } from './spread.ts'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
@@ -86,7 +87,8 @@ export class HostPool implements Disposable {
   #offered = 0
 
   constructor(spec: SpreadOptions, onNote: (text: string) => void = warn) {
-    const { fabric, hosts, hostsFrom, mpirunArgs = [], workers, minWorkers } = spec
+    const { fabric, hosts, hostsFrom, mpirunArgs = [], minWorkers } = spec
+    const workers = givenWorkers(spec)
     const usesMpi = fabric === 'mpi' || fabric === 'hybrid'
     this.#spec = spec
     this.#note = onNote
@@ -191,7 +193,8 @@ export class HostPool implements Disposable {
   }
 
   get #asGiven(): Placement {
-    const { workers = 1, hosts, threadsPerProcess, mpirunArgs } = this.#spec
+    const { hosts, threadsPerProcess, mpirunArgs } = this.#spec
+    const workers = givenWorkers(this.#spec) ?? 1
     return { workers, ...present({ hosts, threadsPerProcess, mpirunArgs }) }
   }
 

@@ -151,7 +151,7 @@ function checkHostOptions({ fabric = 'threads', workers, minWorkers = 1, hosts, 
   requireOptions('hosts', { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs }, spreadOptions)
   if (hostsFrom !== undefined && (fabric === 'threads' || fabric === 'virtual'))
     throw new ConfigError(`hostsFrom: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
-  const most = workers ?? (hostsFrom === undefined ? 1 : Infinity)
+  const most = typeof workers === 'number' ? workers : hostsFrom === undefined ? 1 : Infinity
   if (minWorkers > most && (fabric === 'mpi' || fabric === 'hybrid'))
     throw new ConfigError(`minWorkers: more than workers — expected at most ${most}, got ${minWorkers} (raise workers)`)
 }

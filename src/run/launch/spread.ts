@@ -32,16 +32,20 @@ export interface Spread {
 /** The number of workers is limited, because row assignments and memory layouts have an entry for each. */
 const maxWorkers = 65_536
 
+/** The option `workers`. An `auto` that no number has replaced counts as missing. */
+export const givenWorkers = ({ workers }: Pick<SpreadOptions, 'workers'>): number | undefined => (workers === 'auto' ? undefined : workers)
+
 /** @throws {ConfigError} unless `workers` is an integer from 1 to `maxWorkers` */
 export function workersOf({ workers = 1 }: SpreadOptions): number {
+  if (workers === 'auto') return 1
   if (Number.isInteger(workers) && workers >= 1 && workers <= maxWorkers) return workers
   const expected = workers > maxWorkers ? `at most ${maxWorkers}` : 'an integer ≥ 1'
   throw new ConfigError(`workers: expected ${expected}, got ${shown(workers)}`, { option: 'workers' })
 }
 
 /** The option `workers` for a run within another call. It stays open if the user has left the number to `hostsFrom`. */
-export function workersFor({ workers, hostsFrom }: SpreadOptions, count: number): Pick<SpreadOptions, 'workers'> {
-  return workers === undefined && hostsFrom !== undefined ? {} : { workers: count }
+export function workersFor(options: SpreadOptions, count: number): Pick<SpreadOptions, 'workers'> {
+  return givenWorkers(options) === undefined && options.hostsFrom !== undefined ? {} : { workers: count }
 }
 
 /** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */

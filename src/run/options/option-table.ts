@@ -6,7 +6,12 @@ export const spreadOptions = {
   system: { doc: 'The id of a system, or a custom system' },
   systemOptions: { doc: 'Options of the system, by name', kind: 'object' },
   fabric: { doc: 'Where workers run', default: 'threads' },
-  workers: { doc: 'Number of workers', default: 1, kind: 'count' },
+  workers: {
+    doc: 'Number of workers, or `auto` for the fastest number that does not change the result',
+    default: 1,
+    words: ['auto'],
+    kind: 'count',
+  },
   threadsPerProcess: {
     doc: 'Worker threads in each process, for the fabric `hybrid`',
     default: 'one process per host, and at least two processes',

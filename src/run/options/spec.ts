@@ -17,7 +17,7 @@ import type { PartitionSpec, TrainSettings } from '../../engine/job/job.ts'
 import type { RunEvent } from './events.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 
-/** The value of `system` that lets `plan` choose the system. */
+/** The value of `system` or `workers` that leaves the choice to tutti. */
 export const automatic = 'auto'
 
 /** Options that `train`, `fit` and the command line share: the system, the workers and the run folder. */
@@ -28,8 +28,8 @@ export interface SpreadOptions {
   readonly systemOptions?: Readonly<Record<string, unknown>>
   /** Where workers run. @default threads */
   readonly fabric?: FabricName
-  /** Number of workers. @default 1 */
-  readonly workers?: Count
+  /** Number of workers, or `auto` for the fastest number that does not change the result. @default 1 */
+  readonly workers?: Count | 'auto'
   /** Worker threads in each process, for the fabric `hybrid`. @default one process per host, and at least two processes */
   readonly threadsPerProcess?: Count
   /** Hosts and their numbers of slots, as for mpirun. For example, `['a:8', 'b:8']`. */

@@ -1,3 +1,7 @@
+import { withChosenWorkers } from '../launch/auto-workers.ts'
+import { trainingSize } from '../../systems/job-sizes.ts'
+import { prepareModelAndRows } from '../prepare/train-plan.ts'
+import { givenWorkers } from '../launch/spread.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { systems } from '../../systems/index.ts'
 import type { TrainSpec } from '../options/spec.ts'
@@ -13,12 +17,14 @@ export interface ChosenSystem {
  * Finds the fastest system that runs on the fabric and learns the same as one worker. @throws {ConfigError} if no system can train the
  * model
  */
-export async function chooseSystem(spec: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
-  const { system: _, ...rest } = spec
-  if (spec.workers === undefined && spec.hostsFrom !== undefined) return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
-  if ((spec.workers ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
+export async function chooseSystem(given: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
+  const { system: _, ...rest } = given
+  const spec = withChosenWorkers(rest, () => trainingSize(prepareModelAndRows(rest)))
+  if (givenWorkers(spec) === undefined && spec.hostsFrom !== undefined)
+    return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
+  if ((givenWorkers(spec) ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
   const all = Object.values(systems)
-  const { ways, leftOut } = await plan({ ...rest, systems: all.filter((each) => trainsNetworks(each) && learnsAsOne(each)) }, options)
+  const { ways, leftOut } = await plan({ ...spec, systems: all.filter((each) => trainsNetworks(each) && learnsAsOne(each)) }, options)
   const [first, ...others] = ways
   if (first === undefined)
     throw new ConfigError(

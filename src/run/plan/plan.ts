@@ -1,4 +1,5 @@
 /** Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine. */
+import { availableCores } from '../../base/memory/machine.ts'
 import { signalOf, throwIfAborted } from '../../base/abort.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
@@ -105,7 +106,7 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
 
 /** The number of workers. @throws {ConfigError} if there is only one */
 export function severalWorkers(spec: SpreadOptions): number {
-  const workers = workersOf(spec)
+  const workers = spec.workers === 'auto' ? Math.max(2, availableCores()) : workersOf(spec)
   if (workers > 1) return workers
   throw new ConfigError('plan: too few workers — expected at least 2 workers, got 1', { option: 'workers' })
 }

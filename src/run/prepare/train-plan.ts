@@ -27,7 +27,7 @@ import { spellOut } from '../../engine/program/short-forms.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
 import { learnsInStep } from '../../engine/sharding/one-replica.ts'
 import { scoringUnits } from '../../engine/sharding/scoring-units.ts'
-import { type Spread, spreadOf } from '../launch/spread.ts'
+import { type Spread, spreadOf, workersOf } from '../launch/spread.ts'
 import { checkTrainSpec } from '../options/check-train-spec.ts'
 import { checkpointSpec } from '../options/checkpoint-spec.ts'
 import { trainSettings } from '../options/option-table.ts'
@@ -126,7 +126,7 @@ function requireHead({ model: given, data, loss }: PreparedSpec): void {
 
 /** Finds the system and fills in the defaults. */
 function resolveTraining(spec: PreparedSpec, model: Model, firstWorkers?: number): Training & { readonly recipe: ScaledRecipe } {
-  const system = findSystem(spec.system ?? ((spec.workers ?? 1) > 1 ? 'bsp' : 'solo'))
+  const system = findSystem(spec.system ?? (workersOf(spec) > 1 ? 'bsp' : 'solo'))
   if (system.kind !== 'deep')
     throw new ConfigError(
       `train: ${system.id} is a classical system — expected one for networks, such as bsp (run its default workload with: tutti run --system ${system.id})`,

@@ -16,7 +16,7 @@ export interface ExplainFlags extends ReadingFlags {
   readonly rows?: number
   readonly exact?: boolean
   readonly top: number
-  readonly workers?: number
+  readonly workers?: number | 'auto'
   readonly fabric?: FabricName
 }
 
@@ -52,7 +52,7 @@ export const addExplain: AddCommand = (program, context) => {
     .option('--top <k>', 'number of columns to show', count, 8)
     .option('--keep <column>', 'column that identifies a row, such as an id: name, or number from 0; may be repeated', repeatable(String))
     .option(...exactFlag)
-    .option('--workers <n>', 'number of workers, which divide the rows (default: 1)', count)
+    .option('--workers <n|auto>', 'number of workers, which divide the rows (default: 1)', (text) => (text === 'auto' ? text : count(text)))
     .option('--fabric <name>', `where workers run: ${fabricNames.join(', ')} (default: threads)`, argument(parseOneOf(fabricNames)))
   addOptions(
     command,

@@ -128,14 +128,14 @@ export class FitDisplay implements WorkflowListener, Disposable {
   }
 
   #displayOf({ name, rows, refitRows = rows }: Extract<Stage, { name: 'fit' | 'refit' }>): RunDisplay {
-    const { estimator, workers = 1, fabric } = this.#options
-    const title = (): string => `${estimator} ×${this.#workers ?? workers}`
+    const { estimator, fabric } = this.#options
+    const title = (workers: number): string => `${estimator} ×${workers}`
     return new RunDisplay(this.#context.output, {
       metricName: 'score',
       simulated: fabric === 'virtual',
       ...(name === 'fit'
         ? { title, cores: this.#facts.cores, growth: refitRows / rows }
-        : { title: () => `${title()}, all rows`, announcement: `fitting again on all ${formatCount(rows)} rows` }),
+        : { title: (workers) => `${title(workers)}, all rows`, announcement: `fitting again on all ${formatCount(rows)} rows` }),
     })
   }
 

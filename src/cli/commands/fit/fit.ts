@@ -28,6 +28,7 @@ Examples:
 
 Without --estimator, or with several, the command compares them by cross-validation, tunes their options and averages the best.
 It then uses all cores, unless --workers is given. --minutes or --trials also tunes a single estimator.
+One estimator gets as many workers as pay off, but only one with --reproducible, or if their number would change the model.
 Categories, missing values and scales are preprocessed as the estimator needs. The preprocessing is saved with the model.
 The scores come from a model that has not seen the held-out rows. The saved model is then fitted again on all rows, with the same options.`
 
@@ -57,7 +58,8 @@ export const addFit: AddCommand = (program, context) => {
       text.split(',').map((name) => name.trim()),
     )
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
-  addSeriesFlags(addOptions(command, shared))
+  const options = shared.map((each) => (each.name === 'workers' ? { ...each, doc: each.doc.replace(': 1)', ': auto)') } : each))
+  addSeriesFlags(addOptions(command, options))
     .optionsGroup('Search:')
     .option('--minutes <n>', 'time for the search and the final fits (default: 1, or no limit with --trials)', argument(parseMinutes))
     .option(

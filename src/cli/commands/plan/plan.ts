@@ -12,7 +12,6 @@ import { parseOneOf } from '../../terminal/parse.ts'
 import { addOptions, planOptions, type PlanSettings, type RunOption, settingsOf } from '../../options/run-options.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
-import { availableCores } from '../../../base/memory/machine.ts'
 
 const examples = `
 Examples:
@@ -65,7 +64,7 @@ async function showPlan(given: PlanSettings, { all, planner }: Asked, { output }
   const { plan } = await import('../../../run/plan/plan.ts')
   const workload = findWorkload(given.workload)
   requirePlannable(workload)
-  const settings = { ...given, workers: given.workers ?? Math.max(2, availableCores()) }
+  const settings = { ...given, workers: given.workers ?? ('auto' as const) }
   const data = await showLoading(output, workload.data, (onProgress) => workloadData(workload, given.rows, { onProgress }))
   const { system: _, ...spec } = trainSpec(workload, { ...workloadOptions(settings, workload), system: 'solo' }, data)
   if (planner !== undefined) {

@@ -1,3 +1,4 @@
+import { atMostWorkers } from '../../at-most-workers.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { type Dataset, isDataset } from '../../../data/dataset.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/inference/prediction.ts'
@@ -27,7 +28,7 @@ import { type AnyModel, rankingOf, type Scorer, type Scoring, scorersOf } from '
 import { columnOf, type CvResults, cvResultsOf } from './cv-results.ts'
 import { searchHere } from './search-here.ts'
 import type { SearchJob } from './search-job.ts'
-import { searchOnWorkers, setupOf } from './search-on-workers.ts'
+import { searchOnWorkers, setupOf, withSearchWorkers } from './search-on-workers.ts'
 import { makeDataset } from '../../../data/make-dataset.ts'
 
 /** The options that all searches have. */
@@ -125,10 +126,14 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     const job = this.#job(x, y, labelled, how)
     throwIfAborted(how.signal)
     const setup = setupOf(job)
-    const { history, run } = await (setup ? searchOnWorkers(job, setup) : searchHere(job))
+    const trials = withSearchWorkers(job)
+    const { history, run } = await (setup ? searchOnWorkers(trials, setup) : searchHere(trials))
     this.#warnOfFailures(history)
     const found = this.#best(history)
-    const { out, overwrite, resume, faults, onEvent, ...spread } = job.how
+    const { out, overwrite, resume, faults, onEvent, ...given } = job.how
+    // A number counts the trials that run at once. So many workers could slow down one fit, or change its result.
+    const { workers, fabric, reproducible } = given
+    const spread = typeof workers === 'number' && !fabric && !reproducible ? atMostWorkers(workers, { ...given, workers: 'auto' }) : given
     const best = withOptions(job.model, found.results.params[found.index]) as Model
     // The results of a first search stay available even if the last fit fails.
     this.#found ??= found

@@ -1,3 +1,4 @@
+import { workersForFits } from '../../at-most-workers.ts'
 import { createHash } from 'node:crypto'
 import { usesGroups } from '../groups.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
@@ -43,6 +44,13 @@ export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: Sea
 export function searchRanks(how: SpreadOptions): number {
   const workers = workersOf(how)
   return workers + Number(workers > 1 && how.fabric !== 'hybrid' && (how.hosts ?? how.hostsFrom ?? how.mpirunArgs) === undefined)
+}
+
+/** Replaces `auto` with the number for ten candidates, unless the candidates depend on the order in which trials finish. */
+export function withSearchWorkers(job: SearchJob): SearchJob {
+  const { how, system, folds, data } = job
+  if (how.workers !== 'auto' || system.repeats?.startsWith('no')) return job
+  return { ...job, how: { ...how, ...workersFor(how, workersForFits(how, 10 * folds.length, data.rows)) } }
 }
 
 /** Runs a search as a run of its system. @throws The reason of an aborted `signal` */

@@ -1,0 +1,69 @@
+/** Implements `workers: 'auto'`. The choice uses sizes and no clock, so a job always gets the same number on one machine. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { ConfigError, MemoryError } from '../../base/errors.ts'
+import { availableCores } from '../../base/memory/machine.ts'
+import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import { namedSlots } from '../../fabric/mpi/named-hosts.ts'
+import type { JobSize } from '../../systems/job-sizes.ts'
+import { automatic, type SpreadOptions } from '../options/spec.ts'
+import { memoryOf } from './spread.ts'
+
+/** The key of an upper limit for `auto` in the options of a run. */
+export const mostWorkers = Symbol('mostWorkers')
+export type AutoOptions = SpreadOptions & { readonly [mostWorkers]?: number }
+
+/** The time to start and warm up a further worker, in seconds, and the cost of communication relative to threads. */
+const costs = { threads: { start: 0.1, sync: 1 }, processes: { start: 0.2, sync: 2 }, hosts: { start: 0.5, sync: 20 } } as const
+/** The part of the option `memory` that each worker needs, so that most of it is left for the rows. */
+const bytesPerWorker = 2 ** 29
+
+/** Whether the options leave the number to `auto`. Simulations, partitions and `reproducible` keep the default. */
+export function choosesWorkers(options: SpreadOptions & { readonly partition?: unknown }): boolean {
+  const { workers, reproducible, fabric, faults, network, partition, hostsFrom } = options
+  return workers === automatic && !reproducible && fabric !== 'virtual' && !faults?.length && !(network ?? partition ?? hostsFrom)
+}
+
+/** The number of workers with the shortest expected time. */
+export function fastestWorkers(options: AutoOptions, job: JobSize, cores = availableCores()): number {
+  const { fabric = 'threads', hosts, mpirunArgs = [], minWorkers = 1, threadsPerProcess = fabric === 'hybrid' ? 2 : 1 } = options
+  const slots = fabric === 'threads' ? 0 : namedSlots(hosts, mpirunArgs, 1).reduce((sum, host) => sum + Number(host.slots), 0)
+  const { start, sync } = costs[fabric === 'threads' ? fabric : slots > 0 ? 'hosts' : 'processes']
+  const { seconds, syncSeconds = 0, parts = Infinity } = job
+  const most = Math.min(slots || cores, parts, options[mostWorkers] ?? Infinity, (memoryOf(options) ?? Infinity) / bytesPerWorker)
+  const timeOf = (workers: number): number => seconds / workers + Math.log2(workers) * (start + sync * syncSeconds)
+  let best = slots > 0 ? minWorkers : 1
+  for (let workers = best + 1; workers <= most; workers++) if (timeOf(workers) < timeOf(best)) best = workers
+  return Math.max(1, Math.floor(best / threadsPerProcess)) * threadsPerProcess
+}
+
+/**
+ * Replaces `auto` with a number. If it stays, the run treats it as a missing option.
+ * @param sizeOf - Returns undefined if the result depends on the number of workers, or if the size is unknown
+ */
+export function withChosenWorkers<Options extends SpreadOptions>(
+  options: Options,
+  sizeOf: (options: Options) => JobSize | undefined,
+): Options {
+  if (options.workers !== automatic || options.hostsFrom !== undefined) return options
+  // Some systems resume only with the same number, and the cores may have changed.
+  const saved = options.resume && join(options.resume, 'checkpoint')
+  if (saved && existsSync(join(saved, 'latest.json'))) return { ...options, workers: readManifest(saved).worldSize }
+  const job = choosesWorkers(options) ? sizeOf(options) : undefined
+  return job ? { ...options, workers: fastestWorkers(options, job) } : options
+}
+
+/** Starts a run with the chosen workers. If its plan refuses so many, for example for lack of memory, it tries half of them. */
+export async function onChosenWorkers<Options extends SpreadOptions, Result>(
+  options: Options,
+  sizeOf: (options: Options) => JobSize | undefined,
+  run: (options: Options) => Promise<Result>,
+): Promise<Result> {
+  for (let chosen = withChosenWorkers(options, sizeOf); ; chosen = { ...chosen, workers: Number(chosen.workers) >> 1 })
+    try {
+      return await run(chosen)
+    } catch (error) {
+      const isRefusal = (error instanceof MemoryError || error instanceof ConfigError) && !('record' in error)
+      if (!isRefusal || chosen === options || chosen.workers === 1) throw error
+    }
+}

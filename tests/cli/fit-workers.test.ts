@@ -1,0 +1,70 @@
+/** `workers: 'auto'`, and the work that `tutti fit` does around its fits. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import {
+  crossValScore,
+  data,
+  HoeffdingTreeClassifier,
+  MLPClassifier,
+  permutationImportance,
+  RandomForestClassifier,
+  readRun,
+} from '../../dist/index.js'
+import { availableCores } from '../../src/base/memory/machine.ts'
+import { word } from '../../src/base/rng.ts'
+import { slow } from '../slow.ts'
+import { runCommand } from './start-command.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'tutti-workers-'))
+
+/** Writes a table in which only the last feature says something about the class. */
+function table(rows: number, width: number): string {
+  const names = Array.from({ length: width }, (_, at) => `x${at}`)
+  const lines = Array.from({ length: rows }, (_, row) => {
+    const values = names.map((_, at) => (word(1, 1, row, at) % 1000) / 10)
+    return [...values, values.at(-1)! > 50 ? 'high' : 'low']
+  })
+  const file = join(folder, `${rows}-${width}.csv`)
+  writeFileSync(file, [[...names, 'y'], ...lines].join('\n'))
+  return file
+}
+
+async function fitFile(file: string, estimator: string, ...flags: string[]) {
+  const out = mkdtempSync(join(folder, 'run-'))
+  const { exitCode, stdout, stderr } = await runCommand(['fit', file, '--estimator', estimator, '--out', out, '--json', ...flags])
+  expect(exitCode, stderr).toBe(0)
+  const { importances } = JSON.parse(stdout) as { importances: { column: string }[] }
+  return { out, stderr, learned: { importances, model: readFileSync(join(out, 'model.safetensors'), 'base64') } }
+}
+
+it('keeps small jobs on one worker, and uses a number as it is', async () => {
+  const rows = await data.readCsv(table(60, 3))
+  for (const model of [new HoeffdingTreeClassifier(), new MLPClassifier({ maxIter: 1 })]) {
+    expect((await model.fit(rows, { workers: 'auto' })).run_.config.workers).toBe(1)
+    expect((await model.fit(rows, { workers: 2 })).run_.config.workers).toBe(2)
+  }
+  const forest = await new RandomForestClassifier({ nEstimators: 3 }).fit(rows)
+  expect(await crossValScore(forest, rows, { workers: 'auto' })).toEqual(await crossValScore(forest, rows))
+  expect(await permutationImportance(forest, rows, { workers: 'auto' })).toEqual(await permutationImportance(forest, rows))
+})
+
+it('uses several cores for the same model, but one with --reproducible', slow, async () => {
+  const file = table(12_000, 4)
+  const [auto, fixed] = [await fitFile(file, 'random-forest'), await fitFile(file, 'random-forest', '--reproducible')]
+  expect(readRun(auto.out).config.workers > 1).toBe(availableCores() > 1)
+  expect(readRun(fixed.out).config.workers).toBe(1)
+  expect(auto.learned).toEqual(fixed.learned)
+})
+
+it('saves the same network if both fits may run at once', slow, async () => {
+  const args = [table(3000, 4), 'mlp', '--set', 'tol=0'] as const
+  expect((await fitFile(...args)).learned).toEqual((await fitFile(...args, '--workers', '1')).learned)
+})
+
+it('ranks the likeliest columns of a wide table', slow, async () => {
+  const { stderr, learned } = await fitFile(table(2000, 200), 'k-neighbors')
+  expect(stderr).toMatch(/only the \d+ likeliest of 200 columns/)
+  expect(learned.importances[0]!.column).toBe('x199')
+})
