@@ -102,7 +102,7 @@ class ModelSearch implements Searcher {
     const limit = hasModel && this.#setup.seconds !== undefined ? { limitSeconds: Math.min(left, 1.5 * this.#longestTrial) } : {}
     const unfinished = this.#entries.find(({ asked, wanted, problem }) => asked < wanted && problem === undefined)
     const isUrgent = seconds > 0.4 * (this.#setup.seconds ?? Number.POSITIVE_INFINITY)
-    let entry = unfinished ?? (isUrgent ? this.#promoted(left) : undefined)
+    let entry = unfinished ?? (isUrgent ? this.#promoted(left) : undefined) ?? this.#earlyLean()
     const unstarted = this.#branches.find(({ entries, isTiming, problem }) => entries.length === 0 && !isTiming && problem === undefined)
     if (!entry && unstarted && !unstarted.isTimed) {
       unstarted.isTiming = true
@@ -223,6 +223,15 @@ class ModelSearch implements Searcher {
     if (this.#setup.isEager && this.#entries.length === 2) entry.wanted = this.#setup.folds.length
     entries.push(entry)
     return entry
+  }
+
+  /** Other columns often gain more than other estimators. So with little time, the lean start comes before the third family. */
+  #earlyLean(): Entry | undefined {
+    const [first, second] = this.#branches
+    if (this.#setup.seconds === undefined || !first.entries.length || !second?.entries.length) return undefined
+    const place = first.family.starts(this.#setup.shape).findIndex(({ columns }) => columns === 'lean')
+    const hasRoom = place + this.#branches.length <= (this.#setup.trials ?? Number.POSITIVE_INFINITY)
+    return hasRoom && first.entries.length <= place ? this.#suggested(first) : undefined
   }
 
   /** The families that have a screened entry, from the best to the worst. */
