@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ofSorted, ofUnsorted } from './quantile.ts'
+import { ofSorted, ofUnsorted, quantile } from './quantile.ts'
 
 it('finds the same quantile in any order', () => {
   const values = fc.array(fc.integer({ min: -9, max: 9 }), { minLength: 1, maxLength: 40 })
@@ -10,4 +10,9 @@ it('finds the same quantile in any order', () => {
     }),
     { seed: 1 },
   )
+})
+
+it.each([Math.sin, Math.sqrt, (i: number) => i % 3])('finds the quantiles of many values with sampled pivots (%#)', (value) => {
+  const values = Array.from({ length: 10_000 }, (_, i) => value(i))
+  for (const q of [0, 0.25, 0.5, 1]) expect(ofUnsorted(Float64Array.from(values), q)).toBe(quantile(values, q))
 })

@@ -20,7 +20,7 @@ export function ofUnsorted(values: Float32Array | Float64Array, q: number): numb
   const below = Math.floor(position)
   let [low, high] = [0, values.length - 1]
   while (low < high) {
-    const middle = values[(low + high) >> 1]
+    const middle = high - low < 4096 ? values[(low + high) >> 1] : pivotNear(values.subarray(low, high + 1), (below - low) / (high - low))
     let [i, j] = [low, high]
     while (i <= j) {
       while (values[i] < middle) i++
@@ -38,6 +38,12 @@ export function ofUnsorted(values: Float32Array | Float64Array, q: number): numb
   let next = Number.POSITIVE_INFINITY
   for (let i = below + 1; i < values.length; i++) next = Math.min(next, values[i])
   return between(values[below], below + 1 < values.length ? next : values[below], position - below)
+}
+
+/** A value just beside a quantile, towards the median, from a sample. Two partitions with such pivots leave few values to search. */
+function pivotNear(values: Float32Array | Float64Array, q: number): number {
+  const sample = new Float64Array(256).map((_, i) => values[Math.floor((i * values.length) / 256)])
+  return sample.sort()[Math.floor(255 * q) + (q < 0.5 ? 8 : -8)]
 }
 
 function between(low: number, high: number, share: number): number {

@@ -3,8 +3,8 @@
  * Memory that is not reused is returned to the operating system explicitly. The garbage collector does not know its size, and may keep it
  * for minutes.
  */
-import { koffi } from './koffi.ts'
 import { giveBackOnDemand } from './machine.ts'
+import { freePages } from './pages.ts'
 
 /** How long memory is kept, in ms. */
 const restMs = 5000
@@ -52,13 +52,7 @@ function wake(memory: WebAssembly.Memory): void {
   resting.delete(memory)
 }
 
-/** `MADV_DONTNEED` on Linux: frees the pages, which read as 0 afterwards. */
-const dontNeed = 4
-let advise: ((address: bigint, bytes: number, advice: number) => number) | undefined
-
 function giveBack(memory: WebAssembly.Memory): void {
   wake(memory)
-  if (process.platform !== 'linux') return
-  advise ??= koffi.load(null).func('int madvise(uintptr_t address, size_t bytes, int advice)')
-  advise(koffi.address(new Uint8Array(memory.buffer)), memory.buffer.byteLength, dontNeed)
+  freePages(memory.buffer)
 }

@@ -4,6 +4,7 @@ import { GrowableArray } from '../growable-array.ts'
 import { type SparseRows, sparseFeatures } from '../sparse.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
+import { withHugePages } from '../../base/memory/pages.ts'
 import { blockOf, countRows, type DenseBlock, type Floats, type RowBlock } from './row-block.ts'
 import type { Table } from './table.ts'
 
@@ -55,7 +56,7 @@ export function countFilled(pieces: readonly Piece[]): number {
 export function denseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
   // Formatting the message takes longer than transforming a single row.
   if (rows > 1) requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${grouped(rows)} rows × ${width}`)
-  const values = dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width)
+  const values = withHugePages(dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width))
   return {
     add: (pieces, start) => writeDense(pieces, width, values.subarray(start * width)),
     finish: () => ({ dtype, shape: [rows, width], values }) as Dataset['features'],

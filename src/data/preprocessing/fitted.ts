@@ -78,7 +78,7 @@ export function costlyColumns(parts: readonly Part[]): number {
 /** The facts about a fitted state that every {@link Transformation} needs. `needed` is undefined if the parts use all columns. */
 const usageOf = remembered(({ parts, columns }: Fitted) => {
   const used = joined(parts.map((part) => part.columns))
-  const usesAll = new Set(used).size === columns.length
+  const usesAll = (used.length === columns.length && used.every((place, at) => place === at)) || new Set(used).size === columns.length
   return { needed: usesAll ? undefined : new Set(used), judgedRows: rowsPerBlock(parts, used.length), mostRows: rowsPerBlock(parts, 1) }
 })
 

@@ -1,3 +1,4 @@
+import { normalizeRows } from '../../base/kernels/scale-columns.ts'
 import { oneOf } from '../../base/option-checks.ts'
 import { type Floats, floatsLike, valuesOf } from './row-block.ts'
 import type { RowRule } from './row-rule.ts'
@@ -47,7 +48,9 @@ const normalizing: RowRule<NormalizerOptions> = {
 
   transform(block, _, { norm = 'l2' }) {
     const values = floatsLike(valuesOf(block), valuesOf(block).length)
-    scaleRows(valuesOf(block), block.starts, block.width, lengths[norm], values)
+    const isLarge = norm === 'l2' && !block.starts && values instanceof Float32Array && values.length >= 2 ** 16
+    if (!isLarge || !normalizeRows(block.matrix as Float32Array, block.width, values))
+      scaleRows(valuesOf(block), block.starts, block.width, lengths[norm], values)
     return block.starts ? { ...block, values } : { width: block.width, matrix: values }
   },
 

@@ -3,6 +3,7 @@ import { requireLoadable } from '../disk/lazy-tensor.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { SparseRows } from '../sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
+import { withHugePages } from '../../base/memory/pages.ts'
 import type { PolynomialFeaturesOptions } from './polynomial-features.ts'
 import { type DenseBlock, floatsLike, type RowBlock, zerosLike } from './row-block.ts'
 
@@ -91,7 +92,11 @@ export function sparseProducts(rows: SparseRows, products: Products): RowBlock {
   const { factors, runs, firstKept, bias, gap } = products
   const total = countFilled(rows.starts, products)
   requireLoadable({ dtype: 'float64', shape: [rows.starts.length - 1, Math.ceil(total / (rows.starts.length - 1))] })
-  const [starts, columns, values] = [new Int32Array(rows.starts.length), new Int32Array(total), floatsLike(rows.values, total)]
+  const [starts, columns, values] = [
+    new Int32Array(rows.starts.length),
+    withHugePages(new Int32Array(total)),
+    floatsLike(rows.values, total),
+  ]
   // The numbers and values of the non-zero products of one row.
   const [numbers, found] = [new Int32Array(factors.length), floatsLike(rows.values, factors.length).fill(1)]
   const { starts: ends, columns: places, values: given } = rows

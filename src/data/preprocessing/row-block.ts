@@ -3,6 +3,7 @@ import type { Dataset } from '../dataset.ts'
 import { requireLoadable } from '../disk/lazy-tensor.ts'
 import { copySparse, type SparseRows, sparseFeatures, sparseOf, takeSparse, widthOf } from '../sparse.ts'
 import type { F32, F64 } from '../../base/memory/dtype.ts'
+import { withHugePages } from '../../base/memory/pages.ts'
 
 export type Floats = Float32Array | Float64Array
 
@@ -24,7 +25,7 @@ const dtypeOf = (block: RowBlock) => (valuesOf(block) instanceof Float64Array ? 
 
 /** Zeros of the same dtype. */
 export const floatsLike = (values: Floats, length: number): F32 | F64 =>
-  values instanceof Float64Array ? new Float64Array(length) : new Float32Array(length)
+  withHugePages(values instanceof Float64Array ? new Float64Array(length) : new Float32Array(length))
 
 /** Zeros for `width` columns of the rows of `block`, in its dtype. @throws {MemoryError} if they do not fit into memory */
 export function zerosLike(block: RowBlock, width: number): F32 | F64 {

@@ -4,6 +4,7 @@ import { denseRows, emptyArray, lazyOf, lazyTensor } from '../../disk/lazy-tenso
 import { changeDataset } from '../../make-dataset.ts'
 import { type SparseRows, sparseFeatures, sparseOf, widthOf } from '../../sparse.ts'
 import type { NumericArray } from '../../../base/memory/dtype.ts'
+import { withHugePages } from '../../../base/memory/pages.ts'
 import { kinds, requireOptions } from '../../../base/option-checks.ts'
 import type { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { remembered } from '../remembered.ts'
@@ -62,7 +63,7 @@ export function keepFeatures(features: Features, kept: readonly number[], name: 
   }
   const sparse = sparseOf(features)
   if (sparse) return sparseFeatures(keepSparse(sparse, kept), kept.length, name)
-  const values = emptyArray(type.dtype, type.shape[0] * kept.length)
+  const values = withHugePages(emptyArray(type.dtype, type.shape[0] * kept.length))
   copyKept(features.values, width, kept, values)
   return { ...type, values } as Features
 }
@@ -83,12 +84,15 @@ function keepSparse(rows: SparseRows, kept: readonly number[]): SparseRows {
   const places = placesOf(kept)
   const [starts, columns] = [new Int32Array(rows.starts.length), new Int32Array(rows.columns.length)]
   const values = floatsLike(rows.values, columns.length)
+  const { starts: ends, columns: from, values: given } = rows
   let count = 0
   for (let row = 1; row < starts.length; row++) {
-    for (let at = rows.starts[row - 1]; at < rows.starts[row] && rows.columns[at] < places.length; at++) {
-      if (places[rows.columns[at]] < 0) continue
-      columns[count] = places[rows.columns[at]]
-      values[count++] = rows.values[at]
+    // Every value is written, but only the kept ones count, because the processor could not predict a branch.
+    for (let at = ends[row - 1], end = ends[row]; at < end && from[at] < places.length; at++) {
+      const place = places[from[at]]
+      columns[count] = place
+      values[count] = given[at]
+      count += 1 + (place >> 31)
     }
     starts[row] = count
   }

@@ -39,13 +39,13 @@ function classSums(rows: LearnedRows, { labels, sizes }: Classes, isShifted: boo
   const [sums, missing] = [new Float64Array(sizes.length * width), new Int32Array(sizes.length * width)]
   const [squares, origin] = [new Float64Array(width), new Float64Array(width)]
   eachBlock(rows, isShifted ? origin : undefined, (block, first) => {
-    if (!isShifted) requireCounts(rows, block)
     const [values, count, { starts }, columns] = [valuesOf(block), countRows(block), block, block.starts && block.columns]
     for (let row = 0, at = 0; row < count; row++) {
       const [start, end, own] = [at, starts ? starts[row + 1] : at + width, labels[first + row] * width]
       for (; at < end; at++) {
         const column = columns ? columns[at] : at - start
         const value = values[at] - origin[column]
+        if (!isShifted && value < 0) throw negativeFault(rows.columns[column].name, value)
         if (Number.isNaN(value)) missing[own + column]++
         else {
           sums[own + column] += value
@@ -62,13 +62,9 @@ function classSums(rows: LearnedRows, { labels, sizes }: Classes, isShifted: boo
   return { groupsOf, squares }
 }
 
-function requireCounts({ columns }: LearnedRows, block: RowBlock): void {
-  const values = valuesOf(block)
-  for (let at = 0; at < values.length; at++) {
-    if (!(values[at] < 0)) continue
-    const what = `chi2: column ${columns[block.starts ? block.columns[at] : at % block.width].name} has a negative value`
-    throw new DataError(faultText(what, 'counts or frequencies', values[at], 'use fClassif, or scale with MinMaxScaler'))
-  }
+function negativeFault(name: string, value: number): DataError {
+  const what = `chi2: column ${name} has a negative value`
+  return new DataError(faultText(what, 'counts or frequencies', value, 'use fClassif, or scale with MinMaxScaler'))
 }
 
 function tested(rows: LearnedRows, test: (column: number) => readonly [score: number, pvalue: number]): ColumnScores {
@@ -108,6 +104,24 @@ export function chiSquareScores(rows: LearnedRows): ColumnScores {
   })
 }
 
+/** Sums x − shift, its square and its product with the target, over the values of a column that are not missing. */
+function sumColumn(values: Floats, column: number, width: number, shift: number, ys: Float64Array) {
+  let sum = 0
+  let square = 0
+  let product = 0
+  let count = ys.length
+  for (let row = 0, at = column; row < ys.length; row++, at += width) {
+    const value = values[at] - shift
+    if (Number.isNaN(value)) count--
+    else {
+      sum += value
+      square += value * value
+      product += value * ys[row]
+    }
+  }
+  return { sum, square, product, count }
+}
+
 /** The F statistic of the correlation between a column and the target. A constant column gets 0. */
 export function correlationScores(rows: LearnedRows): ColumnScores {
   const [target, width] = [centredTarget('fRegression', rows), rows.columns.length]
@@ -120,19 +134,9 @@ export function correlationScores(rows: LearnedRows): ColumnScores {
     missingSquares[column] += y * y
   }
   const addDense = (values: Floats, ys: Float64Array, column: number): void => {
-    const shift = origin[column]
-    let sum = 0
-    let square = 0
-    let product = 0
-    for (let row = 0, at = column; row < ys.length; row++, at += width) {
-      const value = values[at] - shift
-      if (Number.isNaN(value)) addMissing(column, ys[row])
-      else {
-        sum += value
-        square += value * value
-        product += value * ys[row]
-      }
-    }
+    const { sum, square, product, count } = sumColumn(values, column, width, origin[column], ys)
+    if (count < ys.length)
+      for (let row = 0; row < ys.length; row++) if (Number.isNaN(values[row * width + column])) addMissing(column, ys[row])
     sums[column] += sum
     squares[column] += square
     products[column] += product

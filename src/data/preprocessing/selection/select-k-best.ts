@@ -1,5 +1,4 @@
 import { type Kind, kinds } from '../../../base/option-checks.ts'
-import { upTo } from '../../../base/up-to.ts'
 import type { FitTarget } from '../fit-target.ts'
 import { blockOf, featuresOf } from '../row-block.ts'
 import type { RowFact, RowRule } from '../row-rule.ts'
@@ -41,10 +40,13 @@ const selecting: RowRule<SelectKBestOptions, Selection> = {
 
   learn(rows, { scoreFunc = 'fClassif', k = 10 }) {
     const found = scorers[scoreFunc as ScoreName](rows)
-    const ranked = found.scores.map((score) => (Number.isNaN(score) ? -1 : score))
+    const ranked = new Float64Array(found.scores).map((score) => (Number.isNaN(score) ? -1 : score))
+    const best = ranked.toSorted().subarray(k === 'all' ? 0 : -k)
+    const kept: number[] = []
     // As in scikit-learn, the later column wins a tie.
-    const best = upTo(ranked.length).sort((a, b) => ranked[b] - ranked[a] || b - a)
-    const kept = best.slice(0, k === 'all' ? undefined : k).sort((a, b) => a - b)
+    for (let at = ranked.length - 1, ties = best.lastIndexOf(best[0]) + 1; at >= 0; at--)
+      if (ranked[at] > best[0] || (ranked[at] === best[0] && ties-- > 0)) kept.push(at)
+    kept.reverse()
     return { ...found, kept, names: kept.map((at) => rows.columns[at].name) }
   },
 

@@ -1,0 +1,21 @@
+/** Tells Linux how memory will be used. On other systems, or without koffi, these functions do nothing. */
+import { koffi } from './koffi.ts'
+
+const advices = { dontNeed: 4, hugePage: 14 }
+let madvise: ((address: number, bytes: number, advice: number) => number) | undefined
+
+function advise(array: ArrayBufferView, advice: number): void {
+  if (process.platform !== 'linux' || !('load' in koffi)) return
+  madvise ??= koffi.load(null).func('int madvise(uintptr_t address, size_t bytes, int advice)')
+  const address = Number(koffi.address(array))
+  madvise(address - (address % 4096), array.byteLength, advice)
+}
+
+/** Frees the pages of a WebAssembly memory. They read as 0 afterwards. */
+export const freePages = (buffer: ArrayBufferLike): void => advise(new Uint8Array(buffer), advices.dontNeed)
+
+/** Asks for pages of 2 MiB for a large new array, as NumPy does. Filling it then takes one page fault instead of 512. */
+export function withHugePages<View extends ArrayBufferView>(array: View): View {
+  if (array.byteLength >= 2 ** 22) advise(array, advices.hugePage)
+  return array
+}
