@@ -8,10 +8,18 @@ import { type BenchContext, type BenchRow, interleave, type PythonAnswer, Python
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
-export const threads = 'as the readers choose; processor time counts all of them'
+export const threads = 'one for Parquet; for CSV, as the readers choose; processor time counts all of them'
 
 const columns = 20
 const words = ['red', 'green', 'blue', 'yellow', 'black']
+/** The files that peers/tables.py writes. */
+const parquetCases = [
+  ['numbers', `Parquet, ${columns} numbers a row`],
+  ['zstd', `Parquet with zstd, ${columns} numbers a row`],
+  ['words', `Parquet, ${columns - 5} numbers and 5 words a row`],
+  ['names', 'Parquet, 5 text columns with 5 to 50,000 different values'],
+  ['ids', 'Parquet, 5 text columns, one of them different in every row'],
+] as const
 
 /** Compares reading CSV and Parquet with pandas: rows per second, processor time and peak memory. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
@@ -20,19 +28,15 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-data-'))
   const script = join(context.dir, 'peers/tables.py')
   const install = 'pip install pandas==3.1.2 pyarrow==26.0.1'
-  const [numbers, mixed, parquet] = ['numbers.csv', 'mixed.csv', 'numbers.parquet'].map((name) => join(folder, name)) as [
-    string,
-    string,
-    string,
-  ]
+  const [numbers, mixed] = [join(folder, 'numbers.csv'), join(folder, 'mixed.csv')]
   try {
     await writeTable(numbers, rows, 0)
     await writeTable(mixed, rows, 5)
-    const written = spawnSync(process.env['TUTTI_PYTHON'] || 'python3', [script, '--write', numbers, parquet])
+    const written = spawnSync(process.env['TUTTI_PYTHON'] || 'python3', [script, '--write', folder])
     for (const [title, file] of [
       [`CSV, ${columns} numbers a row`, numbers],
       [`CSV, ${columns - 5} numbers and 5 words a row`, mixed],
-      ...(written.status === 0 ? [[`Parquet, ${columns} numbers a row`, parquet] as const] : []),
+      ...(written.status === 0 ? parquetCases.map(([name, title]) => [title, join(folder, `${name}.parquet`)] as const) : []),
     ] as const) {
       context.log(`data: ${title}, ${rows.toLocaleString('en')} rows`)
       const { signal } = context

@@ -1,19 +1,33 @@
-"""Reads a table with pandas: tables.py FILE, then `run TIMES` on standard input. `tables.py --write CSV PARQUET` writes a table as Parquet."""
+"""Reads a table with pandas: tables.py FILE, then `run TIMES` on standard input. `tables.py --write FOLDER` writes Parquet files from its CSV files."""
 import json
 import resource
 import sys
 import time
+from functools import partial
+from pathlib import Path
 
 import numpy as np
 import pandas as pd
 import pyarrow
 
 if sys.argv[1] == "--write":
-    pd.read_csv(sys.argv[2]).astype("float32").to_parquet(sys.argv[3])
+    folder, random = Path(sys.argv[2]), np.random.default_rng(1)
+    numbers = pd.read_csv(folder / "numbers.csv").astype("float32")
+    numbers.to_parquet(folder / "numbers.parquet")
+    numbers.to_parquet(folder / "zstd.parquet", compression="zstd")
+    words = pd.read_csv(folder / "mixed.csv")
+    words = words.astype({name: "float32" for name in words.select_dtypes("number")})
+    words.to_parquet(folder / "words.parquet")
+    ids = np.array([f"customer-{number:x}" for number in random.integers(0, 2**40, len(words))])
+    words.assign(c15=ids).to_parquet(folder / "ids.parquet")
+    counts = {"c15": 100, "c16": 1000, "c17": 10_000, "c18": 50_000}
+    words.assign(**{name: random.choice(ids[:count], len(words)) for name, count in counts.items()}).to_parquet(folder / "names.parquet")
     sys.exit()
 
 path = sys.argv[1]
-read = pd.read_parquet if path.endswith(".parquet") else pd.read_csv
+pyarrow.set_cpu_count(1)
+pyarrow.set_io_thread_count(1)
+read = partial(pd.read_parquet, use_threads=False) if path.endswith(".parquet") else pd.read_csv
 for line in sys.stdin:
     times = int(line.split()[1])
     start, cpu = time.perf_counter(), time.process_time()

@@ -42,32 +42,35 @@ const string = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"?`
 const longIntegers = new RegExp(String.raw`${string}|(?<![\w.+-])(-?[1-9]\d{15,299})(?![\w.])`, 'g')
 const pythonWords = new RegExp(String.raw`${string}|\b(NaN|Infinity)\b`, 'g')
 const mayHaveLongInteger = /[:,[\s-]\d{16}/
-/** An object without nested values and without escapes. */
-const flatObject = /^\{[^{[\\]*$/
-const keyWithLongInteger = /"([^"]*)"\s*:\s*(-?[1-9]\d{15,299})(?![\w.])/g
+const longIntegerAfterKey = /"\s*:\s*(-?[1-9]\d{15,299})(?![\w.])/g
 /** Starts a string that stands for an integer. Unicode reserves these characters for internal use. */
 const integerMark = '\uFDD0\uFDEF'
 
 /**
  * Like {@link parseJson}, for rows of data. It also accepts `NaN` and `Infinity`, which Python writes.
  * @param exact - Converts the digits of an integer that float64 would round, such as an id
+ * @param mayRound - The keys whose integers need not be exact
  */
-export function parseRows(text: string, exact: (digits: string) => unknown = BigInt): unknown {
+export function parseRows(text: string, exact: (digits: string) => unknown = BigInt, mayRound?: ReadonlySet<string>): unknown {
+  const isFlat = text[0] === '{' && !text.includes('{', 1) && !text.includes('[') && !text.includes('\\')
+  if (isFlat) return parseFlat(text, exact, mayRound)
   if (!mayHaveLongInteger.test(text)) return parsePython(text)
-  if (flatObject.test(text)) return parseFlat(text, exact)
   const marked = text.replace(longIntegers, (all, digits?: string) =>
     digits === undefined || Number.isSafeInteger(Number(digits)) ? all : `"${integerMark}${digits}"`,
   )
   return withIntegers(parsePython(marked), exact)
 }
 
-/** The fast path for a usual row, which leaves the text as it is, and corrects the rounded values afterwards. */
-function parseFlat(text: string, exact: (digits: string) => unknown): unknown {
+/** The fast path for an object without nested values and escapes. It corrects the rounded values afterwards. */
+function parseFlat(text: string, exact: (digits: string) => unknown, mayRound?: ReadonlySet<string>): unknown {
   const row = parsePython(text) as Record<string, unknown>
-  keyWithLongInteger.lastIndex = 0
-  for (let match = keyWithLongInteger.exec(text); match; match = keyWithLongInteger.exec(text)) {
-    const key = match[1]!
-    const digits = match[2]!
+  let isExact = true
+  for (const key in row) if (typeof row[key] === 'number' && Math.abs(row[key]) >= 2 ** 53 && !mayRound?.has(key)) isExact = false
+  if (isExact) return row
+  longIntegerAfterKey.lastIndex = 0
+  for (let match = longIntegerAfterKey.exec(text); match; match = longIntegerAfterKey.exec(text)) {
+    const key = text.slice(text.lastIndexOf('"', match.index - 1) + 1, match.index)
+    const digits = match[1]!
     const rounded = row[key]
     if (!Number.isSafeInteger(rounded) && rounded === Number(digits)) row[key] = exact(digits)
   }

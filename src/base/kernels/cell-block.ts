@@ -2,6 +2,7 @@
 import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { type KernelMemory, kernelsIn } from './kernel-memory.ts'
+import { firstPooled } from './text-pool.ts'
 
 /** Describes how to convert cells to rows. */
 export interface RowPlan {
@@ -34,6 +35,8 @@ function roomForRows(numCells: number, numColumns: number, numRecords: number): 
   return Math.min(numCells, (numRecords + 1) * numColumns)
 }
 
+const newSegment = (sizeBytes: number): KernelMemory => Segment.create(sizeBytes, 'columns')
+
 function roomForMeanings(numTexts: number, numColumns: number): number {
   return Math.min(mostMeanings, numTexts * numColumns)
 }
@@ -42,13 +45,13 @@ function roomForMeanings(numTexts: number, numColumns: number): number {
  * A block of cells, stored record by record, or as columns that are `columnStep` cells apart.
  * A cell is a number, or a NaN whose low word is the id of a text (0 for an empty cell).
  */
-export class CellBlock<Memory extends KernelMemory = KernelMemory> {
+export class CellBlock {
   readonly cells: F64
   /** The same memory as 32-bit words. If cell i is NaN, `words[2 * i]` is its text id. */
   readonly words: Uint32Array
   /** The number of missing values in each record. */
   readonly missing: Uint32Array
-  readonly segment: Memory
+  readonly segment: KernelMemory
   /** Cells from one column to the next. */
   readonly columnStep: number
   readonly #pass: Uint32Array
@@ -61,8 +64,9 @@ export class CellBlock<Memory extends KernelMemory = KernelMemory> {
   readonly #run: () => boolean
   #plan: RowPlan | undefined
   #rows: Float32Array | Float64Array = new Float32Array(0)
-  /** The end of the used part of `#meanings`. */
+  /** The ends of the used parts of `#meanings`, for ordinary and for pooled texts. */
   #knownEnd = 0
+  #pooledEnd = 0
 
   /** The size of a block in its segment. This is address space; pages take memory only when they are used. */
   static sizeBytes(numCells: number, numColumns: number, numRecords: number, numTexts = mostMeanings): number {
@@ -77,34 +81,44 @@ export class CellBlock<Memory extends KernelMemory = KernelMemory> {
   }
 
   /**
-   * A block that stores `numRecords` records by column, in a segment with `moreBytes` to spare. `start` accepts up to `recordsAtOnce`
-   * records.
+   * A block that stores `numRecords` records by column. `start` accepts up to `recordsAtOnce` records.
+   * @param reserve - Returns memory with room for the bytes of the block
+   * @param numPooled - Maximum number of texts in a `TextPool`
    */
-  static ofColumns(numColumns: number, numRecords: number, moreBytes = 0): CellBlock<Segment> {
+  static ofColumns(numColumns: number, numRecords: number, reserve = newSegment, numPooled = 0): CellBlock {
     // Avoid a power of two, because the cells of one record would evict each other from the processor's cache.
     const columnStep = numRecords + 24
     const numCells = numColumns * columnStep
     const atOnce = Math.min(numRecords, recordsAtOnce)
-    const segment = Segment.create(CellBlock.sizeBytes(numCells, numColumns, atOnce) + moreBytes, 'columns')
-    return new CellBlock(segment, numCells, numColumns, atOnce, columnStep)
+    const segment = reserve(CellBlock.sizeBytes(numCells, numColumns, atOnce) + 8 * numPooled)
+    return new CellBlock(segment, numCells, numColumns, atOnce, columnStep, mostMeanings, numPooled)
   }
 
   /** @param numTexts - Maximum number of distinct texts */
-  constructor(segment: Memory, numCells: number, numColumns: number, numRecords: number, columnStep = 1, numTexts = mostMeanings) {
+  constructor(
+    segment: KernelMemory,
+    numCells: number,
+    numColumns: number,
+    numRecords: number,
+    step = 1,
+    numTexts = mostMeanings,
+    numPooled = 0,
+  ) {
     this.segment = segment
-    this.columnStep = columnStep
+    this.columnStep = step
     this.cells = segment.allocate('float64', numCells, 'cells')
     this.words = new Uint32Array(segment.buffer, this.cells.byteOffset, 2 * numCells)
     this.missing = new Uint32Array(segment.buffer, segment.allocate('int32', numRecords, 'missing').byteOffset, numRecords)
     this.#places = segment.allocate('int32', numColumns, 'places')
     this.#limits = segment.allocate('float64', numColumns, 'limits')
     this.#gaps = segment.allocate('float64', mostGaps, 'gaps')
-    this.#meanings = segment.allocate('float64', roomForMeanings(numTexts, numColumns), 'meanings')
+    this.#meanings = segment.allocate('float64', roomForMeanings(numTexts, numColumns) + numPooled, 'meanings')
     this.#meaningWords = new Uint32Array(segment.buffer, this.#meanings.byteOffset, 2 * this.#meanings.length)
     this.#pass = new Uint32Array(segment.buffer, segment.allocate('int32', fieldNames.length, 'pass').byteOffset, fieldNames.length)
     const addresses = { places: this.#places, limits: this.#limits, gaps: this.#gaps, meanings: this.#meanings, missing: this.missing }
     for (const [name, array] of Object.entries(addresses)) this.#pass[field[name as keyof typeof field]] = array.byteOffset
     this.#pass[field.rows] = segment.allocate('float64', roomForRows(numCells, numColumns, numRecords), 'rows').byteOffset
+    this.#pass[field.numMeanings] = this.#meanings.length - numPooled
     const { rowsOfCells } = kernelsIn(segment) as { rowsOfCells(pass: number): number }
     const at = this.#pass.byteOffset
     this.#run = () => rowsOfCells(at) === 0
@@ -172,12 +186,11 @@ export class CellBlock<Memory extends KernelMemory = KernelMemory> {
     this.#places.set(places.map((place) => place * this.columnStep))
     this.#limits.fill(isDouble ? Number.MAX_VALUE : exactLimit, 0, places.length)
     this.#gaps.set(gaps)
-    this.#meaningWords.fill(0, 0, 2 * this.#knownEnd)
-    this.#knownEnd = 0
+    this.#meaningWords.fill(0, 0, 2 * this.#knownEnd).fill(0, 2 * pass[field.numMeanings], 2 * this.#pooledEnd)
+    this.#knownEnd = this.#pooledEnd = 0
     pass[field.width] = places.length
     pass[field.isDouble] = isDouble ? 1 : 0
     pass[field.numGaps] = gaps.length
-    pass[field.numMeanings] = this.#meanings.length
   }
 
   /** Continues converting. Returns false at a cell that needs {@link judge}: a new text, or a number that float32 would round. */
@@ -190,13 +203,16 @@ export class CellBlock<Memory extends KernelMemory = KernelMemory> {
     const pass = this.#pass
     const { record, feature, cell } = this
     const width = pass[field.width]
-    const meaning = this.words[2 * cell] * width + feature
+    const id = this.words[2 * cell]
+    const isPooled = id >= firstPooled
+    const meaning = isPooled ? pass[field.numMeanings] + id - firstPooled : id * width + feature
     if (!Number.isNaN(this.cells[cell])) this.#limits[feature] = largestFloat
-    else if (meaning < this.#meanings.length) {
+    else if (isPooled || meaning < pass[field.numMeanings]) {
       this.#meanings[meaning] = value
       this.#meaningWords[2 * meaning] = ~this.#meaningWords[2 * meaning]
       this.#meaningWords[2 * meaning + 1] = ~this.#meaningWords[2 * meaning + 1]
-      this.#knownEnd = Math.max(this.#knownEnd, meaning + 1)
+      if (isPooled) this.#pooledEnd = Math.max(this.#pooledEnd, meaning + 1)
+      else this.#knownEnd = Math.max(this.#knownEnd, meaning + 1)
     }
     if (Number.isNaN(value)) this.missing[record]++
     this.#rows[record * width + feature] = value

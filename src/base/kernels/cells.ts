@@ -5,6 +5,7 @@ import { CellBlock } from './cell-block.ts'
 import { kernelsIn, ReservedMemory } from './kernel-memory.ts'
 import { KernelThread } from './kernel-thread.ts'
 import { ParserInput } from './parser-input.ts'
+import { textFields } from './text-pool.ts'
 
 /** The syntax of delimited text. All characters are ASCII. */
 export interface CellSyntax {
@@ -27,9 +28,9 @@ const passEnds: readonly PassEnd[] = ['needs-bytes', 'full', 'open-quote', 'no-r
 
 /** Fields of `Pass` in assembly/cell-pass.ts, in their order. */
 const fieldNames = [
+  ...textFields,
   ...(['at', 'end', 'isLast', 'delimiter', 'newline', 'quote', 'point', 'powers', 'kinds', 'numKinds'] as const),
   ...(['cells', 'numCells', 'enoughCells', 'maxCells', 'records', 'numRecords', 'maxRecords', 'line', 'fullRecords'] as const),
-  ...(['texts', 'textBytes', 'maxTextBytes', 'entries', 'numEntries', 'maxEntries', 'table', 'mask'] as const),
 ]
 const field = Object.fromEntries(fieldNames.map((name, i) => [name, i])) as Record<(typeof fieldNames)[number], number>
 

@@ -1,9 +1,10 @@
-/** Decodes numeric pages of a Parquet file into cells. This is the typed wrapper of assembly/number-pages.ts and assembly/snappy.ts. */
-import type { Segment } from '../memory/segment.ts'
-import { exportsFor } from './load.ts'
+/** Decodes pages of a Parquet file into cells. This is the typed wrapper of assembly/number-pages.ts and assembly/snappy.ts. */
+import { type KernelMemory, kernelsIn } from './kernel-memory.ts'
 
 /** The stored number types, in the order of their codes. */
 export const numberTypes = ['float32', 'float64', 'int32', 'uint32', 'int64'] as const
+/** The values of a `text` page are the ids of a `TextPool`. */
+export type PageType = (typeof numberTypes)[number] | 'text'
 
 /** Fields of `NumberPage` and its `Runs` in assembly/number-pages.ts, in their order. */
 const runFields = ['next', 'end', 'width', 'left', 'bits', 'place'] as const
@@ -22,15 +23,15 @@ export class NumberPages {
   readonly #entries: Uint32Array
   #dictionary = 0
 
-  constructor(segment: Segment, type: (typeof numberTypes)[number]) {
+  constructor(segment: KernelMemory, type: PageType) {
     const words = (count: number): Uint32Array =>
       new Uint32Array(segment.buffer, segment.allocate('int32', count, 'page').byteOffset, count)
-    this.#exports = exportsFor(segment) as unknown as Exports
+    this.#exports = kernelsIn(segment) as unknown as Exports
     this.#page = words(pageFields.length)
     this.#levels = words(runFields.length)
     this.#entries = words(runFields.length)
     this.#page.set([this.#levels.byteOffset, this.#entries.byteOffset])
-    this.#page[pageFields.indexOf('type')] = numberTypes.indexOf(type)
+    this.#page[pageFields.indexOf('type')] = [...numberTypes, 'text'].indexOf(type)
   }
 
   /** Decompresses Snappy. Returns false if the bytes are damaged. May write 16 bytes past the end of `into`. */

@@ -55,10 +55,10 @@ export class RowWriter<D extends DType> {
 
   /** Appends all elements of an array. */
   append(values: ArrayLike<number>): void {
-    if (this.#pending.length + values.length <= this.#limit) return this.#pending.append(values)
-    this.#write()
     // A large array of the right type goes to the file without a copy.
-    if (this.#file && values.length > this.#limit && values instanceof arrayConstructor(this.dtype)) this.#write(values as NumericArray)
+    const isDirect = values.length > this.#limit / 4 && values instanceof arrayConstructor(this.dtype)
+    if (this.#pending.length + values.length > this.#limit || (this.#file && isDirect)) this.#write()
+    if (this.#file && isDirect) this.#write(values as NumericArray)
     else this.#pending.append(values)
   }
 

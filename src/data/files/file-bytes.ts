@@ -1,6 +1,11 @@
+import { readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
+import { setImmediate } from 'node:timers/promises'
 import type { ReadContext } from '../read-context.ts'
 import { openByteStream, readAll } from './byte-stream.ts'
+
+/** Up to this size, a read takes less time than handing it to another thread. */
+const shortBytes = 2 ** 21
 
 /** Random access to the content of a file. */
 export interface FileBytes {
@@ -23,9 +28,13 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
   const byteLength = content?.length ?? fileBytes
   const read = async (into: Uint8Array, byte: number): Promise<void> => {
     if (byte + into.length > byteLength) throw new Error(`the end of the file at byte ${byteLength}`)
+    // Short reads do not wait, so signals and timers get their turn here.
+    await setImmediate()
     if (content) into.set(content.subarray(byte, byte + into.length))
     for (let done = 0; file && done < into.length; ) {
-      const { bytesRead } = await file.read(into, done, into.length - done, byte + done)
+      const rest = into.subarray(done)
+      const from = { position: byte + done }
+      const bytesRead = rest.length <= shortBytes ? readSync(file.fd, rest, from) : (await file.read(rest, from)).bytesRead
       if (bytesRead === 0) throw new Error(`the end of the file at byte ${byte + done}`)
       done += bytesRead
     }

@@ -1,4 +1,5 @@
 import { CellBlock, recordsAtOnce } from '../../base/kernels/cell-block.ts'
+import { firstPooled, type TextPool } from '../../base/kernels/text-pool.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../dates/date-text.ts'
@@ -17,6 +18,8 @@ export interface ColumnBlock {
   readonly columns: readonly (ArrayLike<unknown> | undefined)[]
   /** The numbers of the columns that are undefined in `columns`, with NaN for missing values. The next block may overwrite them. */
   readonly cells?: CellBlock
+  /** The texts whose ids are in `cells`, and the columns that have them. */
+  readonly texts?: { readonly pool: TextPool; readonly columns: ReadonlySet<number> } | undefined
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
   readonly line: number
@@ -28,6 +31,8 @@ export interface Wanted {
   skip: number
   /** The ignored columns. Undefined until the column types have been detected. */
   ignored?: ReadonlySet<number>
+  /** The names of the columns whose long integers need not keep their digits. */
+  mayRound?: ReadonlySet<string>
 }
 
 /** The facts that a source knows about its columns. */
@@ -74,7 +79,7 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<
     rows += block.rows
     if (rows >= sampledRows) yield [...held.splice(0), block]
     else if (block.rows > 0) {
-      const { cells: _, ...plain } = block
+      const { cells: _, texts: __, ...plain } = block
       held.push({ ...plain, columns: block.columns.map((_, c) => firstValues(block, c, block.rows)) })
     }
   }
@@ -82,15 +87,17 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<
 }
 
 /** The first values of column `c`, whether they are cells or not. */
-export function firstValues({ columns, cells, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
-  return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : cells!.cells[c * cells!.columnStep + r]))
+export function firstValues({ columns, cells, texts, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
+  const valueAt = (cell: number): unknown =>
+    texts?.columns.has(c) && cells!.words[2 * cell] > 0 ? texts.pool.at(cells!.words[2 * cell]) : cells!.cells[cell]
+  return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : valueAt(c * cells!.columnStep + r)))
 }
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, late, days } = facts()
-  const { columns, line } = blocks[0]
+  const { columns, texts, line } = blocks[0]
   // Numeric columns need only a small sample, unless the first column may be an index.
-  const areNumbers = columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
+  const areNumbers = !texts && columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
   const judged = sample ?? columns.map((_, c) => late?.get(c)?.values ?? blocks.flatMap((block) => firstValues(block, c, length)))
@@ -130,6 +137,7 @@ export class ColumnReader {
     for (const block of blocks) {
       const [before, skipped] = [table.rows, Math.min(this.wanted.skip, block.rows)]
       table.enter(block.path)
+      if (cells.follow(block.texts?.pool)) table.forgetTexts()
       for (let from = skipped; from < block.rows && table.rows < limit; from += recordsAtOnce) {
         const count = Math.min(recordsAtOnce, block.rows - from)
         const at = block.cells ? from : 0
@@ -165,9 +173,10 @@ export class ColumnReader {
     const label = found.roles.indexOf('label')
     // A target of dates is a regression target, so it need not be converted to text.
     const task = days?.has(label) && found.dates.has(label) ? { task: 'regression' as const } : {}
-    const table = new Table(found, { ...options, ...task }, (number) => cells.texts[number], rows)
+    const table = new Table(found, { ...options, ...task }, (number) => cells.textAt(number), rows)
     this.wanted.skip = options.skipRows ?? 0
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
+    this.wanted.mayRound = new Set(found.names?.filter((_, c) => /numeric|ignored/.test(found.roles[c]) && !refusesNumbers(found, c)))
     return { table, cells, assumed: [...assumed, ...found.assumed] }
   }
 }
@@ -193,10 +202,24 @@ class ValueCells {
   readonly #numbers = new Map<unknown, number>([['', 0]])
   readonly #table: TableColumns
   readonly #days: ColumnFacts['days']
+  #pool: TextPool | undefined
+  #generation: number | undefined
 
   constructor(table: TableColumns, days: ColumnFacts['days']) {
     this.#table = table
     this.#days = days
+  }
+
+  textAt(number: number): string {
+    return number < firstPooled ? this.texts[number] : this.#pool!.at(number)
+  }
+
+  /** Takes the pool of the next block, and returns whether its ids have changed their meaning. */
+  follow(pool: TextPool | undefined): boolean {
+    const isChanged = pool !== this.#pool || pool?.generation !== this.#generation
+    this.#pool = pool
+    this.#generation = pool?.generation
+    return isChanged
   }
 
   /** Clears `texts` if it has grown too large, and returns whether it did. */
@@ -217,7 +240,7 @@ class ValueCells {
     const { cells, words, columnStep } = filled
     for (const [c, column] of block.columns.entries()) {
       const role = this.#table.roles[c]
-      if (role === 'ignored') continue
+      if (role === 'ignored' || block.texts?.columns.has(c)) continue
       const isText =
         role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.has(c) && refusesNumbers(this.#table, c))
       if (!column && !isText && role !== 'label') continue

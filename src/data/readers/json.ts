@@ -12,7 +12,7 @@ import { excerpt, fileFault } from '../files/file-fault.ts'
 import { markedEncoding, textBytes } from '../files/text-bytes.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type ColumnBlock, readColumns } from './column-table.ts'
+import { type ColumnBlock, readColumns, type Wanted } from './column-table.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { partFault, Parts, withProgress } from './parts.ts'
 import type { Reader } from './reader.ts'
@@ -67,7 +67,8 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const searchedRows = (dropsRows ? 4 : 1) * limit + (options.skipRows ?? 0)
   const read = (): Promise<Dataset> => {
     parts.restart()
-    return readColumns({ area: 'json', path, parts, facts, blocks: () => blocksOf(files, keys, searchedRows, context) }, options)
+    const blocks = (wanted: Wanted) => blocksOf(recordsOfAll(files, context, wanted), keys, searchedRows)
+    return readColumns({ area: 'json', path, parts, facts, blocks }, options)
   }
   try {
     return await read()
@@ -80,21 +81,22 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
 /**
  * Yields records as columns, and finds the keys unless they are known. After a late key, it finds all others and throws {@link lateKey}.
  */
-async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: number, context: ReadContext): AsyncGenerator<ColumnBlock> {
+async function* blocksOf(all: AsyncIterable<Records>, keys: Keys, searchedRows: number): AsyncGenerator<ColumnBlock> {
   const isKnown = keys.size > 0
   let areLists: boolean | undefined
   let isLate = false
   let last: string | undefined
   let seen = 0
-  for await (const { path, records, line } of recordsOfAll(files, context)) {
+  for await (const { path, records, line } of all) {
     if (isLate && seen >= searchedRows) break
     if (line === 1 && seen > 0) requireSomeKey(path, records, keys)
+    const names = [...keys.keys()]
     areLists ??= Array.isArray(records[0])
     for (const [i, record] of records.entries()) {
       const isRecord = typeof record === 'object' && record !== null && Array.isArray(record) === areLists
       if (Array.isArray(record)) requireFewKeys(path, line + i, record.length, 1)
       const own = isRecord ? Object.keys(record) : []
-      const extra = isKnown ? undefined : own.find((key) => !keys.has(key))
+      const extra = isKnown ? undefined : own.find((key, at) => key !== names[at] && !keys.has(key))
       // The columns of lists are identified by position, so an extra element is an error.
       if (!isRecord || (areLists && extra !== undefined && keys.size > 0)) {
         const got = isRecord ? `'${extra}'` : excerptOf(record)
@@ -135,8 +137,8 @@ function requireSomeKey(path: string, records: readonly unknown[], keys: Keys): 
   throw partFault('json', path, `records with ${listed([...keys.keys()])}`, excerptOf(records[0]))
 }
 
-async function* recordsOfAll(files: readonly string[], all: ReadContext): AsyncGenerator<Records> {
-  for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context)
+async function* recordsOfAll(files: readonly string[], all: ReadContext, wanted: Wanted): AsyncGenerator<Records> {
+  for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context, wanted)
 }
 
 /** The last key that at least half of the records have. The last column is the default target, and a rare key is unlikely to be one. */
@@ -161,7 +163,7 @@ function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
 }
 
 /** Parses line by line if the first line is a complete record. Otherwise parses the file as one document. */
-export async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Records> {
+export async function* recordsOf(path: string, context: ReadContext, wanted?: Wanted): AsyncGenerator<Records> {
   const isLines = await startsWithRecord(path)
   const whole: string[] = []
   let records: unknown[] = []
@@ -176,7 +178,7 @@ export async function* recordsOf(path: string, context: ReadContext): AsyncGener
       continue
     }
     if (records.length === 0) line = first
-    for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text.trim(), path, first + i))
+    for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text.trim(), path, first + i, wanted))
     if (records.length < 1000) continue
     yield { path, records, line }
     records = []
@@ -213,9 +215,9 @@ function excerptOf(value: unknown): string {
   return excerpt(JSON.stringify(value ?? null, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part)))
 }
 
-function parsed(text: string, path: string, line: number): unknown {
+function parsed(text: string, path: string, line: number, wanted?: Wanted): unknown {
   try {
-    return parseRows(text)
+    return parseRows(text, BigInt, wanted?.mayRound)
   } catch (error) {
     const got = error instanceof Error ? error.message : excerpt(text)
     const mend = 'fix the line, or check whether the file is complete'

@@ -1,13 +1,13 @@
 import type { CellBlock } from '../../base/kernels/cell-block.ts'
 import type { LabelColumn } from './label-column.ts'
 
-/** Only the texts with smaller numbers are remembered, so that the table stays small. */
-const keptTexts = 2 ** 16
+/** Texts are remembered by these bits of their numbers, so that the table stays small. */
+const slotMask = 2 ** 16 - 1
 
 /** Adds the targets of many records at once, as long as they are numbers, or texts that were accepted before. */
 export class KnownTargets {
   readonly #label: LabelColumn
-  /** The code of each text by its number, plus 1; 0 if it is not known. */
+  /** For each slot: the number of a text plus 1, and its code. */
   #known = new Int32Array(0)
   #codes = new Int32Array(0)
   #numbers = new Float64Array(0)
@@ -18,13 +18,16 @@ export class KnownTargets {
 
   /** Remembers that the label column has accepted the text with this number. */
   remember(number: number, text: string): void {
-    if (number >= keptTexts || !this.#label.wantsText) return
-    if (number >= this.#known.length) {
-      const longer = new Int32Array(2 * number + 64)
+    const slot = 2 * (number & slotMask)
+    const code = this.#known[slot] === number + 1 || !this.#label.wantsText ? undefined : this.#label.codeOf(text)
+    if (code === undefined) return
+    if (slot >= this.#known.length) {
+      const longer = new Int32Array(2 * slot + 64)
       longer.set(this.#known)
       this.#known = longer
     }
-    this.#known[number] ||= (this.#label.codeOf(text) ?? -1) + 1
+    this.#known[slot] = number + 1
+    this.#known[slot + 1] = code
   }
 
   /** Call this when the texts are renumbered. */
@@ -40,8 +43,9 @@ export class KnownTargets {
     let record = 0
     for (let cell = first; record < count; record++, cell += step) {
       const number = words[2 * cell]
-      if (!Number.isNaN(cells[cell]) || number >= known.length || known[number] === 0) break
-      codes[record] = known[number] - 1
+      const slot = 2 * (number & slotMask)
+      if (!Number.isNaN(cells[cell]) || slot >= known.length || known[slot] !== number + 1) break
+      codes[record] = known[slot + 1]
     }
     if (record > 0) this.#label.addCodes(codes.subarray(0, record))
     return record

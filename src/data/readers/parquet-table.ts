@@ -12,12 +12,15 @@ import { flatten } from 'hyparquet/src/utils.js'
 import { checkedArrow } from './arrow-metadata.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { CellBlock } from '../../base/kernels/cell-block.ts'
+import { ReservedMemory } from '../../base/kernels/kernel-memory.ts'
+import { freePages } from '../../base/memory/pages.ts'
+import { TextPool } from '../../base/kernels/text-pool.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { dayColumn, daysIn, type TimeUnit } from '../dates/day-count.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
 import type { ColumnBlock, Wanted } from './column-table.ts'
-import { numberType, ParquetNumbers } from './parquet-numbers.ts'
+import { largest, pageType, ParquetNumbers } from './parquet-numbers.ts'
 import { checkedPages, startOf } from './parquet-pages.ts'
 
 /** Number of values to read at once, per column and in total. Blocks are large, because the values of a column share a dictionary. */
@@ -25,8 +28,10 @@ const columnValues = 2 ** 14
 const blockValues = 2 ** 20
 /** Number of rows to decode at once for columns without a kernel. Typical row groups are not longer. */
 const valueRows = 2 ** 20
-/** Address space for the kernels' numeric columns. Further columns are decoded without a kernel. */
+/** Address space for the kernels' columns. Further columns are decoded without a kernel. */
 const mostNumberBytes = 3 * 2 ** 30
+/** Room in the pool for the texts of earlier row groups, in bytes of their pages. */
+const keptTextBytes = 2 ** 21
 
 interface Column {
   readonly name: string
@@ -41,32 +46,47 @@ interface Column {
   readonly chunks: readonly ColumnMetaData[]
 }
 
-/** Cells, and a decoder for each column of numbers. */
+/** Cells, and a decoder for each column of numbers or texts. */
 interface Decoders {
   readonly cells: CellBlock
+  readonly texts: ColumnBlock['texts']
   readonly numbers: readonly (ParquetNumbers | undefined)[]
 }
 
-/** Reuses the decoders across the files of a table, because the memory of a decoder is released late. */
-export class ParquetBuffers {
+/** Reuses the decoders across the files of a table. */
+export class ParquetBuffers implements Disposable {
   readonly #byTypes = new Map<string, Decoders>()
 
   decodersFor(columns: readonly Column[], blockRows: number): Decoders {
-    let bytes = 0
+    let [bytes, textBytes] = [0, 0]
     const types = columns.map(({ element, isFlat, timeUnit: unit, chunks }) => {
-      const type = isFlat && !unit && chunks.length > 0 ? numberType(element, chunks) : undefined
+      const type = isFlat && !unit && chunks.length > 0 ? pageType(element, chunks) : undefined
       const more = type === undefined ? 0 : ParquetNumbers.sizeBytes(chunks)
-      if (bytes + more > mostNumberBytes) return undefined
+      const moreText = type === 'text' ? largest(chunks).unpacked : 0
+      if (bytes + more + TextPool.sizes(textBytes + moreText).sizeBytes > mostNumberBytes) return undefined
       bytes += more
+      textBytes += moreText
       return type
     })
     const key = columns.map(({ element }, c) => `${types[c]} ${element.repetition_type}`).join()
     const known = this.#byTypes.get(key)
     if (known?.numbers.every((column, c) => column?.fits(columns[c].chunks) !== false)) return known
-    const cells = CellBlock.ofColumns(columns.length, blockRows, bytes)
-    const numbers = columns.map(({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks))
-    this.#byTypes.set(key, { cells, numbers })
-    return { cells, numbers }
+    if (known) freePages(known.cells.segment.buffer)
+    const pooled = new Set([...types.keys()].filter((c) => types[c] === 'text'))
+    if (pooled.size > 0) textBytes += keptTextBytes
+    const { sizeBytes, numTexts } = TextPool.sizes(textBytes)
+    const cells = CellBlock.ofColumns(columns.length, blockRows, (own) => new ReservedMemory(own + bytes + sizeBytes), numTexts)
+    const pool = new TextPool(cells.segment, textBytes)
+    const numbers = columns.map(
+      ({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks, (page) => pool.intern(page, c)),
+    )
+    const decoders = { cells, numbers, texts: pooled.size > 0 ? { pool, columns: pooled } : undefined }
+    this.#byTypes.set(key, decoders)
+    return decoders
+  }
+
+  [Symbol.dispose](): void {
+    for (const { cells } of this.#byTypes.values()) freePages(cells.segment.buffer)
   }
 }
 
@@ -131,7 +151,7 @@ export class ParquetTable {
     return days
   }
 
-  /** Yields the rows of the named columns: numbers as cells, and all else as values. @param check - Called regularly; throws to stop */
+  /** Yields the rows of the named columns: as cells if a kernel reads them, else as values. @param check - Called regularly; throws to stop */
   async *blocks(
     names: readonly string[],
     wanted: Wanted,
@@ -140,11 +160,12 @@ export class ParquetTable {
   ): AsyncGenerator<Omit<ColumnBlock, 'path'>> {
     const columns = names.map((name) => this.#columns.find((column) => column.name === name)!)
     const blockRows = Math.max(2048, Math.min(columnValues, Math.floor(blockValues / names.length)))
-    const { cells, numbers } = buffers.decodersFor(columns, blockRows)
+    const { cells, numbers, texts } = buffers.decodersFor(columns, blockRows)
     let first = 0
     for (const [g, group] of this.#metadata.row_groups.entries()) {
       const rows = Number(group.num_rows)
       for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g])
+      texts?.pool.makeRoom([...texts.columns].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
       for (let start = 0, end = 0; start < rows; start = end) {
         check()
         if (wanted.skip >= rows - start) {
@@ -162,7 +183,8 @@ export class ParquetTable {
           check()
           const count = Math.min(blockRows, end - start - from)
           for (const [c, column] of numbers.entries()) if (!values[c]) await column!.read(cells.cells, c * cells.columnStep, count)
-          yield { cells, columns: values.map((column) => column?.slice(from, from + count)), rows: count, line: first + start + from + 1 }
+          const slices = values.map((column) => column?.slice(from, from + count))
+          yield { cells, texts, columns: slices, rows: count, line: first + start + from + 1 }
         }
       }
       first += rows

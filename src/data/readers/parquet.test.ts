@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
+import { parquetWriteBuffer } from 'hyparquet-writer'
 import { expect, it } from 'vitest'
 import { contentOf, files } from '../../../tests/pyarrow-files.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
@@ -73,4 +74,26 @@ it('reads a gzipped file', async () => {
   const path = join(folder, 'x.parquet.gz')
   await writeFile(path, gzipSync(contentOf(files[0][0])))
   expect([...(await parquet.read(path, { dtype: 'float64' })).features.values]).toEqual(rows.flat())
+})
+
+it.each([
+  ['SNAPPY', 'RLE_DICTIONARY', 0],
+  // These texts are too long for the pool to keep those of all row groups.
+  ['UNCOMPRESSED', 'PLAIN', 1500],
+] as const)('reads texts in many row groups: %s, %s', async (codec, encoding, length) => {
+  const path = join(folder, 'texts.parquet')
+  const column = (text: (k: number) => string | null) => Array.from({ length: 4000 }, (_, k) => text(k))
+  const texts = {
+    many: column((k) => `${k > 3800 ? ' ' : ''}n${(k * 7) % 3700}`.padEnd(length, 'x')),
+    few: column((k) => ['n7', null, 'e\u0301', '', 'é', ' n7', 'NA'][k % 7]),
+    label: column((k) => `n${k % 3}`),
+  }
+  const columnData = Object.entries(texts).map(([name, data]) => ({ name, data, type: 'STRING' as const, encoding }))
+  await writeFile(path, new Uint8Array(parquetWriteBuffer({ columnData, codec, rowGroupSize: 250 })))
+  const { features, categories, target, classes } = await parquet.read(path)
+  const read = (c: number) => column((k) => categories![c]![features.values[2 * k + c]] ?? null)
+  expect(read(0)).toEqual(texts.many.map((text) => text!.trim()))
+  expect(categories![0]).toEqual([...new Set(read(0) as string[])].sort())
+  expect(read(1)).toEqual(column((k) => ['n7', null, 'é', null, 'é', 'n7', null][k % 7]))
+  expect(column((k) => classes![target!.values[k]])).toEqual(texts.label)
 })

@@ -4,6 +4,7 @@ import type { Assumption } from '../assumption.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { withOneSpelling } from '../spellings.ts'
+import { Categories, sorted } from './categories.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
 import { declaredTypes, named, nameOfColumn, type TableColumns } from './table-columns.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
@@ -12,7 +13,9 @@ import type { SelectingOptions, TableOptions } from './table-options.ts'
 export interface Feature {
   readonly column: number
   /** The code of each text, in order of appearance or as given. Undefined for a numeric column. */
-  codes: Map<string, number> | undefined
+  codes: Categories | undefined
+  /** The highest text number so far. Readers number their texts as they appear, so a higher one is nearly always a new category. */
+  lastText: number
   /** Whether the categories were given, so that any other text is an error. */
   readonly isClosed: boolean
   /** A cache of the numbers that had to be parsed from text, such as amounts and dates. */
@@ -93,7 +96,7 @@ export function factsOf(
   options: SelectingOptions,
 ): FeatureFacts {
   if (settled) return settled
-  const texts = codes && [...codes.keys()]
+  const texts = codes?.texts
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const areDates = perhapsDates.has(column) || (options.mixed?.includes(column) && areMostlyDates(texts))
   const found = areDates ? dateColumn(texts, options) : undefined
@@ -104,18 +107,7 @@ export function factsOf(
     notes.push({ kind: 'precision', column, text })
   }
   if (found?.days) return { numbers: found.days, words: undefined, date: found.order, notes }
-  const spelled = withOneSpelling(texts)
-  return { ...sorted(spelled, spelled === texts ? texts : new Set(spelled)), date: undefined, notes }
-}
-
-/** Sorts the names, and returns the sorted position of each original name. */
-function sorted(
-  names: readonly string[],
-  distinct: Iterable<string> = names,
-): { readonly words: readonly string[]; readonly numbers: Float64Array } {
-  const words = [...distinct].sort()
-  const rank = new Map(words.map((name, position) => [name, position]))
-  return { words, numbers: Float64Array.from(names, (name) => rank.get(name)!) }
+  return { ...sorted(withOneSpelling(texts)), date: undefined, notes }
 }
 
 /** Renumbers the categories so far in sorted order. Returns the function that does the same in the rows; see {@link codeReplacer}. */
@@ -123,8 +115,8 @@ export function sortCodes(features: readonly Feature[], { perhapsDates }: TableC
   return codeReplacer(
     features.map((feature) => {
       if (!feature.codes || feature.isClosed || perhapsDates.has(feature.column)) return {}
-      const found = sorted([...feature.codes.keys()])
-      feature.codes = new Map(found.words.map((word, code) => [word, code]))
+      const found = sorted(feature.codes.texts)
+      feature.codes = new Categories(found.words)
       return found
     }),
   )

@@ -12,6 +12,7 @@ import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { alikeClasses } from './alike-classes.ts'
+import { Categories } from './categories.ts'
 import { Strays } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
@@ -79,10 +80,11 @@ export class Table {
     this.#features = roles
       .flatMap((role, column) => (role === 'numeric' || role === 'categorical' ? [column] : []))
       .map((column, at) => {
-        const given = options.categories?.[at]?.map((name, code) => [name, code] as const)
+        const given = options.categories?.[at]
         return {
           column,
-          codes: roles[column] === 'categorical' ? new Map(given) : undefined,
+          codes: roles[column] === 'categorical' ? new Categories(given) : undefined,
+          lastText: 0,
           isClosed: given !== undefined,
           values: new Map(),
           isRounded: false,
@@ -272,7 +274,7 @@ export class Table {
 
   /** Resolves a cell that the kernel could not: an integer that float32 rounds, a category, or a number within a text. */
   #read(feature: Feature, number: number, textNumber: number, line: number): number {
-    if (Number.isNaN(number)) return this.#meaning(feature, this.#textAt(textNumber), line)
+    if (Number.isNaN(number)) return this.#meaning(feature, this.#textAt(textNumber), line, textNumber)
     if (!Number.isFinite(number)) return this.#meaning(feature, String(number), line)
     if (!Number.isFinite(Math.fround(number))) {
       const what = `${this.#nameOf(feature.column)} has a number that is too large for float32`
@@ -282,22 +284,23 @@ export class Table {
     return number
   }
 
-  #meaning(feature: Feature, text: string, line: number): number {
+  #meaning(feature: Feature, text: string, line: number, textNumber = 0): number {
     if (this.#missing.has(text)) return Number.NaN
     const { codes, values, column } = feature
-    const known = (codes ?? values).get(text)
+    const isNew = codes && !feature.isClosed && codes.size >= sortedRows && textNumber > feature.lastText
+    feature.lastText = Math.max(feature.lastText, textNumber)
+    const known = isNew ? undefined : (codes ?? values).get(text)
     if (known !== undefined) return known
     const { strays, perhapsDates } = this.#columns
     if (strays.has(column) && perhapsDates.has(column) && !/\d/.test(text)) return this.#stray(column, text, line)
     if (codes) {
       if (!feature.isClosed) {
         this.#limit.add(text, codes.size)
-        codes.set(text, codes.size)
-        return codes.size - 1
+        return codes.texts.push(text) - 1
       }
-      const spelling = findCategory(text, (each) => codes.has(each))
+      const spelling = findCategory(text, (each) => codes.get(each) !== undefined)
       if (spelling !== undefined) return codes.get(spelling)!
-      const expected = `one of ${listed([...codes.keys()])}`
+      const expected = `one of ${listed(codes.texts)}`
       throw this.#fault(
         line,
         `${this.#nameOf(column)} has an unknown category`,

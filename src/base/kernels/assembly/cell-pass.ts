@@ -1,6 +1,21 @@
+/** A hash table of distinct texts. */
+@unmanaged
+export class TextTable {
+  texts: u32
+  textBytes: u32
+  maxTextBytes: u32
+  /** For each text: address, length in bytes, hash. */
+  entries: u32
+  numEntries: u32
+  maxEntries: u32
+  table: u32
+  /** The size of the hash table − 1. */
+  mask: u32
+}
+
 /** The input and state of one pass, mirrored by CellParser in base/kernels/cells.ts. All fields are addresses, counts or bytes. */
 @unmanaged
-export class Pass {
+export class Pass extends TextTable {
   at: u32
   end: u32
   /** 1 if the input ends at `end`. */
@@ -25,17 +40,10 @@ export class Pass {
   line: u32
   /** Empty records are skipped until this many more records have been read; −1 skips them always. */
   fullRecords: u32
-  texts: u32
-  textBytes: u32
-  maxTextBytes: u32
-  /** For each text: address, length in bytes, hash. */
-  entries: u32
-  numEntries: u32
-  maxEntries: u32
-  table: u32
-  /** The size of the hash table − 1. */
-  mask: u32
 }
 
 /** A cell that is not a number. Its low word is the id of its text. */
 export const nanBits: u64 = 0x7ff8000000000000
+
+/** The ids of a TextPool start here. Each of them belongs to one column. */
+export const firstPooled: u32 = 1 << 29

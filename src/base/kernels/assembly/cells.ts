@@ -1,7 +1,7 @@
 // Parses delimited text into float64 cells. A number is stored as itself. Any other cell is interned as a text, and stored as a NaN whose
 // low word is the id of that text.
 
-import { nanBits, Pass } from './cell-pass'
+import { nanBits, Pass, TextTable } from './cell-pass'
 import { decimalValue, readDecimal } from './decimal'
 import { readKnownTexts, shortHash, textsEnd } from './known-texts'
 import { readShortNumbers, runEnd } from './short-numbers'
@@ -108,7 +108,7 @@ export function readCells(pass: Pass): i32 {
           line += textLines
           let id: u32 = 0
           if (kind != 2 && textLength > 0) {
-            id = textNumber(pass)
+            id = textNumber(pass, textLength, 0)
             if (id == 0) return stop(pass, start, firstLine, firstCell, noRoom)
           }
           store<u64>(cells, nanBits | id)
@@ -215,16 +215,16 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
 
 /**
  * Interns the text that was copied last. Returns its id, from 1, or 0 if there is no room. Texts are zero-padded to multiples of 8 bytes.
+ * Equal texts with different values of `salt` get different ids.
  */
-function textNumber(pass: Pass): u32 {
-  const length = textLength
+export function textNumber(pass: TextTable, length: u32, salt: u32): u32 {
   const words = (length + 7) >> 3
   const from = (pass.texts + pass.textBytes) as usize
   let high: u64 = words > 1 ? load<u64>(from, 8) : 0
   for (let at = from + 16, end = from + (words << 3); at < end; at += 8) {
     high = (high ^ (high >> 32)) * 0x9e3779b97f4a7c15 + load<u64>(at)
   }
-  const hash = shortHash(load<u64>(from), high)
+  const hash = shortHash(load<u64>(from), high) + salt
   let place = hash & pass.mask
   while (true) {
     const id = load<u32>(pass.table + (place << 2))
@@ -253,7 +253,7 @@ function isSame(a: usize, b: usize, words: u32): bool {
 }
 
 /** Doubles the size of the hash table. */
-function widen(pass: Pass): void {
+function widen(pass: TextTable): void {
   const mask = pass.mask * 2 + 1
   memory.fill(pass.table, 0, ((mask as usize) + 1) << 2)
   for (let id: u32 = 1; id <= pass.numEntries; id++) {

@@ -1,4 +1,7 @@
-// Decodes numeric pages of a Parquet file into cells. A page has plain values, or indices into a dictionary.
+// Decodes pages of a Parquet file into cells. A page has plain values, or indices into a dictionary.
+
+import { firstPooled, nanBits, TextTable } from './cell-pass'
+import { textNumber } from './cells'
 
 /** Run-length or bit-packed integers. Like NumberPage, it is mirrored by NumberPages in base/kernels/number-pages.ts. */
 @unmanaged
@@ -26,7 +29,7 @@ class NumberPage {
   /** The address of the next plain value, and their end. */
   at: u32
   end: u32
-  /** 0 float32, 1 float64, 2 int32, 3 uint32, 4 int64. */
+  /** 0 float32, 1 float64, 2 int32, 3 uint32, 4 int64, 5 the ids of texts. */
   type: u32
 }
 
@@ -40,7 +43,30 @@ export function readNumbers(page: NumberPage, into: usize, count: u32): bool {
   if (page.type == 1) return readValues<f64>(page, into, count)
   if (page.type == 2) return readValues<i32>(page, into, count)
   if (page.type == 3) return readValues<u32>(page, into, count)
-  return readValues<i64>(page, into, count)
+  if (page.type == 4) return readValues<i64>(page, into, count)
+  return readValues<TextId>(page, into, count)
+}
+
+/** A type of four bytes that `cellOf` can tell from the numbers. */
+@unmanaged
+class TextId {}
+
+/** Replaces plain texts, each of which follows its length, by their ids. Returns their number. It stops at damage, or if `pool` is full. */
+export function internTexts(pool: TextTable, start: u32, end: u32, column: u32): u32 {
+  let count: u32 = 0
+  for (let at = start; at + 4 <= end; count++) {
+    const length = load<u32>(at)
+    at += 4
+    if (length > end - at || pool.textBytes + length + 16 > pool.maxTextBytes) break
+    const copy = pool.texts + pool.textBytes
+    for (let i: u32 = 0; i < length; i += 16) v128.store(copy + i, v128.load(at + i))
+    store<u64>(copy + length, 0)
+    const id = textNumber(pool, length, column * 0x9e3779b1)
+    if (id == 0) break
+    store<u32>(start + (count << 2), firstPooled + id)
+    at += length
+  }
+  return count
 }
 
 function readValues<T>(page: NumberPage, into: usize, count: u32): bool {
@@ -56,7 +82,7 @@ function readValues<T>(page: NumberPage, into: usize, count: u32): bool {
       n = min(n, min(56, ctz(isThere ? ~word : word) as u32))
       levels.place += n
     }
-    if (!isThere) for (let i: u32 = 0; i < n; i++) store<u64>(into + (i << 3), 0x7ff8000000000000)
+    if (!isThere) for (let i: u32 = 0; i < n; i++) store<u64>(into + (i << 3), nanBits)
     else if (!(page.dictionary == 0 ? readPlain<T>(page, into, n) : readEntries<T>(page, into, n))) return false
     levels.left -= n
     into += n << 3
@@ -134,23 +160,12 @@ function unpackPlaces(runs: Runs, count: u32): u32 {
   let bit = runs.place as usize
   let place = places
   let largest: u32 = 0
-  // For these widths, one 64-bit load holds four indices at any bit offset.
-  if (width <= 14 || width == 16) {
-    const second = width as u64
-    const third = second << 1
-    const fourth = second + third
-    for (; place + 16 <= end; place += 16, bit += width << 2) {
-      const four = load<u64>(bits + (bit >> 3)) >> (bit & 7)
-      const a = (four as u32) & mask
-      const b = ((four >> second) as u32) & mask
-      const c = ((four >> third) as u32) & mask
-      const d = ((four >> fourth) as u32) & mask
-      largest = max(largest, max(max(a, b), max(c, d)))
-      store<u32>(place, a)
-      store<u32>(place, b, 4)
-      store<u32>(place, c, 8)
-      store<u32>(place, d, 12)
-    }
+  // Eight indices take `width` bytes, so all groups of eight have the same layout.
+  if (width <= 25 && count >= 8) {
+    const groups = count >> 3
+    largest = max(unpackFours(bits, bit, width, groups, place), unpackFours(bits, bit + (width << 2), width, groups, place + 16))
+    place += groups << 5
+    bit += (groups << 3) * width
   }
   for (; place < end; place += 4, bit += width) {
     const entry = ((load<u64>(bits + (bit >> 3)) >> (bit & 7)) as u32) & mask
@@ -159,6 +174,22 @@ function unpackPlaces(runs: Runs, count: u32): u32 {
   }
   runs.place = bit as u32
   return largest
+}
+
+/** Unpacks four of each eight indices, and returns the largest. A product aligns them, because lanes cannot be shifted separately. */
+function unpackFours(bits: usize, bit: usize, width: u32, groups: u32, into: usize): u32 {
+  const offsets = i32x4.add(i32x4.splat((bit & 7) as i32), i32x4.mul(i32x4(0, 1, 2, 3), i32x4.splat(width)))
+  const bytes = i32x4.add(i32x4.mul(i32x4.shr_u(offsets, 3), i32x4.splat(0x01010101)), i32x4.splat(0x03020100))
+  const factors = v128.and(i8x16.swizzle(i64x2(0x0102040810204080, 0), v128.and(offsets, i32x4.splat(7))), i32x4.splat(255))
+  const mask = i32x4.splat((1 << width) - 1)
+  let largest = i32x4.splat(0)
+  for (let at = bits + (bit >> 3); groups > 0; groups--, at += width, into += 32) {
+    const four = v128.and(i32x4.shr_u(i32x4.mul(i8x16.swizzle(v128.load(at), bytes), factors), 7), mask)
+    largest = i32x4.max_u(largest, four)
+    v128.store(into, four)
+  }
+  largest = i32x4.max_u(largest, v128.shuffle<i64>(largest, largest, 1, 0))
+  return max(i32x4.extract_lane(largest, 0), i32x4.extract_lane(largest, 1))
 }
 
 /** Writes the dictionary values for `places`. This is a separate loop, so that many loads can be in flight at once. */
@@ -171,7 +202,7 @@ function lookUp<T>(dictionary: usize, count: u32, into: usize): void {
       four = v128.load_lane<u32>(dictionary + (load<u32>(place, 4) << 2), four, 1)
       four = v128.load_lane<u32>(dictionary + (load<u32>(place, 8) << 2), four, 2)
       four = v128.load_lane<u32>(dictionary + (load<u32>(place, 12) << 2), four, 3)
-      four = v128.bitselect(four, f32x4.splat(NaN), f32x4.eq(four, four))
+      if (v128.any_true(f32x4.ne(four, four))) break
       v128.store(into, f64x2.promote_low_f32x4(four))
       v128.store(into, f64x2.promote_low_f32x4(v128.shuffle<i64>(four, four, 1, 0)), 16)
     }
@@ -183,6 +214,13 @@ function readPlain<T>(page: NumberPage, into: usize, count: u32): bool {
   let at = page.at as usize
   const last = at + count * sizeof<T>()
   if (last > (page.end as usize)) return false
+  if (isFloat<T>()) {
+    for (; at + 2 * sizeof<T>() <= last; at += 2 * sizeof<T>(), into += 16) {
+      const two = sizeof<T>() == 8 ? v128.load(at) : f64x2.promote_low_f32x4(v128.load64_zero(at))
+      if (v128.any_true(f64x2.ne(two, two))) break
+      v128.store(into, two)
+    }
+  }
   for (; at < last; at += sizeof<T>(), into += 8) store<f64>(into, cellOf<T>(at))
   page.at = last as u32
   return true
@@ -191,6 +229,7 @@ function readPlain<T>(page: NumberPage, into: usize, count: u32): bool {
 /** Reads a value. NaNs are made canonical, so that their low word is not mistaken for the id of a text. */
 @inline
 function cellOf<T>(at: usize): f64 {
+  if (isReference<T>()) return reinterpret<f64>(nanBits | load<u32>(at))
   const value = load<T>(at) as f64
   return isFloat<T>() && value != value ? NaN : value
 }

@@ -1,5 +1,7 @@
 // Converts the cells of a table to rows of features. Numbers are copied, and texts are replaced by the numbers that they represent.
 
+import { firstPooled } from './cell-pass'
+
 /** The input and state of one pass, mirrored by CellBlock in base/kernels/cell-block.ts. Fields are addresses and counts. */
 @unmanaged
 class RowPass {
@@ -15,6 +17,7 @@ class RowPass {
   limits: u32
   /** For each text id and feature, the bitwise complement of the number that the text represents, or 0 if it is not known. */
   meanings: u32
+  /** After this many meanings, there is one for each pooled text. */
   numMeanings: u32
   /** Numbers that mark a missing value. */
   gaps: u32
@@ -80,8 +83,10 @@ export function rowsOfCells(pass: RowPass): i32 {
         if (abs(value) > load<f64>(pass.limits + (i << 3)) && isDoubtful(value)) return stop(pass, r, i)
         if (hasGaps && isGap(pass, value)) value = NaN
       } else {
-        const meaning = load<u32>(cell) * width + i
-        if (meaning >= pass.numMeanings) return stop(pass, r, i)
+        const id = load<u32>(cell)
+        let meaning = id * width + i
+        if (id >= firstPooled) meaning = pass.numMeanings + id - firstPooled
+        else if (meaning >= pass.numMeanings) return stop(pass, r, i)
         const bits = load<u64>(pass.meanings + (meaning << 3))
         if (bits == 0) return stop(pass, r, i)
         value = reinterpret<f64>(~bits)

@@ -9,16 +9,17 @@ export function unpackSnappy(at: usize, end: usize, into: usize, length: u32): b
   while (at < end) {
     const tag = load<u8>(at++) as u32
     if ((tag & 3) == 0) {
-      let count = tag >> 2
+      let count: usize = tag >> 2
       if (count >= 60) {
-        const bytes = count - 59
+        const bytes = (count - 59) as u32
         count = load<u32>(at) & (u32.MAX_VALUE >> ((4 - bytes) << 3))
         at += bytes
       }
       count++
-      if (into + count > limit || at + count > end) return false
-      if (count <= 16) v128.store(into, v128.load(at))
-      else memory.copy(into, at, count)
+      if (at > end || count > limit - into || count > end - at) return false
+      // memory.copy is much slower on shared memory.
+      v128.store(into, v128.load(at))
+      for (let i: usize = 16; i < count; i += 16) v128.store(into + i, v128.load(at + i))
       at += count
       into += count
       continue
@@ -37,7 +38,7 @@ export function unpackSnappy(at: usize, end: usize, into: usize, length: u32): b
     }
     if (distance == 0 || start + distance > into || into + count > limit) return false
     const last = into + count
-    if (distance >= 16) for (; into < last; into += 16) v128.store(into, v128.load(into - distance))
+    if (distance >= min<u32>(count, 16)) for (; into < last; into += 16) v128.store(into, v128.load(into - distance))
     else for (; into < last; into++) store<u8>(into, load<u8>(into - distance))
     into = last
   }
