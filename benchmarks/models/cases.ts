@@ -33,6 +33,8 @@ export interface ModelCase {
   readonly boundaries?: readonly string[]
   /** A full-size model is measured last, with few rounds. Its number of parameters must equal the baseline's. */
   readonly isFullSize?: boolean
+  /** Whether its sequences are too long for TensorFlow.js, which stores all attention scores. */
+  readonly isLong?: boolean
 }
 
 const sgd = optim.sgd({ learningRate: 0.01, momentum: 0.9 })
@@ -110,6 +112,17 @@ export const cases: readonly ModelCase[] = [
     ids: 65,
     classes: 65,
   },
+  ...[1024, 8192].map((steps) => ({
+    name: `transformer-${steps}-tokens`,
+    model: () => transformerLm({ vocabulary: 65, layers: 2, steps }),
+    ...classes(),
+    optimizer: adam,
+    batchSize: steps === 1024 ? 4 : 1,
+    iterations: 1,
+    ids: 65,
+    classes: 65,
+    isLong: true,
+  })),
   { name: 'unet', model: () => unet(), ...classes(), optimizer: adam, batchSize: 16, iterations: 2, classes: 4 },
   { name: 'cnn-3d', model: () => cnn3d(), ...classes('mean-squared-error'), optimizer: adam, batchSize: 16, iterations: 3, classes: 1 },
   {

@@ -3,6 +3,7 @@ import { timePerIteration } from '../../src/experiments/bench/bench.ts'
 import { GraphBuilder } from '../../src/nn/graph/builder.ts'
 import { type Graph, parameterPrefix, valueTypes } from '../../src/nn/graph/graph.ts'
 import { ruleOf } from '../../src/nn/graph/ops/table.ts'
+import { fuseAttention } from '../../src/nn/graph/transforms/fuse-attention.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
 
 /** A 1024 × 1024 product in float32. */
@@ -31,7 +32,8 @@ export async function fastestProduct(intraOpThreads: number): Promise<FastestPro
 }
 
 /** The floating-point operations of a step, per sample. Each product has two gradients, or one if it reads the data. */
-export function stepFlops(forward: Graph): number {
+export function stepFlops(graph: Graph): number {
+  const forward = fuseAttention(graph)
   const types = valueTypes(forward)
   const learned = new Set(forward.inputs.map(({ name }) => name).filter((name) => name.startsWith(parameterPrefix)))
   let sum = 0
@@ -39,7 +41,9 @@ export function stepFlops(forward: Graph): number {
     if (node.inputs.some((id) => learned.has(id))) learned.add(node.id)
     const inputs = node.inputs.map((id) => types.get(id)!)
     const flops = ruleOf(node.op).flopsPerSample?.(inputs, node, node.attrs as never) ?? 0
-    sum += flops * (learned.has(node.inputs[0] ?? '') ? 3 : 2)
+    // Long causal attention skips the hidden half of its scores.
+    const computed = node.op === 'attention' && node.attrs.causal ? flops / 2 : flops
+    sum += computed * (learned.has(node.inputs[0] ?? '') ? 3 : 2)
   }
   return sum
 }

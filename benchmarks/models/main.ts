@@ -1,6 +1,6 @@
 /**
- * A training step of every model against PyTorch and tfjs, with oneDNN and without, on one thread and on two, and the memory that it needs.
- * See README.md.
+ * A training step of every model against PyTorch, torch.compile and tfjs, with oneDNN and without, on one thread and on two, and the
+ * memory that it needs. See README.md.
  */
 import type { BenchContext, BenchRow } from '../../src/experiments/bench/bench.ts'
 import { interleave, mean, median, timePerIteration } from '../../src/experiments/bench/bench.ts'
@@ -11,11 +11,11 @@ import { drivers as allDrivers, suffix } from './drivers.ts'
 import { type FastestProduct, fastestProduct, stepFlops } from './fastest-product.ts'
 import { imagenetCases } from './imagenet-cases.ts'
 import { memoryRows } from './memory-rows.ts'
-import { type Peer, startTfjs, startTorch } from './peers.ts'
+import { type Peer, startCompiled, startTfjs, startTorch } from './peers.ts'
 import { prepareStep, type TrainingStep } from './training-step.ts'
 
 const only = process.env['TUTTI_BENCH_MODELS']?.split(',')
-/** Whether to measure only the steps of the fifteen models, with the default backend and next to PyTorch. */
+/** Whether to measure only the steps of the models of `cases.ts`, with the default backend and next to PyTorch. */
 const isShort = process.env['TUTTI_BENCH_STEPS_ONLY'] === '1'
 const drivers = isShort ? allDrivers.slice(0, 1) : allDrivers
 /** The full-size models that `--quick` measures. */
@@ -62,7 +62,10 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
 async function stepRows(each: ModelCase, threadCount: number, fastest: FastestProduct, context: BenchContext): Promise<BenchRow[]> {
   context.log(`models: ${each.name}, ${threadCount} ${threadCount === 1 ? 'thread' : 'threads'}`)
   const torch = await startTorch(each.name, context, threadCount)
-  const tfjs = isShort || each.isFullSize || threadCount > 1 ? undefined : await startTfjs(each.name, context)
+  // Compiling takes up to a minute, so a quick run does it only for models that were chosen by name.
+  const compiles = !('missing' in torch) && (only !== undefined || !(context.quick || each.isFullSize))
+  const compiled = compiles ? await startCompiled(each.name, context, threadCount) : undefined
+  const tfjs = isShort || each.isFullSize || each.isLong || threadCount > 1 ? undefined : await startTfjs(each.name, context)
   const model = each.model()
   const flops = each.batchSize * stepFlops(model.graph)
   try {
@@ -79,10 +82,12 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: FastestPr
       const note = [
         `${(100 * median(shares)).toFixed(0)} % of the fastest matrix product`,
         ...('missing' in torch ? [torch.missing] : []),
-        ...(isFirst && tfjs !== undefined && 'missing' in tfjs ? [tfjs.missing] : []),
+        ...[compiled, tfjs].flatMap((peer) => (isFirst && peer !== undefined && 'missing' in peer ? [peer.missing] : [])),
       ].join('; ')
       const base = { case: `${each.name}, ${suffix(threadCount, driver)}`, unit: 'ms/step' }
       rows.push({ ...base, peerName: 'PyTorch', ...result, note })
+      if (isFirst && compiled !== undefined && !('missing' in compiled))
+        rows.push({ ...base, peerName: 'torch.compile', ...(await compareWith(compiled, ours, { ours: count, peer: count, rounds })) })
       if (!isFirst || tfjs === undefined || 'missing' in tfjs) continue
       // A step of tfjs takes from 0.1 s to many seconds.
       const second = await compareWith(tfjs, ours, { ours: count, peer: 1, rounds: Math.min(rounds, 3) })
@@ -90,7 +95,7 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: FastestPr
     }
     return rows
   } finally {
-    for (const peer of [torch, tfjs]) {
+    for (const peer of [torch, compiled, tfjs]) {
       if (peer === undefined || 'missing' in peer) continue
       peerVersions = { ...peerVersions, ...peer.versions }
       await peer.close()

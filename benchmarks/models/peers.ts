@@ -10,9 +10,19 @@ import { PythonPeer } from '../../src/experiments/bench/python-peer.ts'
 export type Peer = PythonPeer | { readonly missing: string }
 
 /** PyTorch with one case. */
-export function startTorch(name: string, context: BenchContext, threads = 1): Promise<Peer> {
+export function startTorch(name: string, context: BenchContext, threads = 1, more: readonly string[] = []): Promise<Peer> {
   const script = join(context.dir, 'peers', 'models.py')
-  return PythonPeer.start({ script, args: [name], install: 'pip install torch==2.13.0 numpy', threads, signal: context.signal })
+  return PythonPeer.start({ script, args: [name, ...more], install: 'pip install torch==2.13.0 numpy', threads, signal: context.signal })
+}
+
+/** PyTorch with a compiled model and loss. It needs a C++ compiler, and cannot compile every model. */
+export async function startCompiled(name: string, context: BenchContext, threads: number): Promise<Peer> {
+  try {
+    return await startTorch(name, context, threads, ['compile'])
+  } catch (error) {
+    context.signal.throwIfAborted()
+    return { missing: `torch.compile failed: ${(error as Error).message.split('\n')[0]}` }
+  }
 }
 
 /** Cases that tfjs cannot train on its Wasm backend. */

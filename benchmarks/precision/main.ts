@@ -21,7 +21,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     context.log(`precision: ${title}`)
     return context.kept.find((row) => row.case === title) ?? { case: title, peerName: 'float32', ...(await measure()) }
   }
-  for (const each of cases) yield await keptOr(`a step of ${each.name}`, () => stepTimes(each, context))
+  for (const each of cases.filter(({ isLong }) => !isLong)) yield await keptOr(`a step of ${each.name}`, () => stepTimes(each, context))
   for (const [id, full] of Object.entries(trainings)) {
     const steps = context.quick ? 3 : full
     yield await keptOr(`${id}, ${steps} steps`, () => scores(id, steps, context))

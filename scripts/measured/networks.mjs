@@ -3,7 +3,7 @@ import { bothSides, comparison, factor, groupComparison, medianRatio, number, ra
 import { fromNote, only, results, select, titleOf } from './results.mjs'
 
 export function models() {
-  const rows = select(results.models, /ms\/step/)
+  const rows = select(results.models, /ms\/step; PyTorch/)
   const [one, two] = [1, 2].map((threads) => {
     const mean = only(results.models, new RegExp(`^geometric mean, ${threads}`))
     return { mean: factor(mean.ratio), median: medianRatio(select(rows, new RegExp(`, ${threads} thr`))) }

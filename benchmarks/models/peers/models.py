@@ -1,6 +1,6 @@
 """One training step of each model in PyTorch: forward, backward, update. Python 3.11 or newer, torch 2.13.0, numpy 2.
 
-    python3 models.py <case>            names: the keys of CASES below
+    python3 models.py <case> [compile]      names: the keys of CASES below; `compile` uses torch.compile
 
 Each line `run <iterations>` on standard input answers one line `{"seconds_per_iteration": x, "peak_bytes": y, "parameters": n, ...}`. `peak_bytes` is the peak resident
 memory of the process less what it was after the imports, null where the system does not tell; `parameters` is how many the model has.
@@ -88,6 +88,8 @@ CASES = {
     "seq2seq": (Seq2Seq, ids(4500, 64, 48), classes(5500, 64 * 24), CE, adam),
     "transformer-4x128": (lambda: Transformer(65, 128, 4, 4), ids(65, 32, 64), classes(65, 32 * 64), CE, adam),
     "transformer-6x512": (lambda: Transformer(65, 512, 6, 8), ids(65, 8, 64), classes(65, 8 * 64), CE, adam),
+    "transformer-1024-tokens": (lambda: Transformer(65, 128, 2, 4, 1024), ids(65, 4, 1024), classes(65, 4096), CE, adam),
+    "transformer-8192-tokens": (lambda: Transformer(65, 128, 2, 4, 8192), ids(65, 1, 8192), classes(65, 8192), CE, adam),
     "unet": (UNet, floats(16, 1, 64, 64), classes(4, 16, 64, 64), CE, adam),
     "cnn-3d": (cnn3d, floats(16, 1, 32, 32, 32), floats(16, 1), MSE, adam),
     "gcn": (lambda: Gcn(torch.randint(0, 2708, (2, 5278))), floats(2708, 1433), classes(7, 2708), CE, adam),
@@ -112,10 +114,19 @@ def main():
     optimizer = make_optimizer(model.parameters())
     parameters = sum(each.numel() for each in model.parameters())
 
+    def forward():
+        return loss(model(x), target)
+
     def step():
         optimizer.zero_grad(set_to_none=True)
-        loss(model(x), target).backward()
+        forward().backward()
         optimizer.step()
+
+    if "compile" in sys.argv[2:]:
+        forward = torch.compile(forward)
+        # A model with a carried state is compiled again in its second step.
+        step()
+        step()
 
     for line in sys.stdin:
         iterations = int(line.split()[1])
