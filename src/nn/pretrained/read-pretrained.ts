@@ -60,6 +60,7 @@ export async function readPretrained(from: string, options: PretrainedOptions, i
   }
   if (options.imageSize !== undefined && !built.table.image)
     throw new ConfigError(`${origin.name} reads no images — expected no imageSize, got ${options.imageSize} (leave it out)`)
+  await weights?.settle()
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
   if (weights) warnOfOwnClass(config, built)
   warnOfUnusedSettings(folder)

@@ -1,4 +1,6 @@
 /** Reads the tensors of a pretrained model from its safetensors files. Pickles are never read, because they can run code. */
+import { closeSync, openSync, readv } from 'node:fs'
+import { promisify } from 'node:util'
 import { faultText } from '../../base/text/fault-text.ts'
 import { DataError } from '../../base/errors.ts'
 import { elementCount, formatShape, sameShape } from '../graph/graph.ts'
@@ -9,11 +11,14 @@ import { readSettings } from './settings.ts'
 
 const whole = 'use a complete copy of the model'
 
-/** The tensors of a model, by name. Each one is read on request, as float32. */
+/** The tensors of a model, by name. Each one is returned as float32. */
 export class Weights implements Disposable {
   readonly #model: string
   readonly #sources: ByteSource[] = []
   readonly #places = new Map<string, TensorPlace & { readonly source: ByteSource }>()
+  /** The tensors that were read in the background, and the reads that have begun. */
+  readonly #ahead = new Map<TensorPlace, SharedArrayBuffer>()
+  readonly #reading: Promise<void>[] = []
 
   private constructor(model: string) {
     this.#model = model
@@ -42,9 +47,27 @@ export class Weights implements Disposable {
       const source = fileSource(path, damaged)
       this.#sources.push(source)
       for (const [name, place] of readHeader(source, damaged).places) this.#places.set(modernName(name), { ...place, source })
+      // After a failure, `read` tries again and reports the fault.
+      this.#reading.push(this.#readAhead(path, source).catch(() => undefined))
     } catch (error) {
       throw error instanceof DataError ? error : damaged((error as { code?: string }).code ?? String(error))
     }
+  }
+
+  /** Reads the start of a file in one call, up to a gap or a 16-bit tensor, while the caller builds the tokenizer and the model. */
+  async #readAhead(path: string, source: ByteSource): Promise<void> {
+    const all = [...this.#places.values()].filter((place) => place.source === source).sort((a, b) => a.at - b.at)
+    const end = all.findIndex(({ at, code }, i) => code.endsWith('16') || (i > 0 && at !== all[i - 1]!.at + all[i - 1]!.sizeBytes))
+    const places = end < 0 ? all : all.slice(0, end)
+    const [parts, start] = [places.map(({ sizeBytes }) => new Uint8Array(new SharedArrayBuffer(sizeBytes))), all[0]?.at ?? 0]
+    const file = openSync(path, 'r')
+    const { bytesRead } = await promisify(readv)(file, parts, start).finally(() => closeSync(file))
+    for (const [i, place] of places.entries()) if (place.at + place.sizeBytes <= start + bytesRead) this.#ahead.set(place, parts[i]!.buffer)
+  }
+
+  /** Waits for the reads in the background. Until then, {@link read} reads the file itself. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#reading)
   }
 
   /** The shape of a tensor. Undefined if there is none with this name. */
@@ -70,10 +93,14 @@ export class Weights implements Disposable {
   /** @throws {DataError} as {@link require}, or if the tensor does not contain floating-point numbers */
   read(name: string, shape: readonly number[]): Float32Array {
     this.require(name, shape)
-    const { code, source, at, sizeBytes } = this.#places.get(name)!
+    const place = this.#places.get(name)!
+    const { code, source, at, sizeBytes } = place
     if (code !== 'F32' && code !== 'F16' && code !== 'BF16') throw this.#misfit(name, 'the type F32, F16 or BF16', code)
     const expected = elementCount(shape) * (code === 'F32' ? 4 : 2)
     if (sizeBytes !== expected) throw this.#misfit(name, `${expected} bytes`, String(sizeBytes))
+    const ahead = this.#ahead.get(place)
+    this.#ahead.delete(place)
+    if (ahead) return new Float32Array(ahead)
     // The threads of a run read shared memory in place.
     const values = new Float32Array(new SharedArrayBuffer(4 * elementCount(shape)))
     const stored = code === 'F32' ? values : new Uint16Array(values.length)
