@@ -11,13 +11,14 @@ import type { Bound, Executable } from './runtime/executable.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { upTo } from '../base/up-to.ts'
 import { compileByLength } from './compile-by-length.ts'
+import { isLong, isPacked } from './inference/few-rows.ts'
 import type { Model } from './model.ts'
 import { requireTokens, tokenRanges, type TokenRanges } from './token-range.ts'
 import { inferenceGraph } from './training-graph.ts'
 
 /** Options of {@link Predictor.open}. */
 export interface PredictorOptions {
-  /** Maximum number of rows that are computed at once; the last batch of a call is padded (default: 64; for a pretrained model 16 texts or 4 images). */
+  /** Maximum number of rows that are computed at once; the last batch of a call is padded (default: 64; 1 for attention over 512 or more positions; for a pretrained model 16 texts or 4 images). */
   readonly batchSize?: number
   /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
@@ -111,23 +112,25 @@ export class Predictor implements AsyncDisposable {
   ): Promise<Predictor> {
     requireOptions('predictor', options, { batchSize: kinds.count, intraOpThreads: kinds.count })
     const { padding, isPretrained = false } = form
-    const { batchSize: asked = form.batchSize ?? (isPretrained ? 16 : 64), intraOpThreads = 1 } = options
+    const { batchSize: asked = form.batchSize ?? (isPretrained ? 16 : isLong(model) ? 1 : 64), intraOpThreads = 1 } = options
     const graph = inferenceGraph(model)
     const batchSize = Math.min(asked, largestBatch(graph))
+    const parameters: Record<string, F32> = {}
+    for (const { name, shape } of graph.inputs) {
+      if (!name.startsWith(parameterPrefix)) continue
+      const given = requireValues(values, name.slice(parameterPrefix.length), elementsPerSample(shape)) as F32
+      parameters[name] = isPretrained ? given : new Float32Array(given)
+    }
     const executable = await compileByLength(model, inferenceGraph, padding, {
       batchSize,
       intraOpThreads,
-      ...(isPretrained && { driver: 'auto' }),
+      ...((isPretrained || isLong(model)) && { driver: 'auto' }),
+      weights: !isPretrained && isPacked(model) ? weightsOf(graph, parameters) : undefined,
     })
     try {
       const inputs: Record<string, NumericArray> = {}
-      const parameters: Record<string, NumericArray> = {}
       for (const { name, dtype, length } of executable.inputs) {
         if (!name.startsWith(parameterPrefix)) inputs[name] = new (arrayConstructor(dtype))(length)
-        else {
-          const given = requireValues(values, name.slice(parameterPrefix.length), length) as F32
-          parameters[name] = isPretrained ? given : new Float32Array(given)
-        }
       }
       const outputs = Object.fromEntries(executable.outputs.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]))
       const bound = executable.bind({ ...inputs, ...parameters, ...outputs })
@@ -271,6 +274,11 @@ function wrongRows(rows: unknown): ConfigError {
   )
 }
 
+function weightsOf({ nodes }: Graph, parameters: Readonly<Record<string, F32>>): Record<string, F32> {
+  const names = new Set(nodes.flatMap(({ op, inputs }) => (op === 'matmul' ? [inputs[1]] : [])))
+  return Object.fromEntries(Object.entries(parameters).filter(([name]) => names.has(name)))
+}
+
 function requireValues(values: Readonly<Record<string, Float32Array>>, name: string, length: number): Float32Array {
   const array = values[name]
   if (array?.length === length) return array
@@ -288,10 +296,11 @@ function orderOf(named: Readonly<Record<string, ArrayLike<number>>>, count: numb
 /** Copies `size` rows of `given`. Pads the batch with the first of them, so that all ids are valid. */
 function fillRows(into: NumericArray, given: ArrayLike<number>, rowAt: (i: number) => number, size: number, batchSize: number): void {
   const width = into.length / batchSize
-  for (let i = 0; i < batchSize; i++) {
-    const row = rowAt(i < size ? i : 0)
+  for (let i = 0; i < size; i++) {
+    const row = rowAt(i)
     for (let j = 0; j < width; j++) into[i * width + j] = given[row * width + j] as number
   }
+  for (let i = size; i < batchSize; i++) into.copyWithin(i * width, 0, width)
 }
 
 /** Every batch is padded to its full size. Above this size, a batch takes more memory, but is no faster. */

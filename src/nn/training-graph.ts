@@ -5,6 +5,7 @@
 import { GraphBuilder, type Value } from './graph/builder.ts'
 import { grad } from './graph/grad.ts'
 import { gradientPrefix, type Graph, type GraphOutput, outputNamed, parameterPrefix } from './graph/graph.ts'
+import { fuseAttention } from './graph/transforms/fuse-attention.ts'
 import { addStatisticSteps } from './batch-norm-form.ts'
 import { inferenceForm, trainingForm } from './forms.ts'
 import { addLoss, type LossName, rowsOfLogits, targetType } from './losses.ts'
@@ -23,7 +24,7 @@ import type { Model } from './model.ts'
  * @throws {ShapeError} SHAPE if the model's output does not fit the loss
  */
 export function trainingGraph(model: Pick<Model, 'name' | 'graph' | 'parameters'>, loss: LossName): Graph {
-  const forward = trainingForm(model)
+  const forward = fuseAttention(trainingForm(model))
   const builder = GraphBuilder.from(forward)
   const inputs = lossInputs(builder, forward, model.name, loss)
   const summed = { ...inputs, divisor: builder.input('divisor', [], 'float32') }
@@ -48,7 +49,7 @@ export function trainingGraph(model: Pick<Model, 'name' | 'graph' | 'parameters'
  * weightᵢ·ℓᵢ, a float32 scalar, and `tally`, the sums for the metric if it needs more than the loss.
  */
 export function evaluationGraph(model: Model, loss: LossName, metric: MetricName = defaultMetric(loss)): Graph {
-  const forward = inferenceForm(model.graph)
+  const forward = inferenceGraph(model)
   const builder = GraphBuilder.from(forward)
   const inputs = lossInputs(builder, forward, model.name, loss)
   const divisor = builder.add('fill', [], { value: 1, shape: [] })
@@ -61,7 +62,7 @@ export function evaluationGraph(model: Model, loss: LossName, metric: MetricName
 
 /** Builds the graph for prediction. Inputs: the model's inputs and `param:<name>`. Output: `output`. */
 export function inferenceGraph(model: Model): Graph {
-  return inferenceForm(model.graph)
+  return fuseAttention(inferenceForm(model.graph))
 }
 
 function lossInputs(builder: GraphBuilder, forward: Graph, name: string, loss: LossName): Record<'output' | 'target' | 'weight', Value> {

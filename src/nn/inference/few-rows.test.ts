@@ -24,20 +24,21 @@ const normalised = nn.model('normalised', { x: [37] }, ({ x }) => {
 })
 
 test.each([
-  { model: nn.mlp([256, 256, 33, 2]), width: 256, isSmall: true },
-  { model: nn.mlp([5, 255, 1]), width: 5, isSmall: true },
-  { model: perceptron({ features: 9, hidden: [100], outputs: 3, activation: 'tanh', bins: [[0, -1, 1]] }), width: 9, isSmall: true },
-  { model: normalised, width: 37, isSmall: true },
-  { model: nn.mlp([784, 128, 10]), width: 784, isSmall: false },
-  { model: nn.lenet5(), width: 784, isSmall: false },
-])('$model.name predicts the same bits for a row alone and among others', async ({ model, width, isSmall }) => {
+  { model: nn.mlp([256, 256, 33, 2]), width: 256 },
+  { model: nn.mlp([5, 255, 1]), width: 5 },
+  { model: perceptron({ features: 9, hidden: [100], outputs: 3, activation: 'tanh', bins: [[0, -1, 1]] }), width: 9 },
+  { model: normalised, width: 37 },
+  { model: nn.mlp([784, 128, 10]), width: 784 },
+  { model: nn.mlp([300, 600, 1]), width: 300 },
+  { model: nn.lenet5(), width: 784 },
+])('$model.name predicts the same bits for a row alone and among others', async ({ model, width }) => {
   const values = Object.fromEntries(model.parameters.map((spec, at) => [spec.name, waves(nn.parameterLength(spec), at)]))
   for (const [name, array] of Object.entries(values)) if (/var/i.test(name)) array.fill(1)
   await using trained = new TrainedModel(model, values)
   const rows = waves(10 * width, 1)
   const alone: number[] = []
   for (let row = 0; row < 10; row++) alone.push(...(await trained.predict(rows.subarray(row * width, (row + 1) * width))).values)
-  expect(smallBatchFor(rows.subarray(0, width), model, false) === 4).toBe(isSmall)
+  expect(smallBatchFor(rows.subarray(0, width), model, false) === 4).toBe(true)
   expect(alone.every(Number.isFinite)).toBe(true)
   expect(alone).toEqual([...(await trained.predict(rows)).values])
 })

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { initialise } from '../initialise.ts'
 import { mlp } from '../models/mlp.ts'
+import { exportOnnx } from '../onnx/write.ts'
 import { parameterLength } from '../parameter.ts'
 import { Predictor } from '../predictor.ts'
 import { KeptPredictor } from './kept-predictor.ts'
-import { TrainedModel } from './trained-model.ts'
+import { networkFromBytes, TrainedModel } from './trained-model.ts'
 
 const model = mlp([3, 2])
 const some = (seed: number): Record<string, Float32Array> => {
@@ -64,6 +65,19 @@ test('a model predicts with its current parameter values', async () => {
   expect([...(await trained.predict(rows(1))).values]).toEqual(await expected(values, 1))
   values[model.parameters[0]!.name]![2] = 7
   expect([...(await trained.predict(rows(1))).values]).toEqual(await expected(values, 1))
+})
+
+test('a loaded model with packed weights follows every change of its values', async () => {
+  const wide = mlp([300, 1])
+  const zeros = Object.fromEntries(wide.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  await using loaded = networkFromBytes(exportOnnx(wide, zeros))
+  const predict = async () => (await loaded.predict(new Float32Array(300).fill(1))).values[0]
+  expect(await predict()).toBe(0)
+  const weight = { ...loaded }.values[wide.parameters[0]!.name]!
+  for (const value of [7, 8]) {
+    weight[299] = value
+    expect(await predict()).toBe(value)
+  }
 })
 
 test('predictions stay correct with more models than can stay open', async () => {

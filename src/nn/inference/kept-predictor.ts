@@ -36,19 +36,19 @@ export class KeptPredictor {
 
   /**
    * Predicts with the cached predictor, or opens a new one if the options or the parameter values have changed.
-   * @param values - The parameter values, which the caller may change between calls
+   * @param values - The parameter values, which the caller may change between calls; undefined if they cannot have changed
    */
   async predict(
     rows: Parameters<Predictor['predict']>[0],
     options: object,
-    values: Readonly<Record<string, Float32Array>>,
+    values: Readonly<Record<string, Float32Array>> | undefined,
     open: () => Promise<Predictor>,
     stop: Stoppable = {},
   ): Promise<Predictions> {
     throwIfAborted(stop.signal)
     const asked = JSON.stringify(options)
     const known = this.#opened
-    const fits = known !== undefined && all.has(known) && known.options === asked && known.ready?.holds(values) !== false
+    const fits = known !== undefined && all.has(known) && known.options === asked && (!values || known.ready?.holds(values) !== false)
     const opened = fits ? known : this.#open(asked, open)
     // This marks the predictor as the most recently used one.
     all.delete(opened)

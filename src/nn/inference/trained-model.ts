@@ -31,6 +31,9 @@ import { type Prediction, type PredictOptions, predictionsOf, predictRowsWith, t
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
 
+/** The values of loaded models whose `values` has never been read. They cannot have changed, so predictions need not compare them. */
+const unseen = new WeakMap<TrainedModel, TrainedModel['values']>()
+
 /** A model with its parameter values. Training returns one, and can continue from one. */
 export class TrainedModel implements AsyncDisposable {
   readonly model: Model
@@ -81,9 +84,10 @@ export class TrainedModel implements AsyncDisposable {
     if (generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))) return this.#generate(rows, given)
     const [options, stop] = moveSignal('predict', given, {})
     const isFree = kinds.object.fits(options) && options.batchSize === undefined
-    const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined) : undefined
-    if (batchSize === undefined) return this.#kept.predict(rows, options, this.values, () => this.predictor(options), stop)
-    return this.#keptForFew.predict(rows, options, this.values, () => this.predictor({ ...options, batchSize }), stop)
+    const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined, options.intraOpThreads) : undefined
+    const values = unseen.has(this) ? undefined : this.values
+    if (batchSize === undefined) return this.#kept.predict(rows, options, values, () => this.predictor(options), stop)
+    return this.#keptForFew.predict(rows, options, values, () => this.predictor({ ...options, batchSize }), stop)
   }
 
   /** Predicts one object for each row, as every model does. It accepts the rows and options of {@link predict}. */
@@ -113,7 +117,7 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Compiles a separate predictor for any number of calls, independently of {@link predict}. Close it after use. */
   predictor(options: PredictorOptions = {}): Promise<Predictor> {
-    return Predictor.open(this.model, this.values, options, rowForm(this.model, this.table))
+    return Predictor.open(this.model, unseen.get(this) ?? this.values, options, rowForm(this.model, this.table))
   }
 
   /** The layers as a table: {@link Model.summary}. */
@@ -213,7 +217,15 @@ export function networkFromBytes(bytes: Uint8Array, options: ImportOptions = {})
 function networkOf({ model, values, table = {} }: ImportedModel): TrainedModel {
   return whileDecoding(() => {
     const { preparation, ...known } = table
-    return new TrainedModel(model, values, preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known)
+    const prepared = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
+    const network = new TrainedModel(model, values, prepared)
+    unseen.set(network, values)
+    const reveal = (value = values): TrainedModel['values'] => {
+      unseen.delete(network)
+      values = value
+      return values
+    }
+    return Object.defineProperty(network, 'values', { get: reveal, set: reveal })
   })
 }
 

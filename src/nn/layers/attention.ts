@@ -1,5 +1,6 @@
 import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { type Dim, formatShape } from '../graph/graph.ts'
+import { hiddenScore, longSequence } from '../graph/transforms/fuse-attention.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Tensor } from '../trace.ts'
 import { dense } from './dense.ts'
@@ -29,9 +30,6 @@ export interface AttentionOptions extends WeightedLayerOptions, AttentionMasks {
   /** The sequence that provides keys and values, `[batch, keys, width']` (default: x, which gives self-attention). */
   readonly context?: Tensor
 }
-
-/** Score of a masked key. Its softmax weight is 0, but unlike −Infinity it gives no NaN if all keys are masked. */
-const hiddenScore = -1e9
 
 /** Returns 1 where a token equals the padding id `value` (default: 0), otherwise 0. Use the result as `keyMask`. */
 export function isPadding(x: Tensor, value = 0, options: LayerOptions = {}): Tensor {
@@ -70,6 +68,7 @@ function causalMask(scores: Tensor, layer: string): Tensor {
   if (steps !== keys) {
     throw new ShapeError(`${layer}: a causal mask does not apply — expected as many keys as queries, got ${steps} queries and ${keys} keys`)
   }
+  if (steps >= longSequence) return causalBias(scores, layer)
   const values = Array.from({ length: steps * keys }, (_, i) => (i % keys > Math.floor(i / keys) ? hiddenScore : 0))
   return scores.builder.add('constant', [], { values, shape: [steps, keys], dtype: 'float32' }, layer)
 }
@@ -77,10 +76,10 @@ function causalMask(scores: Tensor, layer: string): Tensor {
 /**
  * The mask of `causal` as a `scoreBias`, `[steps, steps]`, which all blocks can share. It is computed from the positions, so a model with
  * long sequences does not store steps² numbers.
- * @param tokens - `[batch, steps]`
+ * @param tokens - `[…, steps]`
  */
 export function causalBias({ builder, shape }: Tensor, layer: string): Tensor {
-  const values = Array.from({ length: shape[1] as number }, (_, position) => position)
+  const values = Array.from({ length: shape.at(-1) as number }, (_, position) => position)
   const along = (...extents: number[]): Tensor => builder.add('constant', [], { values, shape: extents, dtype: 'float32' }, layer)
   const ahead = builder.add('sub', [along(1, values.length), along(values.length, 1)], {}, layer)
   return builder.add('scale', [builder.add('clip', [ahead], { min: 0, max: 1 }, layer)], { factor: hiddenScore }, layer)

@@ -8,7 +8,7 @@ import { type EncodedOnnx, joinOnnx, OnnxBuilder } from '../../base/files/onnx.t
 import type { Model } from '../model.ts'
 import { parameterLength } from '../parameter.ts'
 import { scoresClasses, scoresOf } from '../scores.ts'
-import { inferenceGraph } from '../training-graph.ts'
+import { inferenceForm } from '../forms.ts'
 import { fingerprint } from './fingerprint.ts'
 import { inputNames, metadataKeys, type TableJSON } from './metadata.ts'
 
@@ -52,7 +52,9 @@ export function encodeOnnx(
   const rename = (name: string): string => (name.startsWith(parameterPrefix) ? name.slice(parameterPrefix.length) : name)
   const lowering: LowerOptions = { target: 'portable', initializers, rename }
   const { preparation, ...table } = options
-  const onnx = preparation ? withPreparation(model, preparation, lowering, options.classes) : lowerGraph(inferenceGraph(model), lowering)
+  const onnx = preparation
+    ? withPreparation(model, preparation, lowering, options.classes)
+    : lowerGraph(inferenceForm(model.graph), lowering)
   const known: TableJSON = preparation ? { ...table, preparation: preparation.toJSON() } : table
   const parameters = new Set(model.parameters.map(({ name }) => name))
   const metadata = (graph: object): Record<string, string> => ({
@@ -74,7 +76,7 @@ function withPreparation(
   const x = lowerPreparation(fitted, onnx, inputNames(fitted.columns, onnx))
   const [input] = Object.keys(model.inputs) as [string]
   const scores = onnx.unique('scores')
-  const graph = inferenceGraph(model)
+  const graph = inferenceForm(model.graph)
   const rename = (name: string): string => (name === 'output' ? scores : lowering.rename!(name))
   lowerGraph(graph, { ...lowering, rename, within: { onnx, inputs: { [input]: x } } })
   const { shape } = outputNamed(graph, 'output')

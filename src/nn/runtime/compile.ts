@@ -36,10 +36,12 @@ export interface CompileOptions {
    * together they then need only as much memory as the uncut model.
    */
   readonly arena?: ArenaKind
+  /** The weights of products that never change, by input name. The backend `onnxruntime` packs them once, and does not read their buffers. */
+  readonly weights?: Readonly<Record<string, Float32Array>> | undefined
 }
 
 /** The options for a backend, with defaults applied. */
-export interface DriverOptions {
+export interface DriverOptions extends Pick<CompileOptions, 'weights'> {
   readonly intraOpThreads: number
   readonly arena: ArenaKind
 }
@@ -50,10 +52,10 @@ export interface DriverOptions {
  * @throws {BackendError} BACKEND if the backend rejects the graph, or if oneDNN is requested but not installed
  */
 export async function compile(graph: Graph, options: CompileOptions): Promise<Executable> {
-  const { batchSize, plan, precision = 'float32', intraOpThreads = 1, arena = 'own' } = options
+  const { batchSize, plan, precision = 'float32', intraOpThreads = 1, arena = 'own', weights } = options
   const bound = bindBatch(graph, batchSize)
   const chosen = plan ?? { ...(await planOf(graph, options)), precision }
-  return closedWithRun(await compileFor(chosen, bound, { intraOpThreads, arena }))
+  return closedWithRun(await compileFor(chosen, bound, { intraOpThreads, arena, weights }))
 }
 
 type Plan = DriverPlan | { readonly driver: 'reference' }

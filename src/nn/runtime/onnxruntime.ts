@@ -3,7 +3,7 @@
  * reads and writes them in place and allocates nothing.
  */
 import type { Graph } from '../graph/graph.ts'
-import { storedShape } from '../graph/layouts.ts'
+import { planLayouts, storedShape } from '../graph/layouts.ts'
 import { bufferFor, interfaceOf } from './bind-buffers.ts'
 import type { DriverOptions } from './compile.ts'
 import type { Bound, Buffers, Executable, TensorInfo } from './executable.ts'
@@ -12,11 +12,18 @@ import { OrtSession, type OrtTensor } from './ort.ts'
 import { threadsForSession } from './threads-for.ts'
 import { takeTurn } from './turn.ts'
 
+/** ONNX Runtime packs only the second operand of a product, but the transposed layout makes the weight the first. */
+function withoutTransposes(graph: Graph): Graph {
+  return { ...graph, layouts: Object.fromEntries(Object.entries(planLayouts(graph)).filter(([, layout]) => layout !== 'transposed')) }
+}
+
 /** Compiles a bound graph to a session. @throws {BackendError} BACKEND if ONNX Runtime rejects it */
 export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(graph)
   const intraOpThreads = threadsForSession(graph, options.intraOpThreads)
-  const session = OrtSession.create(lowerGraph(graph, { target: 'native' }).finish('graph'), { ...options, intraOpThreads })
+  const { weights } = options
+  const lowered = lowerGraph(weights ? withoutTransposes(graph) : graph, { target: 'native', initializers: weights ?? {} })
+  const session = OrtSession.create(lowered.finish('graph'), { ...options, intraOpThreads })
   const close = async (): Promise<void> => session.close()
   const bind = (buffers: Buffers): Bound => {
     const tensors = (infos: readonly TensorInfo[]): Map<string, OrtTensor> =>
@@ -26,7 +33,7 @@ export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): 
           return [info.name, { shape, type: info.dtype, data: bufferFor(info, buffers) }]
         }),
       )
-    const call = session.bind(tensors(inputs), tensors(outputs))
+    const call = session.bind(tensors(inputs.filter(({ name }) => !Object.hasOwn(weights ?? {}, name))), tensors(outputs))
     return {
       async run() {
         call()

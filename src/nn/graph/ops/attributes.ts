@@ -89,6 +89,8 @@ export interface OpAttributes {
   readonly toFloat: NoAttributes
   readonly toInt: NoAttributes
   readonly batchMatmul: { readonly transposeA: boolean; readonly transposeB: boolean; readonly factor: number }
+  readonly attention: { readonly causal: boolean }
+  readonly attentionGradient: { readonly causal: boolean }
   readonly reduceMean: { readonly dims: readonly number[] }
   readonly reduceMax: { readonly dims: readonly number[] }
   readonly reduceMaxGradient: { readonly dims: readonly number[] }

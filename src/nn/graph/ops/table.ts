@@ -4,6 +4,7 @@ import { gatherParts, gatherRows, ofNeighbour, scatterParts, scatterRows, shared
 import { avgPool, avgPoolGradient } from './avg-pool.ts'
 import { broadcastTo, reduceSum, reshape, transpose } from './arrange.ts'
 import type { OpAttributes, OpName } from './attributes.ts'
+import { attention, attentionGradient } from './attention.ts'
 import { batchMatmul } from './batch-matmul.ts'
 import { binaryCrossEntropy, binaryCrossEntropyGradient } from './binary-cross-entropy.ts'
 import {
@@ -101,6 +102,8 @@ export const ops = {
   toFloat,
   toInt,
   batchMatmul,
+  attention,
+  attentionGradient,
   reduceMean,
   reduceMax,
   reduceMaxGradient,

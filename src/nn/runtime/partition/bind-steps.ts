@@ -8,7 +8,8 @@ import type { Resources } from '../onednn/resources.ts'
 import { withoutSignals } from '../onednn/without-signals.ts'
 import type { OrtSession, OrtTensor } from '../ort.ts'
 import type { Block } from './block.ts'
-import { type LoopStep, type Operand, type PrimitiveStep, type SessionStep, type Slot, type Step, wholeOf } from './step.ts'
+import type { LoopStep, Operand, Parts, PrimitiveStep, RepeatStep, SessionStep, Slot, Step } from './step.ts'
+import { wholeOf } from './step.ts'
 
 /** The resources and memory that steps are bound to. */
 export interface Binding {
@@ -21,7 +22,10 @@ export interface Binding {
 
 /** Resolves all addresses. @returns A function that runs the steps in order, without allocating */
 export function bindSteps(steps: readonly Step[], binding: Binding): () => void {
-  const calls = steps.map((step) => bindStep(step, binding))
+  return inOrder(steps.map((step) => bindStep(step, binding)))
+}
+
+function inOrder(calls: readonly (() => void)[]): () => void {
   return () => {
     for (const call of calls) call()
   }
@@ -31,6 +35,7 @@ function bindStep(step: Step, binding: Binding): () => void {
   if (step.kind === 'primitive') return bindPrimitive(step, binding)
   if (step.kind === 'session') return bindSession(step, binding)
   if (step.kind === 'loop') return bindLoop(step, binding)
+  if (step.kind === 'repeat') return bindRepeat(step, binding)
   const bytesAt = (slot: Slot): Uint8Array => bytesOf(arrayOf(slot, { shape: [slot.bytes], dtype: 'uint8' }, binding))
   if (step.kind === 'fill') {
     const { value } = step
@@ -40,6 +45,16 @@ function bindStep(step: Step, binding: Binding): () => void {
   const [source, target] = [bytesAt(step.from), bytesAt(step.to)]
   const isThere = source.buffer === target.buffer && source.byteOffset === target.byteOffset
   return isThere ? () => {} : () => target.set(source)
+}
+
+function bindRepeat({ inputs, output, steps }: RepeatStep, binding: Binding): () => void {
+  const body = bindSteps(steps, binding)
+  const calls = Array.from({ length: output.whole.bytes / output.part.bytes }, (_, n) => {
+    const inWhole = ({ whole, part: { bytes } }: Parts): Slot => ({ bytes, within: { slot: whole, offset: n * bytes } })
+    const copy = (from: Slot, to: Slot) => bindStep({ kind: 'copy', from, to }, binding)
+    return [...inputs.map((input) => copy(inWhole(input), input.part)), body, copy(output.part, inWhole(output))]
+  })
+  return inOrder(calls.flat())
 }
 
 function bindLoop({ operands, bind }: LoopStep, binding: Binding): () => void {

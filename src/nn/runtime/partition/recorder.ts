@@ -4,7 +4,7 @@ import { bytesPerElement, type NumericArray } from '../../../base/memory/dtype.t
 import type { Precision } from '../choice/driver-plan.ts'
 import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
 import type { Primitive, Resources } from '../onednn/resources.ts'
-import type { LoopOperand, Operand, Slot, Step } from './step.ts'
+import type { LoopOperand, Operand, Parts, Slot, Step } from './step.ts'
 
 /** The copies of a value: in the plain layout, and in the blocked layouts that kernels chose. */
 interface Stored {
@@ -174,12 +174,22 @@ export class Recorder {
 
   /** A slot with `length` float32 ones, which is filled once per run. */
   ones(length: number): Slot {
-    const existing = this.#ones.get(length)
-    if (existing !== undefined) return existing
+    if (!this.#ones.has(length)) this.#ones.set(length, this.filled(length, 1))
+    return this.#ones.get(length) as Slot
+  }
+
+  /** A new slot with `length` copies of a float32 value. */
+  filled(length: number, value: number): Slot {
     const slot = this.newSlot(length)
-    this.steps.push({ kind: 'fill', slot, value: 1 })
-    this.#ones.set(length, slot)
+    this.steps.push({ kind: 'fill', slot, value })
     return slot
+  }
+
+  /** Repeats the steps that `emit` adds for each part of the inputs, so the number of steps does not grow with the parts. */
+  repeat(inputs: readonly Parts[], output: Parts, emit: () => void): void {
+    const first = this.steps.length
+    emit()
+    this.steps.push({ kind: 'repeat', inputs, output, steps: this.steps.splice(first) })
   }
 
   /** Adds a JavaScript loop. */

@@ -67,8 +67,19 @@ export interface LoopStep {
   bind(arrays: Readonly<Record<string, NumericArray>>): () => void
 }
 
+/** A slot that is processed in equal parts, and the slot for the current part. */
+export type Parts = Readonly<Record<'whole' | 'part', Slot>>
+
+/** Runs `steps` once for each part of the inputs, and collects the parts of the output. */
+export interface RepeatStep {
+  readonly kind: 'repeat'
+  readonly inputs: readonly Parts[]
+  readonly output: Parts
+  readonly steps: readonly Step[]
+}
+
 /** One instruction of a partitioned executable. */
-export type Step = PrimitiveStep | SessionStep | CopyStep | FillStep | LoopStep
+export type Step = PrimitiveStep | SessionStep | CopyStep | FillStep | LoopStep | RepeatStep
 
 /** The slots that a step reads or writes, with views resolved to their outermost slots. */
 export function slotsOf(step: Step): readonly Slot[] {
@@ -81,6 +92,8 @@ function partsOf(step: Step): readonly Slot[] {
       return step.operands.map(([, { slot }]) => slot)
     case 'loop':
       return Object.values(step.operands).map(({ slot }) => slot)
+    case 'repeat':
+      return [...[...step.inputs, step.output].flatMap(({ whole, part }) => [whole, part]), ...step.steps.flatMap(partsOf)]
     case 'session':
       return [...step.slots.values()]
     case 'copy':

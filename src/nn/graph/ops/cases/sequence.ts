@@ -54,6 +54,14 @@ const arrangeCases: readonly Case[] = [
   use('slice', { dim: 1, start: 1, end: 4 }, [['batch', 5, 3]]),
   use('slice', { dim: 0, start: 2, end: 3 }, [[3, 'batch', 2]]),
   use('pad', { before: [0, 1, 0], after: [0, 2, 3] }, [['batch', 2, 3]]),
+  ...[false, true].flatMap((causal) => {
+    const [queries, keys] = [['batch', 2, 5, 3] as const, ['batch', 2, causal ? 5 : 7, 3] as const]
+    const bias = causal ? [] : [['batch', 2, 1, 7] as const]
+    return [
+      { ...use('attention', { causal }, [queries, keys, keys, ...bias]), differentiate: [0, 1, 2] },
+      use('attentionGradient', { causal }, [queries, keys, keys, queries, ['batch', 2, 5, 1], ...bias]),
+    ]
+  }),
   use('batchMatmul', { transposeA: false, transposeB: false, factor: 1 }, [
     ['batch', 2, 3, 4],
     ['batch', 2, 4, 5],

@@ -19,6 +19,26 @@ function matrices(record: Recorder, value: string, stack: readonly number[], tra
   return { slot, descriptor: resources.strided(shape, strides, precision) }
 }
 
+/** dst = src·weights, or dst += src·weights. It uses the packing kernel, which needs no new machine code for each shape. */
+export function emitProduct(record: Recorder, src: Operand, weights: Operand, dst: Operand, adds = false): void {
+  const layouts = { src: src.descriptor, weights: weights.descriptor, bias: null, dst: dst.descriptor }
+  record.run(record.resources.primitive({ kind: 'matmul', packs: true, ...layouts }, { adds }), { src, weights, dst })
+}
+
+/** A row length that fills an odd number of cache lines. With a power of two, the rows evict each other, and products take twice as long. */
+export const rowLength = (columns: number): number => 16 * (Math.ceil(columns / 16) | 1)
+
+/** Reads a matrix from a copy with longer rows, if its own would evict each other. */
+function spaced(record: Recorder, value: string, transpose: boolean): Operand {
+  const own = matrices(record, value, [], transpose, 'float32')
+  const [rows, columns] = record.shapeOf(value) as [number, number]
+  if (columns % 128 !== 0) return own
+  const turn = (pair: number[]): number[] => (transpose ? pair.toReversed() : pair)
+  const copy = record.temporary(record.resources.strided(turn([rows, columns]), turn([rowLength(columns), 1])))
+  record.reorder(own, copy)
+  return copy
+}
+
 /** The sizes of the matrices of a product. */
 function sizesOf({ node, record }: EmitContext<'matmul'> | EmitContext<'batchMatmul'>): ProductShape {
   const { transposeA, transposeB } = node.attrs
@@ -69,14 +89,18 @@ export const matmul: DnnRule<'matmul'> = {
     const sizes = sizesOf(context)
     const { rows, columns } = sizes
     const precision = precisionOf(sizes, context)
-    const src = matrices(record, a, [], transposeA, precision)
-    const weights = matrices(record, b, [], transposeB, precision)
+    const packs = isMeasuredPacked(context) ?? isPacked(sizes)
+    const { avx2, lanes } = resources.library.instructions
+    // The AVX2 kernel for the gradient of a medium-sized weight reads both operands in place, column by column.
+    const spaces = packs && avx2 && lanes === 8 && transposeA && Math.min(rows, columns) >= 128 && rows * columns < 2 ** 20
+    const src = spaces ? spaced(record, a, transposeA) : matrices(record, a, [], transposeA, precision)
+    const weights = spaces ? spaced(record, b, transposeB) : matrices(record, b, [], transposeB, precision)
     const row = resources.plain([1, columns])
     const dst = resources.plain([rows, columns])
     const primitive = resources.primitive(
       {
         kind: 'matmul',
-        packs: isMeasuredPacked(context) ?? isPacked(sizes),
+        packs,
         src: src.descriptor,
         weights: weights.descriptor,
         bias: bias === undefined ? null : row,

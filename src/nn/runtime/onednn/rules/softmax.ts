@@ -1,5 +1,8 @@
 /** Softmax over the last dim, and its gradient. */
+import type { Recorder } from '../../partition/recorder.ts'
+import type { Operand } from '../../partition/step.ts'
 import type { Primitive, Resources } from '../resources.ts'
+import { emitProduct } from './matmul.ts'
 import { type DnnRule, hasRows, inputsOf, rowsOf } from './rule.ts'
 
 /** The softmax of rows `[rows, classes]`. */
@@ -34,6 +37,19 @@ export const softmaxGradient: DnnRule<'softmaxGradient'> = {
     const dst = { slot: record.plainSlot(y), descriptor }
     const diffDst = { slot: record.plainSlot(upstream), descriptor }
     const diffSrc = { slot: record.defineNew(node.id), descriptor }
-    record.run(primitive, { dst, diffDst, diffSrc }, [diffDst, diffSrc])
+    if (primitive.kernel.startsWith('ref')) emitInParts(record, rows, dst, diffDst, diffSrc)
+    else record.run(primitive, { dst, diffDst, diffSrc }, [diffDst, diffSrc])
   },
+}
+
+/** y·(dy − Σ y·dy). Without AVX-512, oneDNN 2 has only a general kernel for this, which is several times slower than these parts. */
+function emitInParts(record: Recorder, [rows, classes]: readonly [number, number], y: Operand, dy: Operand, dx: Operand): void {
+  const { resources } = record
+  const mul = resources.primitive({ kind: 'binary', operator: 'mul', left: y.descriptor, right: y.descriptor, dst: y.descriptor })
+  const sums = record.temporary(resources.plain([rows, 1]))
+  record.run(mul, { src: dy, src1: y, dst: dx })
+  emitProduct(record, dx, { slot: record.filled(classes, -1), descriptor: resources.plain([classes, 1]) }, sums)
+  record.copy(dy.slot, dx.slot)
+  emitProduct(record, sums, { slot: record.ones(classes), descriptor: resources.plain([1, classes]) }, dx, true)
+  record.run(mul, { src: dx, src1: y, dst: dx })
 }

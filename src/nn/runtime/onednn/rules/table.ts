@@ -1,6 +1,7 @@
 import { type Graph, type Node, type NodeOf, valueTypes } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { concat, pad, reshape, slice, transpose } from './arrange.ts'
+import { attention } from './attention.ts'
 import { batchNorm, batchNormReductions, batchNormTrain, batchStatistics } from './batch-norm.ts'
 import { conv, convFilterGradient, convInputGradient } from './conv.ts'
 import { activations, add, div, dropout, mul, scale, sub } from './elementwise.ts'
@@ -31,6 +32,8 @@ export const dnnRules: DnnRules = {
   layerNormGradient,
   matmul,
   batchMatmul,
+  attention,
+  attentionGradient: attention,
   lstm,
   lstmGradient,
   gru,

@@ -1,0 +1,122 @@
+/** Attention over long sequences. Only the scores of one block of queries exist at a time, and the gradient computes them again. */
+import { upTo } from '../../../base/up-to.ts'
+import { elementCount, elementsPerSample } from '../graph.ts'
+import type { OpAttributes } from './attributes.ts'
+import { type EvaluateContext, float32, type LowerContext, type OpRule } from './rule.ts'
+
+type Attributes = OpAttributes['attention']
+
+/** Divides the queries into blocks of `size`. A block reads the first `seen` keys: its `end`, rounded up to a multiple of `keysAtOnce`. */
+export function queryBlocks(queries: number, keys: number, size: number, keysAtOnce: number) {
+  return upTo(Math.ceil(queries / size)).map((block) => {
+    const end = Math.min(queries, (block + 1) * size)
+    return { start: block * size, end, seen: Math.min(keys, Math.ceil(end / keysAtOnce) * keysAtOnce) }
+  })
+}
+
+/** softmax(Q·Kᵀ + bias)·V. Inputs: Q `[…, queries, width]`, K and V `[…, keys, width]`, and an optional constant bias `[…, 1, keys]`. */
+export const attention: OpRule<Attributes> = {
+  arity: [3, 4],
+  infer: ([q]) => float32(q.shape),
+  gradient({ add, inputs: [q, k, v, ...bias], output, upstream, attrs }) {
+    const dim = q.shape.length - 2
+    const sums = add('reduceSum', [add('mul', [upstream, output], {})], { dims: [dim + 1] })
+    const column = add('reshape', [sums], { shape: [...sums.shape, 1] })
+    const all = add('attentionGradient', [q, k, v, upstream, column, ...bias], attrs)
+    const ends = upTo(3).map((i) => Number(q.shape[dim]) + i * Number(k.shape[dim]))
+    return ends.map((end, i) => add('slice', [all], { dim, start: ends[i - 1] ?? 0, end }))
+  },
+  lower(context) {
+    const [q, , v, bias] = context.inputs
+    const { blocks, slice, product, weights } = lowering(context, bias)
+    const parts = blocks.map(({ start, end, seen }) => product(weights(slice(q, start, end), start, end, seen), slice(v, 0, seen)))
+    return context.emit('Concat', parts, { axis: -2 })
+  },
+  evaluate(context) {
+    const [, , v, bias] = context.inputs.map(({ data }) => data)
+    const [result, width] = [new Float64Array(elementCount(context.shape)), context.shape.at(-1)!]
+    for (const { query, key, weight } of pairs(context, bias))
+      for (let i = 0; i < width; i++) result[query * width + i] += weight * v[key * width + i]
+    return result
+  },
+  flopsPerSample: ([q, k]) => 4 * elementsPerSample(q.shape) * Number(k.shape.at(-2)),
+}
+
+/** Inputs: Q, K, V, dL/dy, the row sums of y·dL/dy as a column, and the optional bias. Value: the rows of dL/dQ, dL/dK and dL/dV. */
+export const attentionGradient: OpRule<Attributes> = {
+  arity: [5, 6],
+  infer: ([q, k]) => float32(q.shape.with(-2, Number(q.shape.at(-2)) + 2 * Number(k.shape.at(-2)))),
+  lower(context) {
+    const { emit, inputs } = context
+    const [q, k, v, upstream, sums, bias] = inputs
+    const { queries, keys, blocks, slice, pad, product, weights } = lowering(context, bias)
+    let total = pad(emit('Sub', [upstream, upstream]), 0, 2 * keys)
+    for (const { start, end, seen } of blocks.toReversed()) {
+      // These rows of `total` are still 0. Reading them makes ONNX Runtime finish and free one block before it begins the next.
+      const own = emit('Add', [slice(q, start, end), slice(total, start, end)])
+      const [p, dy] = [weights(own, start, end, seen), emit('Add', [slice(upstream, start, end), slice(total, start, end)])]
+      const ds = emit('Mul', [p, emit('Sub', [product(dy, slice(v, 0, seen), { transB: 1 }), slice(sums, start, end)])])
+      const dq = pad(product(ds, slice(k, 0, seen)), start, queries - end)
+      const ofKeys = [product(ds, own, { transA: 1 }), product(p, dy, { transA: 1 })].map((part) => pad(part, 0, keys - seen))
+      total = emit('Add', [total, emit('Concat', [dq, ...ofKeys], { axis: -2 })])
+    }
+    return total
+  },
+  evaluate(context) {
+    const [q, k, v, upstream, sums, bias] = context.inputs.map(({ data }) => data)
+    const [queries, keys] = context.inputs.map(({ shape }) => shape.at(-2)!)
+    const [result, width] = [new Float64Array(elementCount(context.shape)), context.shape.at(-1)!]
+    for (const { head, query, key, weight } of pairs(context, bias)) {
+      const slope = weight * (dot(upstream, query, v, key, width) - sums[query])
+      const [dq, dk] = [query + 2 * head * keys, key + head * (queries + keys) + queries]
+      for (let i = 0; i < width; i++) {
+        result[dq * width + i] += slope * k[key * width + i]
+        result[dk * width + i] += slope * q[query * width + i]
+        result[(dk + keys) * width + i] += weight * upstream[query * width + i]
+      }
+    }
+    return result
+  },
+  flopsPerSample: ([q, k]) => 8 * elementsPerSample(q.shape) * Number(k.shape.at(-2)),
+}
+
+/** The blocks of queries on ONNX Runtime, and the operations on them. */
+function lowering({ emit, constant, inputs, inputTypes, type, attrs }: LowerContext<Attributes>, bias: string | undefined) {
+  const [queries, keys] = inputTypes.map(({ shape }) => Number(shape.at(-2)))
+  // ONNX Runtime keeps a buffer for each shape, so the keys have at most eight lengths.
+  const keysAtOnce = attrs.causal ? 128 * Math.ceil(keys / 1024) : keys
+  const integers = (...values: number[]): string => constant(values, [values.length], 'int64')
+  const slice = (x: string, start: number, end: number, dim = -2) => emit('Slice', [x, integers(start), integers(end), integers(dim)])
+  const zeros = type.shape.map(() => 0)
+  const pad = (x: string, before: number, after: number) => emit('Pad', [x, integers(...zeros.with(-2, before), ...zeros.with(-2, after))])
+  const product = (a: string, b: string, flags = {}) => emit('FusedMatMul', [a, b], flags, { domain: 'com.microsoft' })
+  const weights = (block: string, start: number, end: number, seen: number): string => {
+    let scores = product(block, slice(inputs[1], 0, seen), { transB: 1 })
+    if (bias !== undefined) scores = emit('Add', [scores, slice(bias, 0, seen, -1)])
+    if (attrs.causal) {
+      const first = start - (start % keysAtOnce)
+      const hidden = emit('Expand', [constant([-1e30], [], 'float32'), integers(end - start, seen - first)])
+      const last = emit('Add', [slice(scores, first, seen, -1), emit('Trilu', [hidden, constant([start - first + 1], [], 'int64')])])
+      scores = emit('Concat', [slice(scores, 0, first, -1), last], { axis: -1 })
+    }
+    return emit('Softmax', [scores], { axis: -1 })
+  }
+  return { queries, keys, blocks: queryBlocks(queries, keys, 128, keysAtOnce), slice, pad, product, weights }
+}
+
+function dot(a: Float64Array, rowOfA: number, b: Float64Array, rowOfB: number, width: number): number {
+  return upTo(width).reduce((sum, i) => sum + a[rowOfA * width + i] * b[rowOfB * width + i], 0)
+}
+
+/** The weight of each pair of a query and a key, in float64. Their numbers count through all heads. */
+function* pairs({ inputs: [q, k], attrs }: EvaluateContext<Attributes>, bias: Float64Array | undefined) {
+  const [[queries, width], [keys]] = [q.shape.slice(-2), k.shape.slice(-2)]
+  for (let query = 0; query < q.data.length / width; query++) {
+    const head = Math.floor(query / queries)
+    const seen = upTo(attrs.causal ? (query % queries) + 1 : keys).map((key) => head * keys + key)
+    const scores = seen.map((key) => dot(q.data, query, k.data, key, width) + (bias?.[key] ?? 0))
+    const most = Math.max(...scores)
+    const sum = scores.reduce((total, score) => total + Math.exp(score - most), 0)
+    yield* seen.map((key, i) => ({ head, query, key, weight: Math.exp(scores[i] - most) / sum }))
+  }
+}
