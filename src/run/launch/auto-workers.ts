@@ -34,7 +34,7 @@ export function fastestWorkers(options: AutoOptions, job: JobSize, cores = avail
   const timeOf = (workers: number): number => seconds / workers + Math.log2(workers) * (start + sync * syncSeconds)
   let best = slots > 0 ? minWorkers : 1
   for (let workers = best + 1; workers <= most; workers++) if (timeOf(workers) < timeOf(best)) best = workers
-  return Math.max(1, Math.floor(best / threadsPerProcess)) * threadsPerProcess
+  return Math.max(options.threadsPerProcess ?? 1, best - (best % threadsPerProcess))
 }
 
 /**
