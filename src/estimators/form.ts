@@ -12,7 +12,7 @@ export interface Form<Model> {
   /** Builds the model from the learned state of a run. */
   from(state: State): Model
   /** Encodes the model as a safetensors file, which other languages can read. `notes` become its metadata. */
-  encode(model: Model, notes?: Notes): Uint8Array
+  encode(model: Model, notes?: Notes, write?: typeof encodeSafetensors): Uint8Array
   /** @param path - The origin of the bytes, for error messages @throws {CheckpointError} if they contain a different form */
   decode(bytes: Uint8Array, path: string): { readonly model: Model; readonly notes: Notes }
   /** Adds the model to an ONNX graph. Absent if the form cannot be exported. */
@@ -64,7 +64,7 @@ export function defineForm<Model>(
     id,
     ...(lower && { lower }),
     from: checked,
-    encode: (model, notes) => encodeSafetensors(to(model), { ...notes, form: id }),
+    encode: (model, notes, write = encodeSafetensors) => write(to(model), { ...notes, form: id }),
     decode(bytes, path) {
       const { tensors, metadata } = decodeSafetensors(bytes, path)
       if (metadata['form'] === id) return { model: checked(tensors), notes: metadata }

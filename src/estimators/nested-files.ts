@@ -1,5 +1,5 @@
 /** Stores fitted models inside the safetensors file of the model that contains them. The tensors of model `i` get the prefix `i.`. */
-import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
+import { decodeSafetensors, encodeSafetensors, type NamedTensor, type Safetensors } from '../base/files/safetensors.ts'
 import { restore } from './registry.ts'
 
 type Tensors = Record<string, NamedTensor>
@@ -8,8 +8,14 @@ type Tensors = Record<string, NamedTensor>
 export type ModelNotes = Readonly<Record<string, string>>
 
 /** Adds the tensors of a model to `tensors`, and returns its metadata. */
-export function packModel(model: { toBytes(): Uint8Array }, at: number, tensors: Tensors): ModelNotes {
-  const own = decodeSafetensors(model.toBytes(), model.constructor.name)
+export function packModel(model: { toBytes(write?: typeof encodeSafetensors): Uint8Array }, at: number, tensors: Tensors): ModelNotes {
+  // Most models hand over their tensors, which saves two copies of a large forest.
+  let own: Safetensors | undefined
+  const bytes = model.toBytes((given, metadata = {}) => {
+    own = { tensors: given, metadata }
+    return new Uint8Array()
+  })
+  own ??= decodeSafetensors(bytes, model.constructor.name)
   for (const [name, tensor] of Object.entries(own.tensors)) tensors[`${at}.${name}`] = tensor
   return own.metadata
 }

@@ -10,6 +10,6 @@ export function predictionCost(model: Explainable, rows: Dataset): { readonly se
   const trees = treeSumOf(last)?.trees
   const bytes = trees?.reduce((sum, { leaves }) => sum + leaves.byteLength, 0) ?? modelBytes(last).length
   // Large trees do not fit into the cache. Other models read all their numbers for each row.
-  const own = trees?.reduce((sum, { leaves, outputs }) => sum + 1e-8 * Math.sqrt(Math.min(4000, leaves.length / outputs)), 0)
+  const own = trees?.reduce((sum, { leaves, outputs }) => sum + 1e-8 * (outputs + Math.sqrt(Math.min(4000, leaves.length / outputs))), 0)
   return { seconds: 1e-6 + 3e-8 * widthOf(rows) + (own ?? 3e-11 * bytes), bytes }
 }

@@ -17,6 +17,7 @@ export interface Effort {
 export const fullEffort: Effort = { maxSamples: 2000, nRepeats: 3 }
 /** Importances of fewer rows are mostly noise. The report shows this many columns. */
 const fewest = { rows: 200, columns: 15 } as const
+const screenedValues = 2 ** 18
 
 /** Divides a number of predicted rows among the columns. Repeats are given up first, then rows, and then columns. */
 function effortFor(predictions: number, model: Pipeline, rows: Dataset, train: Dataset): Effort {
@@ -45,7 +46,7 @@ export async function effortWithin(seconds: number, model: Pipeline, rows: Datas
 
 /** Orders the columns by their relation to the target. If the model has its own importances, the two orders alternate. */
 function likelyColumns({ estimator_: last }: Pipeline, train: Dataset): number[] {
-  const sample = evenSample(train, 1000)
+  const sample = evenSample(train, Math.max(fewest.rows, Math.floor(screenedValues / widthOf(train))))
   const { columns, read } = tableOf(sample)
   const bestFirst = (scores: number[]): number[] => [...scores.keys()].sort((a, b) => scores[b] - scores[a])
   const classes = sample.classes ? sample.target!.values : quartilesOf(Float64Array.from(sample.target!.values))
