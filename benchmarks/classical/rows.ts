@@ -64,6 +64,7 @@ const sources = {
   'blobs, 1 M × 20': () => data.load('blobs', { rows: 1_000_000, testRows: 0, dims: 20, classes: 50 }),
   'blobs, 100,000 × 20': () => data.load('blobs', { rows: 100_000, testRows: 0, dims: 20, classes: 10 }),
   'blobs, 100,000 × 2': () => data.load('blobs', { rows: 100_000, testRows: 0, dims: 2, classes: 20, noise: 0.1 }),
+  '26 classes, 16,000 × 16': () => data.load('blobs', { rows: 16_000, testRows: 4000, dims: 16, classes: 26, noise: 5 }),
   adult: () => data.load('adult'),
   'classes, 1 M × 50': async () => aboveMean(await data.load('friedman', { rows: 1_000_000, testRows: 10_000, dims: 50 })),
   covtype: () => data.load('covtype'),

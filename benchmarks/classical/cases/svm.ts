@@ -1,21 +1,21 @@
-import type { Family } from '../case.ts'
+import type { Case, Family } from '../case.ts'
+
+const svc = (title: string, rows: Case['rows']): Case => ({
+  title: `SVC with the kernel rbf, ${title}`,
+  rows,
+  estimator: 'SVC',
+  peers: { 'scikit-learn': { make: 'svc' } },
+})
 
 /** scikit-learn uses LIBSVM. */
 export const svm: Family = {
   name: 'svm',
   install: 'pip install scikit-learn==1.9.1',
   cases: [
-    {
-      title: 'SVC with the kernel rbf, 10,000 rows of MNIST',
-      rows: 'mnist, 10,000 rows',
-      estimator: 'SVC',
-      peers: { 'scikit-learn': { make: 'svc' } },
-    },
-    {
-      title: 'SVC with the kernel rbf, 10,000 rows of covtype',
-      rows: 'covtype, 10,000 rows',
-      estimator: 'SVC',
-      peers: { 'scikit-learn': { make: 'svc' } },
-    },
+    svc('10,000 rows of MNIST', 'mnist, 10,000 rows'),
+    svc('10,000 rows of covtype', 'covtype, 10,000 rows'),
+    svc('10 classes of pendigits', 'pendigits'),
+    svc('26 classes, 16,000 × 16', '26 classes, 16,000 × 16'),
+    { ...svc('predicting 4,000 rows of 26 classes', '26 classes, 16,000 × 16'), timed: 'predict', threads: [1] },
   ],
 }

@@ -40,11 +40,15 @@ export function groupFolds(byGroup: readonly (readonly number[])[], count: numbe
 
 /** For each fold, the row numbers of all other folds and its own. */
 export function rowsOfFolds(folds: Int32Array, count: number): (readonly [train: Int32Array, test: Int32Array])[] {
-  const order = folds.map((_, row) => row)
-  return Array.from({ length: count }, (_, fold) => [
-    order.filter((row) => folds[row] !== fold),
-    order.filter((row) => folds[row] === fold),
-  ])
+  return Array.from({ length: count }, (_, fold) => {
+    const test: number[] = []
+    const train = new Int32Array(folds.length)
+    for (let row = 0; row < folds.length; row++) {
+      if (folds[row] === fold) test.push(row)
+      else train[row - test.length] = row
+    }
+    return [train.slice(0, folds.length - test.length), new Int32Array(test)]
+  })
 }
 
 function fill(folds: Int32Array, order: Int32Array, sizes: readonly number[]): void {

@@ -76,7 +76,7 @@ export class CalibratedClassifierCV<Inner extends Member = LinearSVC> extends Cl
     const method = await firstMethod(members[0], methods, data)
     const classes = data.classes!.length
     const calibrate = (scores: Float64Array, rows?: Int32Array): Calibration => {
-      const own = (all: ArrayLike<number>): ArrayLike<number> => (rows ? Float64Array.from(rows, (row) => all[row]) : all)
+      const own = (all: ArrayLike<number>): ArrayLike<number> => (rows ? new Float64Array(rows).map((row) => all[row]) : all)
       const labels = own(data.target!.values)
       if (classes > 2 && (scores.length !== classes * labels.length || isOneVsOne(estimator)))
         throw new ConfigError(`${who}: ${method} does not give one score per class — expected decisionFunctionShape 'ovr'`)

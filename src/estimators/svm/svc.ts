@@ -110,7 +110,9 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
   }
 
   protected classScores(x: Rows): Float64Array {
-    return sayOf(this.#ofPairs(x), this.classes_.length, 'votes')
+    const { length: classes } = this.classes_
+    const decide = deciderOf(this.model)
+    return this.eachBlock(x, classes, (rows) => sayOf(decide(rows), classes, 'votes'))
   }
 
   #ofPairs(x: Rows): Float64Array {

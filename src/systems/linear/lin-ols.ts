@@ -49,6 +49,23 @@ const learner: StatisticLearner<Memory> = {
     const intercept = new Float64Array(1)
     let score = Number.NaN
 
+    /** Writes √w·([x, y] − origin) of `count` rows to the block, and adds w·([x, y] − origin) to `sums`. */
+    function fillBlock(start: number, place: number, count: number, origin: Float64Array, sums: Float64Array): void {
+      const { block, blockTargets } = memory
+      for (let i = 0, at = 0, from = place * d; i < count; i++) {
+        const weight = weights === undefined ? 1 : weights[start + i]
+        const root = Math.sqrt(weight)
+        for (let j = 0; j < d; j++, at++) {
+          const value = features[from + at] * scale + shift - origin[j]
+          sums[j] += weight * value
+          block[at] = root * value
+        }
+        const target = targets[place + i] - origin[d]
+        sums[d] += weight * target
+        blockTargets[i] = root * target
+      }
+    }
+
     /**
      * Adds the products of the local rows to `gram`. The first row is subtracted, so that columns far from 0, such as timestamps, keep
      * their precision.
@@ -70,20 +87,7 @@ const learner: StatisticLearner<Memory> = {
       const sums = new Float64Array(d + 1)
       for (let start = range.start; start < range.end; start += blockRows) {
         const count = Math.min(blockRows, range.end - start)
-        const place = placeOf(data, start, start + count, range.end)
-        copyFloats(features.subarray(place * d, (place + count) * d), scale, shift, block)
-        for (let i = 0, at = 0; i < count; i++) {
-          const weight = weights === undefined ? 1 : weights[start + i]
-          const root = weights === undefined ? 1 : Math.sqrt(weight)
-          for (let j = 0; j < d; j++, at++) {
-            const value = block[at] - origin[j]
-            sums[j] = sums[j] + weight * value
-            block[at] = root * value
-          }
-          const target = targets[place + i] - origin[d]
-          sums[d] = sums[d] + weight * target
-          blockTargets[i] = root * target
-        }
+        fillBlock(start, placeOf(data, start, start + count, range.end), count, origin, sums)
         kernels.gram(block, blockTargets, 0, count, d, gram, memory.sums, scratch)
       }
       return { origin, sums }

@@ -7,7 +7,7 @@ import { machineOptions } from './parts/machine-options.ts'
 /**
  * Use this system for kernel SVMs on up to about 50,000 rows, like SVC and SVR in scikit-learn.
  *
- *   large SVMs:   all workers take the same steps; each computes some columns of every new row of K, and gathers the rest
+ *   large SVMs:   all workers take the same steps; each computes and stores some columns of K, and updates their errors
  *   small SVMs:   each worker solves some of them
  *   at the end:   one all-reduce of the coefficients
  */
@@ -29,7 +29,7 @@ export const svmSmo = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the dual objective ½βᵀKβ − zᵀβ + ε·Σ|β|, summed over all SVMs',
-  bytesPerStep: '4·n·(p−1)/p per row of K, for a large SVM with n rows; once 8·n·(classes − 1)',
+  bytesPerStep: 'at most (8·n + 65536)·2(p−1)/p per working set, for a large SVM with n rows; once 8·n·(classes − 1)',
   recovery: { fixedWorkers: 'each worker has the multipliers of its part of the problem' },
   faultOutcome: 2,
   workloads: ['svm/ringnorm', 'svm/a9a'],

@@ -1,6 +1,6 @@
 /** The SVMs that divide their rows: into blocks, into the splits of MapReduce, or by place. */
 import { describe, expect, it } from 'vitest'
-import { data, type Dataset, fit as learn, type FitRun, type FitSpec, SVR } from '../../../dist/index.js'
+import { data, type Dataset, fit as learn, type FitRun, type FitSpec, SVC, SVR } from '../../../dist/index.js'
 import { decisions, machineFrom } from '../../../dist/systems/svm/parts/kernel-machine.js'
 import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
@@ -32,6 +32,12 @@ describe('svm-smo', () => {
     expect(summedBytes(many)).toBeLessThan(2 * 16 * 8 * 8 * eight.rows)
   })
 
+  it('learns the same from wide rows, for which only a single worker uses the symmetry of K', async () => {
+    const wide = await data.load('blobs', { rows: 101, testRows: 0, dims: 49, classes: 2, noise: 9 })
+    const [one, three] = [await learn(on('svm-smo', wide, { gamma: 1e-4 }, 1)), await learn(on('svm-smo', wide, { gamma: 1e-4 }))]
+    expect(three.state).toEqual(one.state)
+  })
+
   it('resumes in the middle of one of many SVMs', slow, async () => {
     const spec = on('svm-smo', eight, { C: 100 }, 2)
     const whole = await learn(spec)
@@ -39,10 +45,14 @@ describe('svm-smo', () => {
     expect((await resumedFit(spec, 1, folder)).state).toEqual(whole.state)
   })
 
-  it.each([2, 41])('learns the same from %i rows if the first workers have only equal rows, or none', slow, async (n) => {
+  it('learns the same if a worker has only equal rows, or none', slow, async () => {
+    const n = 41
     const features = Float32Array.from({ length: n }, (_, i) => (i < n / 2 ? 0.001 : Math.sin(i)))
     const rows = data.fromArrays({ features, shape: [n, 1], target: Int32Array.from(features, (_, i) => i % 2) })
-    expect((await learn(on('svm-smo', rows))).state).toEqual((await learn(on('svm-smo', rows, {}, 1))).state)
+    for (const sampleWeight of [features.map(() => 1), features.map((_, i) => Number(i >= n - 2))]) {
+      const fitOn = (workers: number) => new SVC().fit(rows, { workers, fabric: 'virtual', sampleWeight })
+      expect((await fitOn(3)).dualCoef_).toEqual((await fitOn(1)).dualCoef_)
+    }
   })
 })
 

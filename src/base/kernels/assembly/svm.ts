@@ -51,13 +51,14 @@ export function multiplyAllLanes(row: usize, columns: usize, count: usize, other
 
 /**
  * Fills a block with the dot products of n rows and `lanes` other rows, which are the columns of `others` [d, 16]. Dense rows have no
- * `starts`, and all use the same `columns`. The origin of sparse rows must be 0. scratch: d + 1 values.
+ * `starts`, and all use the same `columns`. The origin of sparse rows must be 0. `skipped` has a flag per row. scratch: d + 1 values.
  */
 export function multiplyBlock(
-  kind: Kind, values: usize, starts: usize, columns: usize, n: usize, d: usize, scale: f64, origin: usize,
-  others: usize, lanes: usize, block: usize, scratch: usize,
+  scale: f64, origin: usize, others: usize, lanes: usize, block: usize, scratch: usize, skipped: usize,
+  kind: Kind, values: usize, starts: usize, columns: usize, n: usize, d: usize,
 ): void {
   for (let t: usize = 0; t < n; t++, block += LINE) {
+    if (load<bool>(skipped + t)) continue
     const first = starts == 0 ? t * d : load<usize>(starts + (t << 2))
     const count = starts == 0 ? d : load<usize>(starts + (t << 2), 4) - first
     if (kind == Kind.float32) widen<f32>(values, first, count, scale, origin, scratch)

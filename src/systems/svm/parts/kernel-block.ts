@@ -10,6 +10,10 @@ import { type ComparedRows, type HeldRows, resultsOf } from './kernel.ts'
 export class KernelBlock {
   /** The result of {@link compare}, `[rows, lanes]`. */
   readonly values: F64
+  /** The caller sets the flags of the fixed rows whose values it does not need. */
+  readonly skipped: Uint8Array
+  /** The mean number of stored values in a fixed row. */
+  readonly perRow: number
   readonly #compared: ComparedRows
   readonly #numbers: Int32Array
   readonly #isExact: boolean
@@ -18,13 +22,16 @@ export class KernelBlock {
   /** Only allocates; call {@link fill} next. @param numbers - The fixed rows, among those of `compared` */
   constructor(compared: ComparedRows, numbers: Int32Array, isExact: boolean, allocate: Allocate) {
     const { features } = compared.held
-    const [n, d] = [numbers.length, compared.origin.length]
+    const n = numbers.length
+    const d = compared.origin.length
     const starts = sparseOf(features)?.starts
     const entries = starts ? numbers.reduce((sum, row) => sum + starts[row + 1] - starts[row], 0) : n * d
     this.#compared = compared
     this.#numbers = numbers
     this.#isExact = isExact
     this.values = allocate('float64', (n + 1) * lanes, 'kernel values')
+    this.skipped = allocate('uint8', n, 'skipped rows').fill(0)
+    this.perRow = entries / n
     this.#memory = {
       stored: allocate(features.dtype, entries, 'rows'),
       starts: starts && allocate('int32', n + 1, 'starts'),
@@ -40,7 +47,8 @@ export class KernelBlock {
   /** Copies the fixed rows. */
   fill(): void {
     const { held, origin, squares, isMoved } = this.#compared
-    const [memory, numbers] = [this.#memory, this.#numbers]
+    const memory = this.#memory
+    const numbers = this.#numbers
     const { stored, starts, columns } = memory
     const sparse = sparseOf(held.features)
     // Unused lanes are computed too, and leftover subnormal numbers would slow them down.
@@ -66,11 +74,22 @@ export class KernelBlock {
   compare(rows: HeldRows, numbers: readonly number[]): void {
     const { stored, starts, columns, squares, origin, others, ofOthers, scratch } = this.#memory
     const { held, kernel } = this.#compared
-    const [n, count, block] = [squares.length, numbers.length, this.values.byteOffset]
+    const n = squares.length
+    const count = numbers.length
+    const block = this.values.byteOffset
     const wasm = svmKernels(others)
     for (let lane = 0; lane < count; lane++) ofOthers[lane] = this.#setOther(lane, rows, numbers[lane], rows.normalize.scale)
     const fixed = [kindOf(stored, false), stored.byteOffset, starts?.byteOffset ?? 0, columns.byteOffset, n, origin.length]
-    wasm.multiplyBlock(...fixed, held.normalize.scale, origin.byteOffset, others.byteOffset, count, block, scratch.byteOffset)
+    wasm.multiplyBlock(
+      held.normalize.scale,
+      origin.byteOffset,
+      others.byteOffset,
+      count,
+      block,
+      scratch.byteOffset,
+      this.skipped.byteOffset,
+      ...fixed,
+    )
     // The next sparse rows write only their own columns, so these must be 0 again.
     if (sparseOf(rows.features)) for (let lane = 0; lane < count; lane++) this.#setOther(lane, rows, numbers[lane], 0)
     if (!this.#isExact) wasm.gaussianBlock(block, n, count, squares.byteOffset, ofOthers.byteOffset, kernel.gamma, scratch.byteOffset)

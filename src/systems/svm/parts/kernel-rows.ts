@@ -27,6 +27,8 @@ export class KernelRows {
   /** This worker's first column, and the distance between two rows of the cache. */
   readonly #start: number
   readonly #stride: number
+  /** Whether K is symmetric to the last bit, no row is ever evicted, and copying a value is faster than computing it. */
+  readonly #mirrors: boolean
   #requests = 0
   #nextSlot = 0
 
@@ -59,11 +61,12 @@ export class KernelRows {
     this.#team = team
     this.#start = start
     this.#stride = stride
+    this.#mirrors = !team && !isExact && compared.held.normalize.shift === 0 && slots === rows.length && memory.block.perRow >= 48
   }
 
   /** Updates `memory.within` after new points have taken these places of the working set. */
   *join(set: readonly number[], places: readonly number[]): Task {
-    const points = places.map((place) => set[place])
+    const points = Array.from(places, (place) => set[place])
     this.#load(points)
     for (let i = 0; i < points.length; i++) this.#pick(points[i], set, i * set.length)
     // Each value is 0 on all workers but one, so these sums are exact.
@@ -115,12 +118,24 @@ export class KernelRows {
     const missing = this.#reserve(points)
     for (let first = 0; first < missing.length; first += lanes) {
       const some = missing.slice(first, first + lanes)
-      const rows = some.map((point) => this.#rows[point])
+      const rows = Array.from(some, (point) => this.#rows[point])
       block.compare(this.#compared.held, rows)
       if (cache instanceof Float64Array) this.#steady(some)
       this.#address(some)
       svmKernels(cache).storeBlock(block.values.byteOffset, sums.length, some.length, addresses.byteOffset, cache.BYTES_PER_ELEMENT)
+      if (this.#mirrors) this.#mirror(some)
     }
+  }
+
+  /** Completes new rows with the values that the older rows of the cache have, which the block has skipped. */
+  #mirror(points: readonly number[]): void {
+    const { cache, slotOf, block } = this.memory
+    for (let t = 0; t < slotOf.length; t++) {
+      if (block.skipped[t] === 0) continue
+      for (let i = 0, from = slotOf[t] * this.#stride; i < points.length; i++)
+        cache[slotOf[points[i]] * this.#stride + t] = cache[from + points[i]]
+    }
+    for (let i = 0; i < points.length; i++) block.skipped[points[i]] = 1
   }
 
   /** Gives every point a slot of the cache, by the clock algorithm. @returns the points that had none */
@@ -128,16 +143,16 @@ export class KernelRows {
     const { slotOf, pointOf, lastUse } = this.memory
     const request = ++this.#requests
     const missing: number[] = []
-    for (const point of points) {
-      if (slotOf[point] < 0) missing.push(point)
-      else lastUse[slotOf[point]] = request
+    for (let i = 0; i < points.length; i++) {
+      if (slotOf[points[i]] < 0) missing.push(points[i])
+      else lastUse[slotOf[points[i]]] = request
     }
-    for (const point of missing) {
+    for (let i = 0; i < missing.length; i++) {
       let slot = this.#nextSlot
       for (; lastUse[slot] > 0; slot = (slot + 1) % lastUse.length) if (lastUse[slot] < request) lastUse[slot] = 0
       if (pointOf[slot] >= 0) slotOf[pointOf[slot]] = -1
-      slotOf[point] = slot
-      pointOf[slot] = point
+      slotOf[missing[i]] = slot
+      pointOf[slot] = missing[i]
       lastUse[slot] = request
       this.#nextSlot = (slot + 1) % lastUse.length
     }

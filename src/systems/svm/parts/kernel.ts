@@ -1,5 +1,5 @@
 import type { Dataset } from '../../../data/dataset.ts'
-import { copySparse, sparseFeatures, sparseOf, widthOf, withoutZeros } from '../../../data/sparse.ts'
+import { sparseFeatures, sparseOf, widthOf, withoutZeros } from '../../../data/sparse.ts'
 import { dtypeOf, type F64 } from '../../../base/memory/dtype.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { dot } from '../../shared/dot.ts'
@@ -40,14 +40,21 @@ export function lighter(held: HeldRows): HeldRows {
   return { ...held, features: sparseFeatures(withoutZeros(features), widthOf({ features }), 'these rows') }
 }
 
-/** Reads rows as normalised, dense float64: `[numbers, width]`. */
-export function readRows({ features, normalize: { scale, shift } }: HeldRows, numbers: Int32Array): F64 {
+/** Reads rows as normalised, dense values: `[numbers, width]` (default: float64). */
+export function readRows<Values extends KernelValues = F64>(
+  { features, normalize: { scale, shift } }: HeldRows,
+  numbers: Int32Array,
+  into = new Float64Array(numbers.length * widthOf({ features })) as Values,
+): Values {
   const d = widthOf({ features })
-  const into = new Float64Array(numbers.length * d)
   const sparse = sparseOf(features)
-  if (sparse) copySparse(sparse, d, numbers, into)
-  else for (let i = 0; i < numbers.length; i++) into.set(features.values.subarray(numbers[i] * d, (numbers[i] + 1) * d), i * d)
-  if (scale !== 1 || shift !== 0) for (let i = 0; i < into.length; i++) into[i] = into[i] * scale + shift
+  const { values } = sparse ?? features
+  if (sparse && shift !== 0) into.fill(shift)
+  for (let i = 0; i < numbers.length; i++) {
+    const first = sparse ? sparse.starts[numbers[i]] : numbers[i] * d
+    const end = sparse ? sparse.starts[numbers[i] + 1] : first + d
+    for (let at = first; at < end; at++) into[i * d + (sparse ? sparse.columns[at] : at - first)] = values[at] * scale + shift
+  }
   return into
 }
 

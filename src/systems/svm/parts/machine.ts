@@ -15,7 +15,7 @@ export interface MachineOptions extends Kernel, Readonly<Record<string, unknown>
 export type MachineSite = Site<unknown, MachineOptions>
 
 /** The SVM for one pair of classes, or for a regression. */
-export interface Machine extends SvmRows {
+export interface Machine extends Omit<SvmRows, 'positive'> {
   readonly smo: Smo
   /** Whether all workers solve it together. */
   readonly isShared: boolean
@@ -28,16 +28,24 @@ export function kernelSpaceOf({ data, options }: MachineSite): ComparedRows {
 
 /** An SVM whose multipliers are 0. */
 export function startMachine({ data: { targets, weight }, options }: MachineSite, svm: SvmRows, isShared = false): Machine {
-  const { rows, positive } = svm
+  const { number, rows, places, positive } = svm
   const isRegression = positive === undefined
-  const [target, low, high] = [0, 1, 2].map(() => new Float64Array(rows.length))
+  const target = new Float64Array(rows.length)
+  const low = target.slice()
+  const high = target.slice()
   for (let t = 0; t < rows.length; t++) {
     const bound = weight ? options.C * weight[rows[t]] : options.C
     target[t] = isRegression ? targets[rows[t]] : targets[rows[t]] === positive ? 1 : -1
     if (isRegression || target[t] < 0) low[t] = -bound
     if (isRegression || target[t] > 0) high[t] = bound
   }
-  return { ...svm, smo: new Smo({ target, epsilon: isRegression ? options.epsilon : 0, low, high }, options.tolerance), isShared }
+  return {
+    number,
+    rows,
+    places,
+    smo: new Smo({ target, epsilon: isRegression ? options.epsilon : 0, low, high }, options.tolerance),
+    isShared,
+  }
 }
 
 /** Trains an SVM to its optimum, on this worker alone. */

@@ -121,10 +121,10 @@ export function learnedMachines(
   const kept = new Float64Array((coef.length / rows) * support.length)
   for (let at = 0, first = 0; at < kept.length; first += rows)
     for (let i = 0; i < support.length; i++) kept[at++] = coef[first + support[i]]
-  const vectors = readRows(held, support)
+  const Values = data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? Float64Array : Float32Array
   const state = machineState({
     ...kernel,
-    vectors: data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? vectors : new Float32Array(vectors),
+    vectors: readRows(held, support, new Values(support.length * width)),
     width,
     coef: kept,
     intercepts,

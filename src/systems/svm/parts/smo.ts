@@ -141,11 +141,11 @@ export class Smo {
   #solve(k: KernelValues, memory: F64, goal: number): { readonly moved: number[]; readonly factors: number[] } {
     const { coef, problem } = this
     const set = this.#set
-    const [found, errors, low, high] = [coef, this.errors, problem.low, problem.high].map((values, at) =>
-      pick(values, set, memory.subarray(at * mostTogether, at * mostTogether + set.length)),
-    )
+    const found = pick(coef, set, memory, 0)
+    const errors = pick(this.errors, set, memory, 1)
+    const own = { epsilon: problem.epsilon, low: pick(problem.low, set, memory, 2), high: pick(problem.high, set, memory, 3) }
     const has = set.length === coef.length ? 'all' : 'some'
-    this.turns += solveWithin({ problem: { epsilon: problem.epsilon, low, high }, k, coef: found, errors, has }, goal)
+    this.turns += solveWithin({ problem: own, k, coef: found, errors, has }, goal)
     const moved: number[] = []
     const factors: number[] = []
     for (let i = 0; i < set.length; i++) {
@@ -213,13 +213,17 @@ export class Smo {
   get intercept(): number {
     const { coef, errors, problem } = this
     const { low, high, epsilon } = problem
-    let [free, sum] = [0, 0]
-    let [most, least] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
+    let free = 0
+    let sum = 0
+    let most = Number.NEGATIVE_INFINITY
+    let least = Number.POSITIVE_INFINITY
     for (let t = 0; t < coef.length; t++) {
-      const [a, e] = [coef[t], errors[t]]
+      const a = coef[t]
+      const e = errors[t]
       // A multiplier within rounding error of its bound does not count as free. This happens with balanced classes, for example.
       const nearly = 1e-12 * (high[t] - low[t])
-      const [canRise, canFall] = [a < high[t] - nearly, a > low[t] + nearly]
+      const canRise = a < high[t] - nearly
+      const canFall = a > low[t] + nearly
       if (canRise) most = Math.max(most, a < -nearly ? e + epsilon : e - epsilon)
       if (canFall) least = Math.min(least, a > nearly ? e - epsilon : e + epsilon)
       if (!canRise || !canFall || Math.abs(a) <= nearly) continue
@@ -239,7 +243,9 @@ export class Smo {
   }
 }
 
-function pick(values: F64, points: readonly number[], into: F64): F64 {
+/** Copies the values of the points to one row of `memory`. */
+function pick(values: F64, points: readonly number[], memory: F64, row: number): F64 {
+  const into = memory.subarray(row * mostTogether, row * mostTogether + points.length)
   for (let i = 0; i < points.length; i++) into[i] = values[points[i]]
   return into
 }
