@@ -44,3 +44,14 @@ test.each(['SVC', 'SVR'] as const)('%s reaches the optimum for columns whose sca
   }
   for (const [i, answer] of answers[0]!.entries()) expect(answers[1]![i]).toBeCloseTo(answer, 3)
 })
+
+test('predicts a row alone as in a batch, also between the predictions of an SVR without support vectors', async () => {
+  const rows = Array.from({ length: 37 }, (_, i) => [Math.sin(i), Math.cos(3 * i)])
+  const y = rows.map((_, i) => i % 4)
+  const [model, flat] = [await new SVC().fit(rows, y), await new SVR({ epsilon: 2 }).fit(rows, y)]
+  const all = model.decisionFunction(rows)
+  for (const row of [0, 15, 36]) {
+    expect([...flat.predict([rows[row]!])]).toEqual([1.5])
+    expect(model.decisionFunction([rows[row]!])).toEqual(all.slice(4 * row, 4 * row + 4))
+  }
+})

@@ -1,7 +1,7 @@
 import { productKernels, powerBytes } from '../../../base/kernels/products.ts'
 import { lanes } from '../../../base/kernels/svm.ts'
 import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
-import { workbench } from '../../../data/metrics/workbench.ts'
+import { borrowWorkbench } from '../../../data/metrics/workbench.ts'
 import type { State } from '../../../engine/roles/role.ts'
 import { ComparedRows, type HeldRows, type Kernel, kernelNames, lighter } from './kernel.ts'
 import { KernelBlock } from './kernel-block.ts'
@@ -56,8 +56,28 @@ function coefOfPairs({ coef, counts }: KernelMachine, m: number): Readonly<Recor
   return { starts, columns, values }
 }
 
+interface Decider {
+  readonly machine: KernelMachine
+  decide(x: Float64Array): Float64Array
+  close(): void
+}
+
+/** The last SVM stays prepared, because preparing it takes much longer than predicting one row. */
+let last: Decider | undefined
+
 /** Returns the decision function, which maps rows `[n, width]` to f for every pair of classes, `[n, pairs]`. */
 export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64Array {
+  return (x) => {
+    if (last?.machine !== machine) {
+      last?.close()
+      last = undefined
+    }
+    last ??= openDecider(machine)
+    return last.decide(x)
+  }
+}
+
+function openDecider(machine: KernelMachine): Decider {
   const known = comparedVectors(machine)
   const [m, pairs] = [known.held.rows, machine.intercepts.length]
   const all = new Int32Array(m).map((_, i) => i)
@@ -67,21 +87,22 @@ export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64A
   const moved = machine.intercepts.slice()
   for (let pair = 0, at = 0; pair < pairs; pair++)
     for (; at < starts[pair + 1]; at++) moved[pair] += values[at] * known.atOrigin[columns[at]]
-  return (x) => {
-    const { block, offsets, sums, scratch, ...sparse } = workbench((allocate) => ({
-      block: new KernelBlock(known, all, known.isExact(all, largest), allocate),
-      starts: allocate('int32', starts.length, 'starts'),
-      columns: allocate('int32', columns.length, 'vectors of coefficients'),
-      values: allocate('float64', values.length, 'coefficients'),
-      offsets: allocate('float64', lanes, 'offsets').fill(0),
-      sums: allocate('float64', pairs * lanes, 'decisions'),
-      scratch: allocate('uint8', powerBytes(m, lanes), 'scratch'),
-    }))
-    block.fill()
-    sparse.starts.set(starts)
-    sparse.columns.set(columns)
-    sparse.values.set(values)
-    const { multiply } = productKernels({ features: sparse.values, sparse, width: m, scale: 1 })
+  const { memory, close } = borrowWorkbench((allocate) => ({
+    block: new KernelBlock(known, all, known.isExact(all, largest), allocate),
+    starts: allocate('int32', starts.length, 'starts'),
+    columns: allocate('int32', columns.length, 'vectors of coefficients'),
+    values: allocate('float64', values.length, 'coefficients'),
+    offsets: allocate('float64', lanes, 'offsets').fill(0),
+    sums: allocate('float64', pairs * lanes, 'decisions'),
+    scratch: allocate('uint8', powerBytes(m, lanes), 'scratch'),
+  }))
+  const { block, offsets, sums, scratch, ...sparse } = memory
+  block.fill()
+  sparse.starts.set(starts)
+  sparse.columns.set(columns)
+  sparse.values.set(values)
+  const { multiply } = productKernels({ features: sparse.values, sparse, width: m, scale: 1 })
+  const decide = (x: Float64Array): Float64Array => {
     const given = asRows(x, machine.width)
     const answers = new Float64Array(given.rows * pairs)
     for (let first = 0, at = 0; first < given.rows; first += lanes) {
@@ -93,6 +114,7 @@ export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64A
     }
     return answers
   }
+  return { machine, decide, close }
 }
 
 /** f for all rows, for an SVM with two classes or a regression. */
