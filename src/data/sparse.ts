@@ -104,8 +104,13 @@ export function widthOf({ features }: Pick<Dataset, 'features'>): number {
   return features.shape.slice(1).reduce((a, b) => a * b, 1)
 }
 
-/** Copies the selected rows in sparse form. @param first - Row number of the first row of the input */
-export function takeSparse({ starts, columns, values }: SparseRows, numbers: RowNumbers, first = 0): SparseRows {
+/** Copies sparse rows, or views a range of them with `subarray`. @param first - Row number of the first row of the input */
+export function takeSparse(
+  { starts, columns, values }: SparseRows,
+  numbers: RowNumbers,
+  first = 0,
+  cut: 'slice' | 'subarray' = 'slice',
+): SparseRows {
   const rows = countOf(numbers)
   const at = numberAt(numbers)
   const numberOf = (i: number): number => at(i) - first
@@ -113,7 +118,7 @@ export function takeSparse({ starts, columns, values }: SparseRows, numbers: Row
   for (let i = 0; i < rows; i++) taken[i + 1] = taken[i] + starts[numberOf(i) + 1] - starts[numberOf(i)]
   if (!(numbers instanceof Int32Array) && rows > 0) {
     const [start, end] = [starts[numberOf(0)], starts[numberOf(rows)]]
-    return { starts: taken, columns: columns.slice(start, end), values: values.slice(start, end) }
+    return { starts: taken, columns: columns[cut](start, end), values: values[cut](start, end) }
   }
   const Values = values.constructor as Float32ArrayConstructor
   const some = { starts: taken, columns: new Int32Array(taken[rows]), values: new Values(taken[rows]) }

@@ -136,7 +136,7 @@ function systemFreeBytes(): number {
 }
 
 function memoryGroups(read: ReadText): MemoryGroup[] {
-  return controlGroups(read, 'memory').flatMap(({ folder, isUnified }) => (isUnified ? unifiedGroup : legacyGroup)(read, folder))
+  return controlGroups(read, 'memory').flatMap(({ folder, isUnified }) => group(read, folder, isUnified ? unified : legacy))
 }
 
 /** The folders of the control groups of this process and of their ancestors. Version 2 is unified: one folder has all controllers. */
@@ -155,20 +155,16 @@ function ancestors(path: string): string[] {
   return Array.from({ length: parts.length + 1 }, (_, dropped) => `/${parts.slice(0, parts.length - dropped).join('/')}`)
 }
 
-function unifiedGroup(read: ReadText, folder: string): MemoryGroup[] {
-  return group(read(join(folder, 'memory.max')), read(join(folder, 'memory.current')), read(join(folder, 'memory.stat')), 'inactive_file')
-}
+const unified = { limit: 'memory.max', usage: 'memory.current', cache: /^inactive_file (\d+)$/m }
+const legacy = { limit: 'memory.limit_in_bytes', usage: 'memory.usage_in_bytes', cache: /^total_inactive_file (\d+)$/m }
 
-function legacyGroup(read: ReadText, folder: string): MemoryGroup[] {
-  const limit = read(join(folder, 'memory.limit_in_bytes'))
-  return group(limit, read(join(folder, 'memory.usage_in_bytes')), read(join(folder, 'memory.stat')), 'total_inactive_file')
-}
-
-function group(limit: string | undefined, usage: string | undefined, stat: string | undefined, cacheKey: string): MemoryGroup[] {
-  const limitBytes = Number(limit?.trim())
-  const usageBytes = Number(usage?.trim())
-  if (!Number.isFinite(limitBytes) || !Number.isFinite(usageBytes)) return []
-  const cache = new RegExp(`^${cacheKey} (\\d+)$`, 'm').exec(stat ?? '')
+function group(read: ReadText, folder: string, names: typeof unified): MemoryGroup[] {
+  const limitBytes = Number(read(join(folder, names.limit)))
+  // A group without a limit has `max` or nearly 2⁶³. Its usage is slow to read.
+  if (!(limitBytes < 2 ** 62)) return []
+  const usageBytes = Number(read(join(folder, names.usage)))
+  if (!Number.isFinite(usageBytes)) return []
+  const cache = names.cache.exec(read(join(folder, 'memory.stat')) ?? '')
   return [{ limitBytes, usedBytes: Math.max(0, usageBytes - Number(cache?.[1] ?? 0)) }]
 }
 

@@ -105,7 +105,7 @@ export function valueReader(tensor: Tensor): (row: number, column: number) => nu
   }
 }
 
-/** Yields the selected rows in sparse form, in blocks. If lazy rows are selected out of order, all rows are loaded first. */
+/** Yields the selected rows as sparse blocks, which may be views. If lazy rows are selected out of order, all rows are loaded first. */
 export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers, first = 0): Generator<SparseRows> {
   const thin = (block: Dataset['features']): SparseRows => sparseOf(block) ?? withoutZeros(block)
   const lazy = lazyOf(features)
@@ -117,7 +117,8 @@ export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers
     return
   }
   const all = thin(features)
-  for (const range of cutRange({ start: 0, end: countOf(numbers) }, sparseBlockRows)) yield takeSparse(all, partOf(numbers, range), first)
+  for (const range of cutRange({ start: 0, end: countOf(numbers) }, sparseBlockRows))
+    yield takeSparse(all, partOf(numbers, range), first, 'subarray')
 }
 
 /** Yields the row lengths, columns and values of {@link sparseBlocks}. These three sequences do not depend on the block size. */

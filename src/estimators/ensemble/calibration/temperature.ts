@@ -17,8 +17,9 @@ export function fitTemperature(logits: ArrayLike<number>, labels: ArrayLike<numb
     if (slope > 0) high = log
     else low = log
     const newton = Math.log(factor - slope / curve)
-    const next = newton >= low && newton <= high && step < 30 ? newton : (low + high) / 2
-    const isDone = Math.abs(next - log) < 1e-10
+    const next = newton >= low && newton <= high && step < 30 ? newton : Math.max(log - 2, (low + high) / 2)
+    // Each step of Newton's method doubles the correct digits.
+    const isDone = Math.abs(next - log) < (next === newton ? 1e-6 : 1e-10)
     log = next
     if (isDone) break
   }
@@ -33,7 +34,8 @@ function derivatives(
   factor: number,
 ): { readonly slope: number; readonly curve: number } {
   const classes = logits.length / labels.length
-  let [slope, curve] = [0, 0]
+  let slope = 0
+  let curve = 0
   for (let row = 0, first = 0; row < labels.length; row++, first += classes) {
     let most = logits[first]
     for (let c = 1; c < classes; c++) most = Math.max(most, logits[first + c])

@@ -138,17 +138,25 @@ export function meanScore({ offset, slope, center, curve }: ClassScores, { all, 
 export function curvedScores({ offset, center, curve }: ClassScores, x: Float64Array, width: number): Float64Array {
   const classes = offset.length
   const scores = new Float64Array((x.length / width) * classes)
+  // Two rows at a time share the reads of a class. The last of an odd number of rows is computed twice.
+  for (let row = 0, rows = x.length / width; row < rows; row += 2) {
+    const next = row + 1 < rows ? row + 1 : row
+    for (let c = 0, of = 0; c < classes; c++) {
+      let sum = offset[c]
+      let nextSum = sum
+      for (let j = row * width, k = next * width, end = j + width; j < end; j++, k++, of++) {
+        const apart = x[j] - center[of]
+        const nextApart = x[k] - center[of]
+        sum -= apart * apart * curve[of]
+        nextSum -= nextApart * nextApart * curve[of]
+      }
+      scores[row * classes + c] = sum
+      scores[next * classes + c] = nextSum
+    }
+  }
   for (let at = 0, first = 0; at < scores.length; first += width) {
     let most = Number.NEGATIVE_INFINITY
-    for (let c = 0, of = 0; c < classes; c++, at++) {
-      let sum = offset[c]
-      for (let j = first; j < first + width; j++, of++) {
-        const apart = x[j] - center[of]
-        sum -= apart * apart * curve[of]
-      }
-      scores[at] = sum
-      if (sum > most) most = sum
-    }
+    for (let c = 0; c < classes; c++, at++) if (scores[at] > most) most = scores[at]
     if (most === Number.NEGATIVE_INFINITY)
       scores[at - classes + nearestClass(center, curve, x.subarray(first, first + width), classes)] = -Number.MAX_VALUE
   }
