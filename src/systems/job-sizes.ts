@@ -43,7 +43,7 @@ const perOutput: SizeOf = ({ rows, cells, outputs, steps }) => ({
 })
 const linear: SizeOf = ({ rows, width, cells, outputs, steps }) => ({
   seconds: usual(steps) * (2e-8 * rows * outputs + 2e-10 * cells * (outputs + 4)),
-  syncSeconds: usual(steps) * 4e-9 * width * outputs,
+  syncSeconds: usual(steps) * (2e-3 + 4e-9 * width * outputs),
 })
 
 /** A system may be listed only if several workers learn the same as one. */
@@ -53,11 +53,11 @@ export const systemSizes: Readonly<Record<string, SizeOf>> = {
       ? undefined
       : { seconds: steps * outputs * (2e-8 * rows + 2e-9 * cells + 1e-5 * width), syncSeconds: 1e-3 * steps },
   'rf-dist': ({ rows, width, steps }) => ({ seconds: 2.5e-7 * steps * rows * Math.sqrt(width), parts: steps }),
-  'boost-adaboost': ({ cells, steps }, { depth }) => ({ seconds: 8e-9 * steps * cells * Number(depth), syncSeconds: 1e-3 * steps }),
+  'boost-adaboost': ({ cells, steps }, { depth }) => ({ seconds: 8e-9 * steps * cells * Number(depth), syncSeconds: 3e-3 * steps }),
   'svm-smo': ({ rows, cells }) => ({ seconds: rows * (5e-9 * rows + 1e-10 * cells), syncSeconds: 1e-5 * rows }),
   'knn-search': ({ rows, cells }, { questions }) => ({ seconds: (Number(questions) || rows / 10) * (2e-9 * rows + 3e-11 * cells) }),
-  'dbscan-pds': ({ rows, cells, width }) => ({ seconds: 4e-6 * rows + 2e-10 * cells * Math.min(rows, 2 ** width) }),
-  'hac-chain': ({ rows, cells }) => ({ seconds: 3e-10 * rows * cells, syncSeconds: 3e-5 * rows }),
+  'dbscan-pds': ({ rows, cells, width }) => ({ seconds: 4e-6 * rows + 3e-11 * cells * Math.min(rows, 2 ** width) }),
+  'hac-chain': ({ rows, cells }) => ({ seconds: 3e-10 * rows * cells, syncSeconds: 2e-4 * rows }),
   'ssl-labelprop': ({ rows, cells }) => ({ seconds: rows * (2e-9 * rows + 3e-11 * cells) }),
   'gmm-em': ({ cells, width, k, steps }, { covariance }) => ({
     seconds: (k > 1 ? usual(steps) : 2) * k * cells * (3e-9 + (covariance === 'full' ? 1e-10 * width : 0)),
