@@ -102,7 +102,8 @@ export class CellParser implements Disposable {
     const numRecords = Math.min(content, blockRecords)
     const frameBytes = CellBlock.sizeBytes(numCells, kinds.length, numRecords, numTexts) + 8 * numRecords + 64
     const sizeBytes = Object.values(sizes).reduce((sum, bytes) => sum + bytes + 64, (thread ? 2 : 1) * frameBytes)
-    this.#reserved = thread && new ReservedMemory(sizeBytes)
+    // A large segment would start a garbage collection, even if the parser reads only the head of a file.
+    this.#reserved = thread || (kinds.length === 0 && sizeBytes > 2 ** 23) ? new ReservedMemory(sizeBytes) : undefined
     const segment = this.#reserved ?? Segment.create(sizeBytes, 'text')
     const frame = (): Frame => {
       const records = segment.allocate('uint8', 8 * numRecords, 'records')

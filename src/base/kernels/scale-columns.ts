@@ -20,7 +20,6 @@ export interface ColumnSums {
 
 interface Exports {
   scaleColumns(rows: number, n: number, width: number, records: number, columns: number, into: number): number
-  normalizeRows(rows: number, n: number, width: number): number
   sumColumns(rows: number, n: number, width: number, records: number, columns: number): void
 }
 
@@ -40,20 +39,6 @@ function layOut() {
 }
 
 let memory: ReturnType<typeof layOut> | undefined
-
-/** Scales rows to the Euclidean length 1. Returns false if a value is missing or infinite, or if the rows are too wide. */
-export function normalizeRows(from: Float32Array, width: number, into: Float32Array): boolean {
-  if (2 * width > mostScaled.values) return false
-  memory ??= layOut()
-  const { wasm, rows } = memory
-  for (let at = 0, step = 2 * width * Math.ceil(2 ** 11 / width); at < from.length; at += step) {
-    const some = from.subarray(at, at + step)
-    rows.fill(0, some.length, step).set(some)
-    if (!wasm.normalizeRows(rows.byteOffset, step / width, width)) return false
-    into.set(rows.subarray(0, some.length), at)
-  }
-  return true
-}
 
 /** Scales or sums some columns of blocks of float32 rows. */
 export class ScaledColumns {

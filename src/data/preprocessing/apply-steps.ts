@@ -1,7 +1,9 @@
 /** Applies the fitted steps of one part to a block of rows. The block changes between columns and rows as each step needs it. */
 import { faultText } from '../../base/text/fault-text.ts'
 import { DataError } from '../../base/errors.ts'
+import { areFinite, suitsKernel } from '../../base/kernels/row-steps.ts'
 import { blockOfPieces, type Piece } from './feature-writer.ts'
+import { remembered } from './remembered.ts'
 import { asDense, countRows, type Floats, type RowBlock, valuesOf } from './row-block.ts'
 import type { RowFact, RowRule } from './row-rule.ts'
 import { isRowRule, type Part, type Step } from './rule.ts'
@@ -16,6 +18,7 @@ function firstInfinite(values: Floats): number {
 
 /** A quick test before {@link firstInfinite}. The sum is also not finite if a value is missing. */
 function hasFiniteSum(values: Floats): boolean {
+  if (suitsKernel(values)) return areFinite(values)
   let sum = 0
   let at = 0
   for (const end = values.length - 3; at < end; at += 4) sum += values[at] + values[at + 1] + (values[at + 2] + values[at + 3])
@@ -41,8 +44,11 @@ export function readColumn(table: Table, at: number, start: number, end: number,
 /** Whether a part starts with a step that can read the rows as they are stored. This is faster, and sparse rows stay sparse. */
 export function readsStored({ readRows, columns: all }: Table, { columns, steps }: Part): boolean {
   if (!readRows || steps.length === 0 || !isRowRule(steps[0].rule)) return false
-  return columns.length === all.length && columns.every((place, at) => place === at)
+  return columns.length === all.length && areInOrder(columns)
 }
+
+/** Whether the places are 0, 1, 2, … */
+export const areInOrder = remembered((places: readonly number[]) => places.every((place, at) => place === at))
 
 /** {@link readColumn} for all columns, if {@link readsStored} allows it. */
 export function readStored(table: Table, start: number, end: number): RowBlock {

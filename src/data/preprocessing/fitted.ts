@@ -9,7 +9,7 @@ import { cutRange, denseRows, type LazyRows } from '../disk/lazy-tensor.ts'
 import { DataError } from '../../base/errors.ts'
 import type { ScaledColumns } from '../../base/kernels/scale-columns.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
-import { applySteps, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
+import { applySteps, areInOrder, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
 import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
 import { matchedTable } from './matched-table.ts'
 import { remembered } from './remembered.ts'
@@ -78,7 +78,7 @@ export function costlyColumns(parts: readonly Part[]): number {
 /** The facts about a fitted state that every {@link Transformation} needs. `needed` is undefined if the parts use all columns. */
 const usageOf = remembered(({ parts, columns }: Fitted) => {
   const used = joined(parts.map((part) => part.columns))
-  const usesAll = (used.length === columns.length && used.every((place, at) => place === at)) || new Set(used).size === columns.length
+  const usesAll = (parts[0]?.columns.length === columns.length && areInOrder(parts[0].columns)) || new Set(used).size === columns.length
   return { needed: usesAll ? undefined : new Set(used), judgedRows: rowsPerBlock(parts, used.length), mostRows: rowsPerBlock(parts, 1) }
 })
 

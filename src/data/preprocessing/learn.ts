@@ -8,6 +8,7 @@ import type { CrossFitted, TargetRule } from './cross-fitting.ts'
 import { blockOfPieces } from './feature-writer.ts'
 import type { GivenTarget } from './fit-target.ts'
 import { type Fitted, outputColumns, rowsPerBlock, type Training, Transformation } from './fitted.ts'
+import { remembered } from './remembered.ts'
 import { asDense, type RowBlock } from './row-block.ts'
 import type { LearnedRows, RowRule } from './row-rule.ts'
 import { addBlock, isRowRule, isTargetRule, type Part, type Pass, requireNumbers, type Rule, type Step } from './rule.ts'
@@ -32,8 +33,10 @@ export function learn(
   return { fitted: { columns: storedColumns(table, parts), isNamed, dtype, parts: learned }, training }
 }
 
+const hasWords = remembered((columns: readonly ColumnInfo[]) => columns.some(({ words }) => words))
+
 function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInfo[] {
-  if (!table.columns.some(({ words }) => words)) return table.columns
+  if (!hasWords(table.columns)) return table.columns
   const placesOf = (takesTexts: boolean): ReadonlySet<number> =>
     new Set(parts.filter(({ steps }) => (steps[0]?.rule.takesTexts ?? false) === takesTexts).flatMap((part) => part.columns))
   const [texts, others] = [placesOf(true), placesOf(false)]
@@ -90,9 +93,10 @@ function tableOfReaders({ name, rows, dtype }: Table, columns: readonly ColumnIn
 
 /** The output of `before`, which has the fitted first steps of `part`. @throws {DataError} unless it has numeric columns only */
 function rowsFor(rule: RowRule, table: Table, before: Part, part: Part): Omit<LearnedRows, 'target'> {
-  const columns = outputColumns(table, before).map((column) => requireNumbers(rule.kind, column))
-  if (columns.length === 0) throw new DataError(`${rule.kind}: no column is left — expected at least one with a value, got none`)
   const isStored = readsStored(table, part)
+  const columns = isStored ? table.columns : outputColumns(table, before)
+  if (hasWords(columns)) for (const column of columns) requireNumbers(rule.kind, column)
+  if (columns.length === 0) throw new DataError(`${rule.kind}: no column is left — expected at least one with a value, got none`)
   const isCompact = rule.takesSparse && (isStored || before.steps.at(-1)?.rule.sparse !== undefined)
   const blockRows = table.blockRows ?? (isCompact ? table.rows : rowsPerBlock([], columns.length))
   const read = (start: number, end: number): RowBlock => {

@@ -1,7 +1,8 @@
-import { normalizeRows } from '../../base/kernels/scale-columns.ts'
+import { normalizeRows, suitsKernel } from '../../base/kernels/row-steps.ts'
 import { oneOf } from '../../base/option-checks.ts'
+import { remembered } from './remembered.ts'
 import { type Floats, floatsLike, valuesOf } from './row-block.ts'
-import type { RowRule } from './row-rule.ts'
+import type { LearnedRows, RowRule } from './row-rule.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link Normalizer}. */
@@ -40,17 +41,19 @@ function scaleRows(from: Floats, starts: Int32Array | undefined, width: number, 
   }
 }
 
+const namesOf = remembered((columns: LearnedRows['columns']) => columns.map(({ name }) => name))
+
 const normalizing: RowRule<NormalizerOptions> = {
   kind: 'Normalizer',
   takesSparse: true,
 
-  learn: ({ columns }) => ({ names: columns.map(({ name }) => name) }),
+  learn: ({ columns }) => ({ names: namesOf(columns) }),
 
   transform(block, _, { norm = 'l2' }) {
-    const values = floatsLike(valuesOf(block), valuesOf(block).length)
-    const isLarge = norm === 'l2' && !block.starts && values instanceof Float32Array && values.length >= 2 ** 16
-    if (!isLarge || !normalizeRows(block.matrix as Float32Array, block.width, values))
-      scaleRows(valuesOf(block), block.starts, block.width, lengths[norm], values)
+    const [from, { starts, width }] = [valuesOf(block), block]
+    const values = floatsLike(from, from.length)
+    const isDone = norm === 'l2' && !starts && suitsKernel(from, width) && normalizeRows(from, width, values)
+    if (!isDone) scaleRows(from, starts, width, lengths[norm], values)
     return block.starts ? { ...block, values } : { width: block.width, matrix: values }
   },
 

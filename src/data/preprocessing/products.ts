@@ -3,6 +3,7 @@ import { requireLoadable } from '../disk/lazy-tensor.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { SparseRows } from '../sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
+import { expandRows, suitsKernel } from '../../base/kernels/row-steps.ts'
 import { withHugePages } from '../../base/memory/pages.ts'
 import type { PolynomialFeaturesOptions } from './polynomial-features.ts'
 import { type DenseBlock, floatsLike, type RowBlock, zerosLike } from './row-block.ts'
@@ -59,6 +60,11 @@ const widthOf = ({ factors, firstKept, bias }: Products): number => bias + facto
 export function denseProducts(block: DenseBlock, products: Products): DenseBlock {
   const [{ matrix: from, width }, { factors, firsts, runs, firstKept, bias }] = [block, products]
   const [matrix, all] = [zerosLike(block, widthOf(products)), floatsLike(from, factors.length).fill(1)]
+  if (suitsKernel(from, width, matrix.length) && (firstKept === 1 || bias === 0)) {
+    const table = runs.flatMap(({ parents }, last) => [...parents].flatMap((first, column) => [column, first, firsts[last + 1]]))
+    expandRows(from, width, table, factors.length, matrix)
+    return { width: widthOf(products), matrix }
+  }
   const kept = all.subarray(firstKept)
   for (let start = 0, to = 0; start < from.length; start += width, to += bias + kept.length) {
     for (let last = 0; last < runs.length; last++)
@@ -89,7 +95,6 @@ function countFilled(starts: Int32Array, { runs, firsts, firstKept, bias, gap }:
 
 /** Multiplies only the non-zero values. @throws {MemoryError} if the result does not fit into memory */
 export function sparseProducts(rows: SparseRows, products: Products): RowBlock {
-  const { factors, runs, firstKept, bias, gap } = products
   const total = countFilled(rows.starts, products)
   requireLoadable({ dtype: 'float64', shape: [rows.starts.length - 1, Math.ceil(total / (rows.starts.length - 1))] })
   const [starts, columns, values] = [
@@ -97,28 +102,51 @@ export function sparseProducts(rows: SparseRows, products: Products): RowBlock {
     withHugePages(new Int32Array(total)),
     floatsLike(rows.values, total),
   ]
-  // The numbers and values of the non-zero products of one row.
-  const [numbers, found] = [new Int32Array(factors.length), floatsLike(rows.values, factors.length).fill(1)]
-  const { starts: ends, columns: places, values: given } = rows
-  for (let row = 1, to = 0; row < starts.length; row++) {
-    if (bias > 0) values[to++] = 1
-    for (let last = 0, first = 0, count = 1; last < runs.length; last++) {
-      const end = count
-      for (let at = ends[row - 1]; at < ends[row]; at++) {
-        const column = places[at]
-        const shift = runs[last].starts[column] - runs[last].parents[column]
-        while (first < end && factors[numbers[first]] < column + gap) first++
-        for (let parent = first; parent < end; parent++, count++) {
-          numbers[count] = numbers[parent] + shift
-          found[count] = given[at] * found[parent]
-          if (numbers[count] < firstKept) continue
-          columns[to] = numbers[count] - firstKept + bias
-          values[to++] = found[count]
-        }
-      }
-      first = end
+  const result = { width: widthOf(products), starts, columns, values }
+  // The products of degrees that are left out need room, too.
+  const isDirect = products.firstKept === 1
+  const spare = { columns: new Int32Array(products.factors.length), values: floatsLike(values, products.factors.length) }
+  for (let row = 1; row < starts.length; row++) {
+    let to = starts[row - 1]
+    if (products.bias > 0) values[to++] = 1
+    if (isDirect) to = expandRow(rows, row, products, result, to)
+    for (let at = 0, end = isDirect ? 0 : expandRow(rows, row, products, spare, 0); at < end; at++) {
+      if (spare.columns[at] < products.bias) continue
+      columns[to] = spare.columns[at]
+      values[to++] = spare.values[at]
     }
     starts[row] = to
   }
-  return { width: widthOf(products), starts, columns, values }
+  return result
+}
+
+/** Writes the non-zero products of the row before `next` with their output columns, from `to` on. Returns their end. */
+function expandRow(
+  rows: SparseRows,
+  next: number,
+  products: Products,
+  { columns, values }: Omit<SparseRows, 'starts'>,
+  to: number,
+): number {
+  const { factors, runs, gap } = products
+  const offset = products.firstKept - products.bias
+  for (let last = 0, first = to; last < runs.length; last++) {
+    const end = to
+    for (let at = rows.starts[next - 1]; at < rows.starts[next]; at++) {
+      const column = rows.columns[at]
+      const value = rows.values[at]
+      const shift = runs[last].starts[column] - runs[last].parents[column]
+      if (last === 0) {
+        columns[to] = shift - offset
+        values[to++] = value
+      }
+      while (first < end && factors[columns[first] + offset] < column + gap) first++
+      for (let parent = first; parent < end; parent++) {
+        columns[to] = columns[parent] + shift
+        values[to++] = value * values[parent]
+      }
+    }
+    first = end
+  }
+  return to
 }

@@ -1,5 +1,3 @@
-import { upTo } from '../../base/up-to.ts'
-
 /** The texts of a column, whose positions are their codes. Until they are sorted, a text may have several codes. */
 export class Categories {
   readonly texts: string[]
@@ -17,6 +15,8 @@ export class Categories {
 
   /** The code of a text. */
   get(text: string): number | undefined {
+    const known = this.#codes.get(text)
+    if (known !== undefined) return known
     while (this.#indexed < this.texts.length) this.#codes.set(this.texts[this.#indexed], this.#indexed++)
     return this.#codes.get(text)
   }
@@ -44,7 +44,7 @@ export function sorted(texts: readonly string[]): { readonly words: readonly str
       else append(tied, tied.length < places.length ? tries - 1 : 0)
     }
   }
-  append(upTo(texts.length), 8)
+  append([...texts.keys()], 8)
   return { words, numbers }
 }
 

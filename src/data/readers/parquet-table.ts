@@ -102,14 +102,15 @@ export class ParquetTable {
     this.rows = metadata.row_groups.reduce((sum, group) => sum + Number(group.num_rows), 0)
     this.#file = file
     this.#metadata = metadata
+    const groups = metadata.row_groups.map(({ columns }) => new Map(columns.map(({ meta_data: each }) => [each?.path_in_schema[0], each])))
     this.#columns = parquetSchema(metadata).children.map(({ element, children }) => ({
       name: element.name,
       element,
       isFlat: children.length === 0,
       isLongInteger: element.converted_type === 'DECIMAL' && !element.scale && (element.precision ?? 0) > 15,
       timeUnit: timeUnit(element) ?? durations.get(element.name),
-      chunks: metadata.row_groups.map(({ columns }) => {
-        const chunk = columns.find(({ meta_data: each }) => each?.path_in_schema[0] === element.name)?.meta_data
+      chunks: groups.map((chunks) => {
+        const chunk = chunks.get(element.name)
         if (!chunk || !isWithin(chunk, file.byteLength)) throw new Error('a column that is outside the file')
         return chunk
       }),

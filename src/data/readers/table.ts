@@ -57,6 +57,7 @@ export class Table {
   readonly #values: RowWriter<'float32' | 'float64'>
   #plan: RowPlan
   readonly #missing: ReadonlySet<string>
+  readonly #longestMissing: number
   readonly #missingLabels: ReadonlySet<string>
   readonly #missingNumbers: ReadonlySet<number>
   #missingCount = 0
@@ -75,6 +76,7 @@ export class Table {
     this.label = new LabelColumn(options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
     this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
+    this.#longestMissing = [...this.#missing].reduce((most, { length }) => Math.max(most, length), 0)
     this.#missingLabels = new Set(options.missingValues ?? missingLabels)
     this.#missingNumbers = new Set(numbersAmong(this.#missing))
     this.#features = roles
@@ -285,7 +287,7 @@ export class Table {
   }
 
   #meaning(feature: Feature, text: string, line: number, textNumber = 0): number {
-    if (this.#missing.has(text)) return Number.NaN
+    if (text.length <= this.#longestMissing && this.#missing.has(text)) return Number.NaN
     const { codes, values, column } = feature
     const isNew = codes && !feature.isClosed && codes.size >= sortedRows && textNumber > feature.lastText
     feature.lastText = Math.max(feature.lastText, textNumber)

@@ -108,8 +108,11 @@ function areSmallNumbers(pass: RowPass): bool {
   const rowBytes = pass.width << 2
   const limit = v128.load64_splat(exactLimit)
   let areSmall = i64x2.splat(-1)
+  for (let feature: u32 = 0; feature < pass.width; feature++) resolvePooled(pass, columnAt(pass, feature))
   let i: u32 = 0
-  for (; i + 4 <= pass.width; i += 4) {
+  for (; i < pass.width && pass.width >= 4; i += 4) {
+    // The last four columns may overlap those before them.
+    i = min(i, pass.width - 4)
     let into = pass.rows + (i << 2)
     let a = columnAt(pass, i)
     let b = columnAt(pass, i + 1)
@@ -146,6 +149,16 @@ function areSmallNumbers(pass: RowPass): bool {
     }
   }
   return true
+}
+
+/** Replaces the pooled texts of a column by their meanings, if those are known small numbers. It stops at a cell with a number. */
+function resolvePooled(pass: RowPass, cell: u32): void {
+  const meanings = pass.meanings + (pass.numMeanings << 3)
+  for (const end = cell + (pass.numRecords << 3); cell < end && isNaN(load<f64>(cell)); cell += 8) {
+    if (load<u32>(cell) < firstPooled) continue
+    const value = reinterpret<f64>(~load<u64>(meanings + ((load<u32>(cell) - firstPooled) << 3)))
+    if (abs(value) <= 16777216) store<f64>(cell, value)
+  }
 }
 
 @inline

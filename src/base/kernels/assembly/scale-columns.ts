@@ -1,6 +1,8 @@
 // Fills, shifts and divides columns of float32 rows, in float64. Each column has a record of eight 8-byte fields:
 // its place in a row (uint32), the filler for missing values, the shift, the divisor, and the sums count, sum and squares.
 
+export * from './row-steps'
+
 const recordBytes: usize = 64
 
 @inline
@@ -34,28 +36,4 @@ export function sumColumns(rows: usize, n: usize, width: usize, records: usize, 
       store<f64>(record, load<f64>(record, 48) + value * value, 48)
     }
   }
-}
-
-/** Scales an even number of rows to the Euclidean length 1, in place. Returns false at a value that is missing or infinite. */
-export function normalizeRows(rows: usize, n: usize, width: usize): bool {
-  for (const step = width << 2; n > 0; n -= 2, rows += step << 1) {
-    // Each lane sums one row, so the result is that of a plain loop.
-    let sums = f64x2.splat(0)
-    for (let at = rows; at < rows + step; at += 4) {
-      const two = f64x2.promote_low_f32x4(v128.load32_lane(at + step, v128.load32_zero(at), 1))
-      sums = f64x2.add(sums, f64x2.mul(two, two))
-    }
-    if (!isFinite(f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1))) return false
-    normalizeRow(rows, rows + step, f64x2.extract_lane(sums, 0))
-    normalizeRow(rows + step, rows + (step << 1), f64x2.extract_lane(sums, 1))
-  }
-  return true
-}
-
-@inline
-function normalizeRow(at: usize, end: usize, squares: f64): void {
-  const factor = squares == 0 ? 1 : 1 / sqrt(squares)
-  for (const both = f64x2.splat(factor); at + 8 <= end; at += 8)
-    v128.store64_lane(at, f32x4.demote_f64x2_zero(f64x2.mul(f64x2.promote_low_f32x4(v128.load64_zero(at)), both)), 0)
-  if (at < end) store<f32>(at, (factor * load<f32>(at)) as f32)
 }
