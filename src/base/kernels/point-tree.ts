@@ -1,18 +1,19 @@
 /** Searches in a k-d tree (assembly/point-tree.ts). A point is named by its position in the leaves. */
 import type { Allocate } from '../memory/allocate.ts'
-import type { F64, I32 } from '../memory/dtype.ts'
+import type { F64, I32, U8 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
 /** The number of points in a leaf, and the largest number of queries in a search. */
 export const leafPoints = 32
 
-/** The values of {@link TreeMemory.witnesses} before a search: whether a node has members below it. */
-export const witness = { mixed: -1, empty: -2 } as const
-
 /** The arrays of a tree, which must be in the same segment. */
 export interface TreeMemory {
   readonly tiles: F64
+  /** The row at each position. */
+  readonly order: I32
+  /** Room for eight bytes per point. */
+  readonly spare: U8
   /** The bounds of each node, by pairs of columns: two lower bounds, then two upper bounds. */
   readonly boxes: F64
   /** For each leaf, a bit for each point that searches can find. */
@@ -25,7 +26,7 @@ export interface TreeMemory {
 }
 
 /** The number of values in the box of a node. */
-export const boxLength = (width: number): number => 4 * Math.ceil(width / 2)
+const boxLength = (width: number): number => 4 * Math.ceil(width / 2)
 
 /** From this many columns on, Euclidean distances are filtered by codes. */
 const codedFrom = 8
@@ -34,6 +35,8 @@ export function layOutTree(points: number, width: number, allocate: Allocate): T
   const leaves = Math.ceil(points / leafPoints)
   return {
     tiles: allocate('float64', leaves * leafPoints * width, 'points'),
+    order: allocate('int32', points, 'order of the points'),
+    spare: allocate('uint8', 8 * points, 'keys and links'),
     boxes: allocate('float64', 2 * leaves * boxLength(width), 'boxes'),
     members: allocate('int32', leaves, 'members'),
     witnesses: allocate('int32', 2 * leaves, 'witnesses'),
@@ -44,15 +47,16 @@ export function layOutTree(points: number, width: number, allocate: Allocate): T
 
 /**
  * Searches among the members within `limit` of each query, where a distance has no root. `asking` has a bit for each query, and `leaf` is
- * the leaf that the queries come from. The arrays have a value for each point, and must be in the segment of the tree.
+ * the leaf whose points are the queries, or −1 if the caller has filled `queries`.
+ * The arrays have a value for each point, and must be in the segment of the tree.
  */
 export interface TreeSearches {
   /** `[leafPoints, width]` */
   readonly queries: F64
   /** The result of the last search for each query. */
   readonly answers: F64
-  /** Sums the weights of the members, and stops at `enough`. */
-  count(leaf: number, asking: number, weights: F64 | undefined, enough: number): void
+  /** Sums the weights of the members, and stops at `enough`. Returns a bit for each query that has enough. */
+  count(leaf: number, asking: number, weights: F64 | undefined, enough: number): number
   /** Connects each query with the members, in the union-find forest `parents`. It looks only at leaves up to `leaf`. */
   join(leaf: number, asking: number, parents: I32): void
   /** Finds the lowest value of a member, or ∞. The witnesses must have been reset with these values. */
@@ -61,25 +65,51 @@ export interface TreeSearches {
   nearest(asking: number, values: I32): void
 }
 
+/** The raw kernels on the segment of a tree. */
+export const treeExports = ({ scratch }: TreeMemory) =>
+  exportsFor(Segment.of(scratch) as Segment) as unknown as Record<string, (...of: number[]) => number>
+
 /** @param memory - A finished tree */
 export function treeSearches(memory: TreeMemory, width: number, power: number, limit: number): TreeSearches {
   const { tiles, boxes, members, witnesses, codes, scratch } = memory
-  const wasm = exportsFor(Segment.of(scratch) as Segment) as unknown as Record<'searchTree' | 'codeTiles', (...of: number[]) => void>
+  const wasm = treeExports(memory)
   const [a, b, c, d, e] = [tiles, boxes, members, witnesses, scratch].map(({ byteOffset }) => byteOffset)
   const coded = power === 2 && codes.length > 0 ? codes.byteOffset : 0
   if (coded !== 0) wasm.codeTiles(a, 2 * members.length, width, b, coded)
   const answers = scratch.subarray(leafPoints, 2 * leafPoints)
-  const search = (kind: number, leaf: number, asking: number, values: F64 | I32 | undefined, enough: number): void => {
-    scratch.fill(limit, 0, leafPoints)
-    answers.fill(kind === 0 ? 0 : Number.POSITIVE_INFINITY)
-    wasm.searchTree(kind, a, b, c, d, e, coded, values?.byteOffset ?? 0, members.length, width, power, enough, leaf, asking)
-  }
+  const search = (kind: number, leaf: number, asking: number, values: F64 | I32 | undefined, enough: number): number =>
+    wasm.searchTree(kind, a, b, c, d, e, coded, values?.byteOffset ?? 0, members.length, width, power, limit, enough, leaf, asking)
   return {
     queries: scratch.subarray(3 * leafPoints),
     answers,
     count: (leaf, asking, weights, enough) => search(0, leaf, asking, weights, enough),
     join: (leaf, asking, parents) => search(1, leaf, asking, parents, 0),
     lowest: (leaf, asking, values) => search(2, leaf, asking, values, 0),
-    nearest: (asking, values) => search(3, 0, asking, values, 0),
+    nearest: (asking, values) => search(3, -1, asking, values, 0),
+  }
+}
+
+/** A union-find forest in which each point of a tree starts as its own root. The arrays must be in the segment of the tree. */
+export function plantForest(tree: TreeMemory, parents: I32) {
+  const { members, order, spare } = tree
+  const wasm = treeExports(tree)
+  const forest = [parents.byteOffset, parents.length]
+  wasm.plantForest(...forest)
+  return {
+    /** Runs searches that `join`, which is allowed only here. Returns the new links, which the next call of any method overwrites. */
+    linksOf(join: () => void): U8 {
+      wasm.startLinks(parents.byteOffset, members.byteOffset, tree.witnesses.byteOffset, members.length, spare.byteOffset)
+      join()
+      return spare.subarray(0, wasm.bytesOfLinks(spare.byteOffset))
+    },
+    addLinks(links: U8): void {
+      spare.set(links)
+      wasm.addLinks(parents.byteOffset, spare.byteOffset, links.length)
+    },
+    /** Writes the cluster of each member, or −1, by row to `labels` and by position to `parents`. Returns the rows of the members. */
+    numberClusters(labels: I32): I32 {
+      const count = wasm.numberClusters(...forest, members.byteOffset, order.byteOffset, labels.byteOffset, spare.byteOffset)
+      return new Int32Array(spare.buffer, spare.byteOffset, count)
+    },
   }
 }

@@ -32,18 +32,18 @@
  * them directly to the reducers. If it is lost before the job ends, its finished map tasks therefore run again. Finished reduce tasks do
  * not. Do not use collectives such as `site.sum` or `site.step` inside `mapReduce`.
  *
- * With w workers besides the master, S splits and R partitions, a job without failures sends this number of bytes:
+ * With w workers that run tasks, S splits and R partitions, a job without failures sends this number of bytes:
  *
  *     w·(28 + 4S + 4R + broadcast) + 20S + 12R + 8SR + pairs + outputs
  *
  * The last three names are the sizes of the records (see `records.ts`); each output includes its key. The pairs include those that a worker
- * sends to itself. The end of `mapReduce` adds 8w bytes. A single worker sends nothing.
+ * sends to itself. The end of `mapReduce` adds 8 bytes for each worker besides the master. A single worker sends nothing.
  */
 import { ConfigError, RankFailedError } from '../../base/errors.ts'
 import { shown } from '../../base/option-checks.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { MapReduceJob } from './job.ts'
-import { failureOf, finalErrors, messages, nobody, workOnJobs } from './worker.ts'
+import { failureOf, finalErrors, messages, nobody, taskRunner } from './worker.ts'
 import type { Site, Task } from '../roles/role.ts'
 
 /** The options of one run of a job. */
@@ -62,14 +62,21 @@ export interface MapReduceOptions<Broadcast> {
 
 /**
  * Runs `lead` on rank 0, and the tasks of its jobs on the other workers. All workers call it with the same list of jobs.
+ * @param options - With `masterWorks`, rank 0 runs tasks too. It assigns none meanwhile, so use one split per worker (default: false).
  * @returns the result of `lead` on rank 0, and undefined elsewhere
  */
-export function* mapReduce<R>(site: Site, jobs: readonly MapReduceJob[], lead: (master: MapReduceMaster) => Task<R>): Task<R | undefined> {
+export function* mapReduce<R>(
+  site: Site,
+  jobs: readonly MapReduceJob[],
+  lead: (master: MapReduceMaster) => Task<R>,
+  options: { readonly masterWorks?: boolean } = {},
+): Task<R | undefined> {
   if (site.rank !== 0) {
-    yield* workOnJobs(site, jobs)
+    const runNext = taskRunner(site, jobs)
+    for (let continues = true; continues; ) continues = yield* runNext()
     return undefined
   }
-  const result = yield* lead(new MapReduceMaster(site, jobs))
+  const result = yield* lead(new MapReduceMaster(site, jobs, options.masterWorks))
   for (let to = 1; to < site.worldSize; to++) yield* messages.on(site).send(to, 'end')
   return result
 }
@@ -92,15 +99,21 @@ export class MapReduceMaster {
   readonly #jobs: readonly MapReduceJob[]
   /** The ranks that run tasks and are not lost. */
   #workers: number[]
+  /** Executes the next message that the master has sent to itself. It is the last of `#workers`, so the others already have their tasks. */
+  readonly #runOwn: (() => Task<boolean>) | undefined
+  readonly #lostInShuffle: number[] = []
   /** The rank of each split in pinned jobs. */
   readonly #homes: number[] = []
   /** The number of tasks that were started, including those that ran again. */
   readonly started = { map: 0, reduce: 0 }
 
-  constructor(site: Site, jobs: readonly MapReduceJob[]) {
+  constructor(site: Site, jobs: readonly MapReduceJob[], works = false) {
     this.#site = site
     this.#jobs = jobs
     this.#workers = upTo(site.worldSize).slice(1)
+    if (!works || site.worldSize === 1) return
+    this.#workers.push(0)
+    this.#runOwn = taskRunner(site, jobs, (rank) => this.#lostInShuffle.push(rank))
   }
 
   /**
@@ -132,6 +145,7 @@ export class MapReduceMaster {
         )
     }
     for (const to of this.#workers) yield* messages.on(this.#site).send(to, 'start', { job: number, partitions, broadcast })
+    if (this.#runOwn) yield* this.#runOwn()
     while (outputs.includes(undefined)) {
       yield* this.#map(running, pinned)
       yield* this.#reduce(running)
@@ -154,6 +168,7 @@ export class MapReduceMaster {
         busy.set(worker, split)
         this.started.map++
         yield* send(worker, 'map', { split })
+        if (worker === 0) yield* this.#runOwn!()
       }
       const message = yield* receive(['mapped', 'failed', 'lost'])
       if (message.kind === 'mapped') holders[busy.get(message.from) as number] = message.from
@@ -177,8 +192,10 @@ export class MapReduceMaster {
     })
     this.started.reduce += awaited.length
     for (const to of workers) yield* send(to, 'reduce', { holders, reducers })
+    if (this.#runOwn) yield* this.#runOwn()
     while (awaited.length > 0) {
-      const message = yield* receive(['reduced', 'missed', 'failed', 'lost'])
+      const from = this.#lostInShuffle.pop()
+      const message = from === undefined ? yield* receive(['reduced', 'missed', 'failed', 'lost']) : ({ kind: 'lost', from } as const)
       if (message.kind === 'lost') {
         this.#lose(running, message.from)
         awaited = awaited.filter((rank) => rank !== message.from)

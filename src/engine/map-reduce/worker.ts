@@ -33,16 +33,19 @@ export function failureOf(task: number, thrown: unknown): { readonly task: numbe
   return { task, error, cause: (thrown instanceof Error ? thrown.message : String(thrown)).split('\n', 1)[0] as string }
 }
 
-/** Runs the tasks that the master assigns, until it ends. */
-export function* workOnJobs(site: Site, jobs: readonly MapReduceJob[]): Task {
+/**
+ * Returns a function that executes the next message of the master, and returns false if that ends the work.
+ * @param onLost - Is called if the shuffle has received the message that a worker was lost
+ */
+export function taskRunner(site: Site, jobs: readonly MapReduceJob[], onLost?: (rank: number) => void): () => Task<boolean> {
   const { send, receive } = messages.on(site)
   let tasks!: JobTasks
   let partitions = 0
   /** The pairs of this worker's map tasks, by split and partition. They stay until the next job, in case a reducer is lost. */
   const stored = new Map<number, Uint8Array[]>()
-  for (;;) {
+  return function* () {
     const message = yield* receive(['start', 'map', 'reduce', 'end'], 0)
-    if (message.kind === 'end') return
+    if (message.kind === 'end') return false
     if (message.kind === 'start') {
       tasks = (jobs[message.job] as MapReduceJob).tasksOf(message.broadcast)
       partitions = message.partitions
@@ -54,10 +57,11 @@ export function* workOnJobs(site: Site, jobs: readonly MapReduceJob[]): Task {
         return send(0, 'mapped')
       })
     } else
-      for (const [partition, parts] of yield* shuffle(site, stored, message.holders, message.reducers))
+      for (const [partition, parts] of yield* shuffle(site, stored, message.holders, message.reducers, onLost))
         yield* attempt(partition, () =>
           parts.includes(undefined) ? send(0, 'missed') : send(0, 'reduced', { partition, outputs: tasks.reduce(parts as Uint8Array[]) }),
         )
+    return true
   }
 
   /** Computes a task, and returns the sending of its answer. Errors of that sending are not errors of the task. */
@@ -79,6 +83,7 @@ function* shuffle(
   stored: ReadonlyMap<number, Uint8Array[]>,
   holders: Int32Array,
   reducers: Int32Array,
+  onLost?: (rank: number) => void,
 ): Task<Map<number, (Uint8Array | undefined)[]>> {
   const { send, receive, poll } = messages.on(site)
   for (const [partition, reducer] of reducers.entries())
@@ -90,6 +95,7 @@ function* shuffle(
     const parts: (Uint8Array | undefined)[] = []
     for (const holder of holders) {
       const message = site.lost.has(holder) ? yield* poll('pairs', holder) : yield* receive(['pairs', 'lost'], holder)
+      if (message?.kind === 'lost') onLost?.(holder)
       parts.push(message?.kind === 'pairs' ? message.bytes : undefined)
     }
     received.set(partition, parts)

@@ -65,8 +65,7 @@ export class AssociationRules extends Estimator<AssociationOptions, Model> {
     const { how } = afterRows(second, third)
     const { data, items } = isDataset(x) ? withItems(x) : ofLists(x as ItemLists)
     throwIfAborted(how.signal)
-    // The master of `ar-pfp` only assigns tasks, so a second worker would not help.
-    const run = await this.learn(data, this.plan(), how.workers === 2 ? atMostWorkers(1, how) : how)
+    const run = await this.learn(data, this.plan(), atMostWorkers(data.rows, how))
     if (run.summary.status !== 'done') throwIfAborted(how.signal)
     const names = encodeJson(items)
     return this.keep(

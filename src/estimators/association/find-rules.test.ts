@@ -33,6 +33,12 @@ describe('frequentItemsets', () => {
     expect(longer.filter(({ support }) => support === 2 / 3000)).toHaveLength(2999)
   })
 
+  it('finds more itemsets than fit into its first memory, and stops early for huge baskets', () => {
+    const basketOf = (length: number) => Array.from({ length }, (_, item) => item)
+    expect(frequentItemsets([basketOf(17)])).toHaveLength(2 ** 17 - 1)
+    expect(() => frequentItemsets([basketOf(500)], { maxResults: 1000 })).toThrow('expected at most 1000 frequent itemsets')
+  })
+
   it('rejects invalid baskets and options in one line', () => {
     expect(() => frequentItemsets(['ab'] as never)).toThrow('expected a list of items in each basket, got')
     expect(() => frequentItemsets([], { minSupport: 2 })).toThrow(/minSupport.*expected a number from 0 to 1, got 2/)

@@ -32,9 +32,6 @@ const dendrogram = labelledForm('dendrogram', ['children', 'distances'])
 
 const orNone = (kind: Kind): Kind => ({ expected: `${kind.expected}, or null`, fits: (value) => value === 'none' || kind.fits(value) })
 
-/** The workers synchronise at every search, which pays only if each has this many values. */
-const valuesPerWorker = 200_000
-
 /**
  * Hierarchical clustering: it starts with a cluster for each row, and always merges the nearest two. `predict` gives a row the cluster of
  * the nearest training row.
@@ -77,7 +74,7 @@ export class AgglomerativeClustering extends LabelledRows<AgglomerativeClusterin
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { nClusters, distanceThreshold, linkage, metric } = this.options
     const [rows, width] = [data.rows, widthOf(data)]
-    const most = storesPairs(linkage, rows, width) ? 1 : Math.max(1, Math.floor((rows * width) / valuesPerWorker))
+    const most = storesPairs(linkage, rows, width) ? 1 : rows
     const run = await super.learn(data, plan, atMostWorkers(most, how))
     const { children, distances } = run.state
     if (!children) return run

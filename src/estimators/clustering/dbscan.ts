@@ -24,9 +24,6 @@ export interface DBSCANOptions {
 
 const coreRows = labelledForm('core-rows', ['coreRows'])
 
-/** Workers take turns at blocks of this many rows, so more workers would have nothing to do. */
-const rowsPerWorker = 256
-
 /**
  * Finds clusters of any shape as regions of high density. Rows outside all clusters are noise, with the label −1. `predict` gives a row
  * the cluster of a core row within `eps`. If there are several clusters, it chooses the lowest one, as `fit` does.
@@ -55,7 +52,7 @@ export class DBSCAN extends LabelledRows<DBSCANOptions> {
   }
 
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    const run = await super.learn(data, plan, atMostWorkers(Math.ceil(data.rows / rowsPerWorker), how))
+    const run = await super.learn(data, plan, atMostWorkers(data.rows, how))
     if (!run.state['coreRows']) return run
     const { metric, p, eps } = this.options
     if (run.state['coreRows'].values.length === 0)

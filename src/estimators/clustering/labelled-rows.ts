@@ -1,5 +1,5 @@
 import { layOutTree, leafPoints, type TreeSearches, treeSearches } from '../../base/kernels/point-tree.ts'
-import { buildTree, firstBits, resetWitnesses } from '../../systems/clustering/parts/build-tree.ts'
+import { buildTree, firstBits, orderPoints, resetWitnesses } from '../../systems/clustering/parts/build-tree.ts'
 import { copyPoint, type Metric, metricNames, pointsOf, withoutRoot } from '../../systems/clustering/parts/points.ts'
 import { type Allocate, countBytes } from '../../base/memory/allocate.ts'
 import type { I32 } from '../../base/memory/dtype.ts'
@@ -72,7 +72,7 @@ export abstract class LabelledRows<Options extends object> extends Estimator<Opt
       for (let start = 0; start < points.count; start += leafPoints) {
         const count = Math.min(leafPoints, points.count - start)
         for (let q = 0; q < count; q++) copyPoint(points, start + q, search.queries, q * points.width)
-        if (Number.isFinite(reach)) search.lowest(0, firstBits(count), labels)
+        if (Number.isFinite(reach)) search.lowest(-1, firstBits(count), labels)
         else search.nearest(firstBits(count), labels)
         for (let q = 0; q < count; q++) if (Number.isFinite(search.answers[q])) found[first + start + q] = search.answers[q]
       }
@@ -95,8 +95,9 @@ export abstract class LabelledRows<Options extends object> extends Estimator<Opt
     const layOut = (allocate: Allocate) => ({ tree: layOutTree(count, width, allocate), labels: allocate('int32', count, 'labels') })
     const segment = Segment.create(countBytes(layOut), 'stored rows')
     const { tree, labels } = layOut((...of) => segment.allocate(...of))
-    buildTree(points, tree, labels)
-    for (let at = 0; at < count; at++) labels[at] = this.labelOfStored(labels[at])
+    orderPoints(points, tree)
+    buildTree(points, tree)
+    for (let at = 0; at < count; at++) labels[at] = this.labelOfStored(tree.order[at])
     resetWitnesses(tree, labels)
     const [metric, , reach] = model['assignment'].values
     this.#index = { of: model, labels, search: treeSearches(tree, width, power, withoutRoot(reach, savedMetrics[metric], power)) }

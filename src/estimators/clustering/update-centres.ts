@@ -3,7 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { copiedRows, sparseBlocks, tensorBlocks } from '../../data/disk/blocks.ts'
 import { cutRange, lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isSparse, joinSparse, sparseOf, widthOf } from '../../data/sparse.ts'
-import { drawing } from '../../systems/clustering/parts/drawn-rows.ts'
+import { drawing, sampleWords } from '../../systems/clustering/parts/drawn-rows.ts'
 import { middleOf } from '../../systems/clustering/parts/middle-of.ts'
 import { type BatchRows, layOutBatch, moveCentres, openBatches } from '../../systems/clustering/parts/mini-batch.ts'
 import { seedCentres, seedSparseCentres } from '../../systems/clustering/parts/seed-centres.ts'
@@ -38,7 +38,7 @@ export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k
 function sampleOf(rows: number, weight: Float64Array | undefined, size: number, seed: number): Int32Array {
   if (rows <= size) return new Int32Array(rows).map((_, row) => row)
   const range = { start: 0, end: rows, weight: weight?.reduce((a, b) => a + b, 0) ?? rows }
-  return drawing({ data: { weight }, range, blocks: [range], rank: 0, seed })(0, size).rows.sort()
+  return drawing({ data: { weight }, range, blocks: [range], rank: 0 })(sampleWords(seed, 0, size)).rows.sort()
 }
 
 /** Returns the centres after one step on all rows. @param counts - Number of rows that each centre is the mean of so far */
@@ -48,7 +48,7 @@ export function updateCentres(before: ArrayLike<number>, counts: Float64Array, d
   const centres = shifted(before, -shift, new Float64Array(k * d))
   const origin = shape.isSparse ? new Float64Array(d) : middleOf(centres, k, d, 100)
   for (let at = 0; at < centres.length; at++) centres[at] -= origin[at % d]
-  const layOut = (allocate: Allocate) => layOutBatch(shape, allocate)
+  const layOut = (allocate: Allocate) => ({ ...layOutBatch(shape, allocate), statistic: allocate('float64', k * (d + 1), 'statistic') })
   // Lazy rows get their own segment, because reading them may use the shared workbench.
   const own = lazyOf(data.features) && Segment.create(countBytes(layOut), 'mini-batch')
   const memory = own ? layOut((...of) => own.allocate(...of)) : workbench(layOut)

@@ -2,7 +2,7 @@ import { basketsOf, countItems } from './parts/baskets.ts'
 import { byFrequency, FpGrowth, pathsByGroup } from './parts/fp-growth.ts'
 import { countSets, frequentItems, leastCount, levelsFrom, levelsState, mergeAllLevels, requireFewSets } from './parts/levels.ts'
 import { blockRange } from '../../base/block-range.ts'
-import { mapReduce } from '../../engine/map-reduce/map-reduce.ts'
+import { mapReduce, type MapReduceMaster } from '../../engine/map-reduce/map-reduce.ts'
 import { mapReduceJob } from '../../engine/map-reduce/job.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { mining, miningOptions } from './parts/mining.ts'
@@ -13,7 +13,7 @@ import { mining, miningOptions } from './parts/mining.ts'
  * Every itemset has one least frequent item. Each item belongs to one group, and the group finds the sets in which its items are the least
  * frequent. For that, it needs each basket only up to the last of its items.
  *
- *   job 1:  map     basket → (item, 1)                                    reduce  sum;  F-list ← frequent items by descending count
+ *   job 1:  map     baskets → (block of items, counts)                    reduce  sum;  F-list ← frequent items by descending count
  *   job 2:  map     sort the basket by the F-list;  for each group g with an item in it: (g, the basket up to g's last item)
  *           reduce  build the FP-tree of g's baskets;  FP-growth from each of g's items
  */
@@ -30,39 +30,39 @@ export const arPfp = defineRoleSystem({
     year: 2008,
   },
   bytesPerStep:
-    'a p-th of two jobs as in `fab-mapreduce`: 8 per item and split; then 4 per frequent item to each worker, 4(1 + m) per prefix of m items, and 4(1 + m) per itemset of m items',
+    'a p-th of two jobs as in `fab-mapreduce`: 4 per item and split; then 4 per frequent item to each worker, 4(1 + m) per prefix of m items, and 4(1 + m) per itemset of m items',
   faultOutcome: 3,
   deviations: [
     'It finds all frequent itemsets. The paper keeps the K most frequent ones for each item, and joins those lists in a third job.',
+    'The master also runs tasks.',
     'Items are assigned to the groups in turn, which balances them better than blocks of the F-list.',
   ],
-  tuning: 'Rank 0 is the master, so two workers are no faster than one. More `groups` make each FP-tree smaller, but increase the traffic.',
+  tuning: 'More workers help most at a low `minSupport`. More `groups` make each FP-tree smaller, but increase the traffic.',
   rows: 'all',
   mayLose: true,
   options: {
     ...miningOptions,
-    groups: option.integer({ default: 0, min: 0, max: 4096, doc: 'Q, number of groups of items; 0: one per worker besides the master' }),
+    groups: option.integer({ default: 0, min: 0, max: 4096, doc: 'Q, number of groups of items; 0: one per worker' }),
   },
   roles: {
     *site(site) {
       const { options, rows, width } = site
-      const splits = Math.max(1, site.worldSize - 1)
+      const splits = site.worldSize
       const groups = options.groups || splits
       const least = leastCount(options, rows)
       const shard = (split: number) => basketsOf(site.data, blockRange(rows, splits, split))
+      const itemsOf = (block: number) => blockRange(width, splits, block)
       const growth = new FpGrowth(options, least)
 
       const counting = mapReduceJob({
         name: 'ar-pfp: counting',
-        pair: { key: 'int32', count: 'int32' },
-        output: { count: 'int32' },
+        pair: { key: 'int32', counts: 'int32[]' },
+        output: { counts: 'int32[]' },
         *map(split) {
-          for (const [key, count] of countItems(shard(split), width).entries()) if (count > 0) yield { key, count }
+          const counts = countItems(shard(split), width)
+          for (let key = 0; key < splits; key++) yield { key, counts: counts.subarray(itemsOf(key).start, itemsOf(key).end) }
         },
-        reduce(_item, pairs) {
-          const count = pairs.reduce((sum, pair) => sum + pair.count, 0)
-          return count >= least ? { count } : undefined
-        },
+        reduce: (_block, pairs) => ({ counts: pairs.map(({ counts }) => counts).reduce((a, b) => a.map((count, at) => count + b[at])) }),
       })
       const growing = mapReduceJob({
         name: 'ar-pfp: growing',
@@ -76,7 +76,9 @@ export const arPfp = defineRoleSystem({
         },
       })
 
-      return yield* mapReduce(site, [counting, growing], function* (master) {
+      return yield* mapReduce(site, [counting, growing], lead, { masterWorks: true })
+
+      function* lead(master: MapReduceMaster) {
         const levels = levelsFrom(site.resumed)
         const state = () => levelsState(levels, rows)
         const endStep = (step: number) => {
@@ -87,7 +89,7 @@ export const arPfp = defineRoleSystem({
         let continues = site.firstStep < Math.min(2, site.maxSteps)
         if (site.firstStep === 0) {
           const counts = new Int32Array(width)
-          for (const [item, { count }] of yield* master.run(counting, { splits })) counts[item] = count
+          for (const [block, output] of yield* master.run(counting, { splits })) counts.set(output.counts, itemsOf(block).start)
           levels.push(frequentItems(counts, least))
           continues = yield* endStep(1)
         }
@@ -98,7 +100,7 @@ export const arPfp = defineRoleSystem({
           yield* endStep(2)
         }
         return { state: state() }
-      })
+      }
     },
   },
 })

@@ -46,10 +46,10 @@ export const association: Readonly<Record<string, readonly Claim[]>> = {
       source: 'abstract; speed-up on tags and web pages, which generated baskets replace here',
       async measure(bench) {
         const trial = { systemOptions: { groups: 16, minSupport: 0.001 } }
-        const [one, four] = [await fastest(bench, { ...trial, workers: 2 }, 3), await fastest(bench, { ...trial, workers: 5 }, 3)]
+        const [one, four] = [await fastest(bench, { ...trial, workers: 1 }, 3), await fastest(bench, { ...trial, workers: 4 }, 3)]
         return {
-          baseline: 'the master and one worker, with the same 16 groups',
-          measured: `the master and four workers are ${(one.seconds / four.seconds).toFixed(2)} times as fast: ${ms(four.seconds)} against ${ms(one.seconds)} (simulated)`,
+          baseline: 'one worker, with the same 16 groups',
+          measured: `four workers are ${(one.seconds / four.seconds).toFixed(2)} times as fast: ${ms(four.seconds)} against ${ms(one.seconds)} (simulated)`,
           expected: 'at least 3 times',
           holds: one.seconds / four.seconds >= 3,
         }

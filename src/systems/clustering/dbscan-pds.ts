@@ -1,16 +1,16 @@
-import { layOutTree, leafPoints, treeSearches } from '../../base/kernels/point-tree.ts'
-import { placeInTiles, tilePoints } from '../../base/kernels/tiles.ts'
-import { buildTree, resetWitnesses } from './parts/build-tree.ts'
+import { layOutTree, leafPoints, plantForest, treeSearches } from '../../base/kernels/point-tree.ts'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { buildTree, orderPoints, resetWitnesses } from './parts/build-tree.ts'
 import { metricNames, pointsOf, widthOfPoints, withoutRoot } from './parts/points.ts'
-import { rootOf } from './parts/root-of.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-/** Workers take turns at this many leaves, so that each gets a part of every dense region. */
-const leavesPerTurn = 8
+/** Each worker gets this many blocks of leaves. More blocks balance the work better, but have more neighbours on other workers. */
+const blocksPerWorker = 4
 
 /**
  * Use this system to find clusters of any shape, and the noise between them, without knowing their number.
  *
+ *   tree      split the rows at medians                        each worker for its subtrees; one all-reduce of the order
  *   core      x has at least minSamples rows within eps        each worker for its rows; one all-reduce of a bit per row
  *   cluster   unite core rows within eps of each other         each worker in its own union-find forest; the forests are merged
  *   border    the first cluster with a core row within eps     each worker for its rows; the other rows are noise
@@ -33,11 +33,11 @@ export const dbscanPds = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the fraction of the rows that are in a cluster',
-  bytesPerStep: '4·n·(p−1) for the forests and 4·n·2(p−1)/p for the labels, once',
+  bytesPerStep: '4·n·2(p−1)/p for the tree, and 8·(p−1) for each link of a worker’s forest and each of its border rows, once',
   faultOutcome: 2,
   workloads: ['dbscan/blobs'],
   deviations: [
-    'Every worker stores all rows, and the forests are merged in one exchange.',
+    'Every worker stores all rows, and the forests are merged in two exchanges.',
     'A border row joins the cluster with the lowest number, as in sequential DBSCAN, instead of the first one that reaches it.',
     'Searches skip the parts of the tree that are already in the same cluster, so a large `eps` costs no memory and little time.',
   ],
@@ -55,7 +55,7 @@ export const dbscanPds = defineRoleSystem({
   layOut: ({ rows, width, options }, allocate) => ({
     tree: layOutTree(rows, widthOfPoints(width, options.distance), allocate),
     parents: allocate('int32', rows, 'forest'),
-    clusters: allocate('int32', rows, 'clusters'),
+    labels: allocate('int32', rows, 'labels'),
     weights: allocate('float64', rows, 'weights'),
   }),
   roles: {
@@ -63,89 +63,75 @@ export const dbscanPds = defineRoleSystem({
       if (site.firstStep > 0) return { state: site.resumed! }
       const { data, rows, rank, worldSize } = site
       const { eps, minSamples, distance, power } = site.options
-      const { tree, parents, clusters } = site.memory
-      const { tiles, members } = tree
+      const { tree, parents, labels } = site.memory
+      const { order, members } = tree
       // The cosine distance between all-zero rows is 1, so they are kept apart if eps is smaller.
       const points = pointsOf(data, distance, power, eps < 1 ? (row) => 2 * (row + 1) : undefined)
       const { width } = points
-      const order = new Int32Array(rows)
-      buildTree(points, tree, order)
+      orderPoints(points, tree, worldSize, rank)
+      yield* site.sum(order)
+      buildTree(points, tree)
       const weights = data.weight && site.memory.weights
       if (weights) for (let at = 0; at < rows; at++) weights[at] = data.weight![order[at]]
       const search = treeSearches(tree, width, points.power, withoutRoot(eps, distance, points.power))
-      const { queries, answers } = search
+      const { answers } = search
 
-      /** Makes the points of each of this worker's leaves the queries, and calls `ask` unless `asking` has no bit for them. */
+      /** Calls `ask` for each of this worker's leaves, unless `asking` has no bit for it. */
       const eachLeaf = (asking: Int32Array, ask: (leaf: number, bits: number) => void): void => {
-        for (let leaf = 0; leaf < asking.length; leaf++) {
-          if (asking[leaf] === 0 || Math.floor(leaf / leavesPerTurn) % worldSize !== rank) continue
-          for (let q = 0; q < leafPoints; q++)
-            for (let j = 0, from = placeInTiles(leaf * leafPoints + q, width); j < width; j++, from += tilePoints)
-              queries[q * width + j] = tiles[from]
-          ask(leaf, asking[leaf])
+        const firstLeafOf = (block: number): number => Math.floor((block * asking.length) / (blocksPerWorker * worldSize))
+        for (let turn = 0; turn < blocksPerWorker; turn++) {
+          // Later leaves have more leaves to join, so every second turn reverses the order of the workers.
+          const block = turn * worldSize + (turn % 2 === 0 ? rank : worldSize - 1 - rank)
+          for (let leaf = firstLeafOf(block), end = firstLeafOf(block + 1); leaf < end; leaf++)
+            if (asking[leaf] !== 0) ask(leaf, asking[leaf])
         }
       }
 
       const [cores, others] = [new Int32Array(members.length), new Int32Array(members.length)]
       eachLeaf(members, (leaf, bits) => {
-        search.count(leaf, bits, weights, minSamples)
-        for (let q = 0; q < leafPoints; q++)
-          if (answers[q] >= minSamples) cores[leaf] |= 1 << q
-          else if (weights || answers[q] > 1) others[leaf] |= bits & (1 << q)
+        cores[leaf] = search.count(leaf, bits, weights, minSamples)
+        eachBit(bits & ~cores[leaf], (q) => {
+          if (weights || answers[q] > 1) others[leaf] |= 1 << q
+        })
       })
+      const ownCores = cores.slice()
       yield* site.sum(cores)
 
+      const forest = plantForest(tree, parents)
+      // Workers first join their own rows. The clusters are then almost complete, so searches among the other rows skip most leaves.
+      for (const some of worldSize > 1 ? [ownCores, cores.map((bits, leaf) => bits & ~ownCores[leaf])] : [cores]) {
+        members.set(some)
+        const own = forest.linksOf(() => eachLeaf(cores, (leaf, bits) => search.join(leaf, bits, parents)))
+        if (worldSize > 1) for (const links of (yield* site.gather(own)).toSpliced(rank, 1)) forest.addLinks(links)
+      }
       members.set(cores)
-      resetWitnesses(tree)
-      for (let at = 0; at < rows; at++) parents[at] = at
-      eachLeaf(cores, (leaf, bits) => search.join(leaf, bits, parents))
-      const forests = worldSize > 1 ? yield* site.gather(new Uint8Array(parents.buffer, parents.byteOffset, parents.byteLength)) : []
-      for (const { buffer } of forests) uniteForests(parents, new Int32Array(buffer))
-      const coreRows = numberClusters(order, cores, parents, clusters)
+      const coreRows = forest.numberClusters(labels)
+      const clusters = parents
 
-      // A border row contributes its cluster plus 1, so that 0 means noise in the sum.
-      const labels = new Int32Array(rows)
+      /** Pairs of a border row and its cluster. */
+      const borders: number[] = []
       resetWitnesses(tree, clusters)
       eachLeaf(others, (leaf, bits) => {
         search.lowest(leaf, bits, clusters)
-        for (let q = 0; q < leafPoints; q++) if (answers[q] < rows) labels[order[leaf * leafPoints + q]] = answers[q] + 1
+        eachBit(bits, (q) => {
+          if (answers[q] < rows) borders.push(order[leaf * leafPoints + q], answers[q])
+        })
       })
-      yield* site.sum(labels)
-      for (let at = 0; at < rows; at++) labels[order[at]] = Math.max(clusters[at], labels[order[at]] - 1)
+      let clustered = coreRows.length
+      for (const { buffer } of yield* site.gather(bytesOf(new Int32Array(borders)))) {
+        const pairs = new Int32Array(buffer)
+        for (let at = 0; at < pairs.length; at += 2) labels[pairs[at]] = pairs[at + 1]
+        clustered += pairs.length / 2
+      }
 
       const state = { labels: { shape: [rows], values: labels }, coreRows: { shape: [coreRows.length], values: coreRows } }
       site.endIf(true)
-      yield* site.step(labels.reduce((sum, label) => sum + Number(label >= 0), 0) / rows, state)
+      yield* site.step(clustered / rows, state)
       return { state }
     },
   },
 })
 
-function uniteForests(parents: Int32Array, other: Int32Array): void {
-  for (let at = 0; at < other.length; at++) {
-    if (other[at] === at) continue
-    const [a, b] = [rootOf(parents, at), rootOf(parents, other[at])]
-    parents[Math.max(a, b)] = Math.min(a, b)
-  }
-}
-
-/**
- * Numbers the clusters in the order of their first core rows, and returns the core rows.
- * @param clusters - Receives the cluster at each position of the tree, or −1 if it has no core row
- */
-function numberClusters(order: Int32Array, cores: Int32Array, parents: Int32Array, clusters: Int32Array): Int32Array<ArrayBuffer> {
-  const positions = new Int32Array(order.length)
-  for (let at = 0; at < order.length; at++) positions[order[at]] = at
-  const coreRows = new Int32Array(order.length)
-  let [found, next] = [0, 0]
-  clusters.fill(-1)
-  for (let row = 0; row < order.length; row++) {
-    const at = positions[row]
-    if (((cores[Math.floor(at / leafPoints)] >>> (at % leafPoints)) & 1) === 0) continue
-    const root = rootOf(parents, at)
-    if (clusters[root] < 0) clusters[root] = next++
-    clusters[at] = clusters[root]
-    coreRows[found++] = row
-  }
-  return coreRows.slice(0, found)
+function eachBit(bits: number, visit: (bit: number) => void): void {
+  for (let left = bits; left !== 0; left &= left - 1) visit(31 - Math.clz32(left & -left))
 }

@@ -118,9 +118,14 @@ export function requireNarrow(who: string, type: CovarianceType, width: number):
 
 /** Sums the rows of all workers. @param share - Fills `shares` and `scores` for a block that starts with row `first` of all rows */
 function* sumRows(site: Site<SumsMemory>, { statistic, add }: MixtureSums, share: (count: number, first: number) => void): Task {
+  statistic.fill(0)
+  addOwnRows(site, add, share)
+  yield* site.sum(statistic)
+}
+
+function addOwnRows(site: Site<SumsMemory>, add: MixtureSums['add'], share: (count: number, first: number) => void): void {
   const { data, width: d } = site
   const { block, shares, scores } = site.memory
-  statistic.fill(0)
   for (const part of partsOf(data, site.range))
     for (let start = part.start; start < part.end; start += blockRows) {
       const count = Math.min(blockRows, part.end - start)
@@ -129,14 +134,13 @@ function* sumRows(site: Site<SumsMemory>, { statistic, add }: MixtureSums, share
       if (scale === 1 && shift === 0) block.set(stored)
       else copyFloats(stored, scale, shift, block)
       share(count, start + part.offset + (data.firstRow ?? 0))
-      for (let row = 0; row < count; row++) {
-        const times = weight ? weight[start + row] : 1
-        statistic[0] += times * scores[row]
+      for (let row = 0; weight && row < count; row++) {
+        const times = weight[start + row]
+        scores[row] *= times
         if (times !== 1) for (let at = row; at < shares.length; at += blockRows) shares[at] *= times
       }
       add(count)
     }
-  yield* site.sum(statistic)
 }
 
 /** Finds the first mixture, from rows that belong to their nearest centre or to all components at random. */

@@ -1,8 +1,9 @@
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { batchesAhead, layOutAhead } from './parts/batches-ahead.ts'
-import { drawing } from './parts/drawn-rows.ts'
+import { drawing, drawStream } from './parts/drawn-rows.ts'
 import { startingCentres, startingSparseCentres } from './parts/starting-centres.ts'
 import { layOutBatch, moveCentres, openBatches } from './parts/mini-batch.ts'
+import { ownAllReduce } from '../../engine/program/parts.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../engine/rows/row-window.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -47,18 +48,21 @@ export const kmMinibatch = defineRoleSystem({
     }),
   },
   metric: { name: 'inertia', better: 'lower' },
+  outboxBytes: 0,
+  statisticLength: ({ width, options }) => options.k * (width + 1) + 1,
   layOut: (shape, allocate) => ({
     ...layOutBatch({ ...shape.options, ...shape }, allocate),
+    words: allocate('int32', Math.min(shape.options.batchRows, shape.rows), 'random words'),
     ahead: layOutAhead(shape, shape.options.batchRows, allocate),
   }),
   roles: {
     *site(site) {
-      const { data, range, memory, width: d, options, resumed, rows } = site
+      const { data, range, memory, width: d, options, resumed, rows, statistic } = site
       const { k, batchRows, patience } = options
-      const { labels, statistic } = memory
+      const { labels } = memory
       const start = yield* (data.sparse ? startingSparseCentres : startingCentres)(site, k)
       const { origin, centres } = start
-      const batches = openBatches(memory, start)
+      const batches = openBatches({ ...memory, statistic }, start)
       const shift = (at: number): number => origin[at % d] + data.shift
       if (resumed) for (const [at, value] of (resumed['centers'].values as Float64Array).entries()) centres[at] = value - shift(at)
       const seen = new Float64Array(k + 3)
@@ -72,13 +76,16 @@ export const kmMinibatch = defineRoleSystem({
 
       const size = Math.min(batchRows, rows)
       let step = site.firstStep
-      const drawNext = (): Int32Array => draw(++step, size).rows
-      const ahead = data.window && batchesAhead(data.window, memory.ahead, drawNext)
+      const drawNext = (): Int32Array => {
+        site.kernels.philox(site.seed, drawStream, ++step, 0, memory.words)
+        return draw(memory.words).rows
+      }
+      const ahead = data.window && batchesAhead(data.window, memory.ahead, () => drawNext().slice())
       const drawnRows = ahead ? { features: memory.ahead, scale: data.scale } : data
       for (let goesOn = step < site.maxSteps; goesOn; ) {
         batches.begin()
         statistic[k * (d + 1)] = batches.add(drawnRows, ahead ? ahead.next().value : drawNext())
-        yield* site.sum(statistic)
+        yield* site.sumStatistic(ownAllReduce(site.reproducible))
         moveCentres(centres, seen.subarray(0, k), statistic)
         const inertia = statistic[k * (d + 1)] / size
         const isDone = hasSettled(seen.subarray(k), inertia, Math.min(1, (2 * size) / (rows + 1)), patience)

@@ -3,6 +3,7 @@ import { unlabelled } from '../../data/rows/unlabelled.ts'
 import { DataError } from '../../base/errors.ts'
 import { hideLabels, labelsPerClass } from './parts/hide-labels.ts'
 import { buildGraph, layOutGraph } from './parts/label-graph.ts'
+import { ownAllReduce } from '../../engine/program/parts.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
@@ -54,6 +55,7 @@ export const labelprop = defineRoleSystem({
     labelsPerClass,
   },
   metric: { name: 'score', better: 'higher' },
+  statisticLength: ({ rows, classes, worldSize }) => (worldSize > 1 ? rows * classes + 1 : 0),
   layOut({ options, rows, worldSize, width, classes }, allocate) {
     if (classes === 0) throw new DataError('ssl-labelprop: the rows have no classes — expected a class for some rows')
     const graph = layOutGraph(options, rows, Math.ceil(rows / worldSize), width, allocate)
@@ -64,7 +66,7 @@ export const labelprop = defineRoleSystem({
   },
   roles: {
     *site(site) {
-      const { data, options, rows: n, classes: K } = site
+      const { data, options, rows: n, classes: K, statistic } = site
       const { alpha: α, tol } = options
       const spreads = options.method === 'spreading'
       const labels = hideLabels(data.targets, K, options.labelsPerClass, site.seed)
@@ -89,14 +91,20 @@ export const labelprop = defineRoleSystem({
       let score = 0
       for (let step = site.firstStep; step < site.maxSteps; step++) {
         if (spreads) scaleRows(F, K, scales, factor)
-        next.fill(0, 0, start * K).fill(0, end * K)
         W.multiply()
         if (spreads) spread(next, K, start, end, labels, scales, α)
         else propagate(next, K, start, end, labels)
-        // The other workers' rows are 0, so the sum is exact.
-        yield* site.sum(next)
-        const hasConverged = areClose(F, next, tol)
-        F.set(next)
+        let change = changeUpTo(tol, F.subarray(start * K, end * K), own)
+        if (site.worldSize > 1) {
+          // The other workers' rows are 0, so the sum is exact.
+          statistic.fill(0, 0, start * K).fill(0, end * K)
+          statistic.set(own, start * K)
+          statistic[n * K] = change
+          yield* site.sumStatistic(ownAllReduce(site.reproducible))
+          change = statistic[n * K]
+          F.set(statistic.subarray(0, n * K))
+        } else F.set(next)
+        const hasConverged = change < tol
         const isScored = step < scoreEvery || step % scoreEvery === 0 || step + 1 === site.maxSteps || hasConverged
         if (isScored && site.rank === 0) score = scoreOf(F, K, labels, data.targets)
         site.endIf(hasConverged)
@@ -130,11 +138,11 @@ function scaleRows(F: Float64Array, K: number, scales: Float64Array, into: Float
   for (let row = 0, at = 0; row < scales.length; row++) for (let c = 0; c < K; c++, at++) into[at] = scales[row] * F[at]
 }
 
-/** Whether Σ|a − b| < tol. */
-function areClose(a: Float64Array, b: Float64Array, tol: number): boolean {
+/** Σ|a − b|. The sum stops when it reaches `tol`. */
+function changeUpTo(tol: number, a: Float64Array, b: Float64Array): number {
   let sum = 0
   for (let at = 0; at < a.length && sum < tol; at++) sum += Math.abs(a[at] - b[at])
-  return sum < tol
+  return sum
 }
 
 /** The accuracy on the rows whose labels are hidden, or else the mean certainty. A row that no label has reached counts as 0. */

@@ -5,8 +5,8 @@ import { blockRange } from '../../base/block-range.ts'
 import type { Nearest } from '../../base/kernels/neighbours.ts'
 import { highestClass } from '../shared/highest-class.ts'
 import { sharesOf, valuesOf } from './parts/answers.ts'
-import { layOutSearch, search, type SearchMemory } from './parts/search.ts'
-import type { U8 } from '../../base/memory/dtype.ts'
+import { layOutSearch, type SearchMemory, searchWithoutRoots, withRoots } from './parts/search.ts'
+import type { F64, I32, U8 } from '../../base/memory/dtype.ts'
 import { accuracyScore } from '../../data/metrics/classification.ts'
 import { r2Score } from '../../data/metrics/regression.ts'
 import type { RoleShape } from '../../engine/roles/role.ts'
@@ -18,18 +18,23 @@ interface Options extends Readonly<Record<string, unknown>> {
   readonly power: number
 }
 
-/** The range of queries of one worker, and the number of rows to search. */
+/**
+ * The queries of one worker, and the rows that it searches. A worker prepares each of these rows, so the workers divide the rows if merging
+ * their neighbours costs less than that.
+ */
 function partOf({ rows, worldSize, options }: Pick<RoleShape<Options>, 'rows' | 'worldSize' | 'options'>, rank: number) {
   const questions = options.questions === 0 ? rows : Math.min(options.questions, rows)
   const references = options.questions === 0 ? rows : rows - questions
-  const { start, end } = blockRange(questions, worldSize, rank)
-  return { references, start: rows - questions + start, end: rows - questions + end }
+  const dividesRows = worldSize > 1 && questions * options.neighbours * worldSize < references
+  const { start, end } = blockRange(dividesRows ? references : questions, worldSize, rank)
+  if (dividesRows) return { dividesRows, firstReference: start, references: end, start: references, end: rows }
+  return { dividesRows, references, start: rows - questions + start, end: rows - questions + end }
 }
 
 /**
  * Use this system to find the exact nearest neighbours of many rows.
  *
- *   N(q) = the k rows x with the smallest |q − x|      each worker for its queries, among all rows
+ *   N(q) = the k rows x with the smallest |q − x|      each worker for its queries; if they are few, for its rows x
  *   gather                                             indexes and distances, once
  */
 export const knnSearch = defineRoleSystem({
@@ -49,7 +54,7 @@ export const knnSearch = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the predictions of the neighbours: accuracy for classes, R² for values',
-  bytesPerStep: 'q·k·12·(p−1)/p for q queries, once',
+  bytesPerStep: 'q·k·12·(p−1)/p for q queries, once; p times as much if q·k·p is below the number of rows',
   faultOutcome: 2,
   workloads: ['knn/mnist', 'knn/waveform'],
   deviations: ['The search is exhaustive. Products in 16 bits rule out most pairs, so few exact distances are needed.'],
@@ -73,16 +78,14 @@ export const knnSearch = defineRoleSystem({
   roles: {
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }
-      const { data, memory, options, classes, rows, worldSize } = site
+      const { data, memory, options, classes, rows } = site
       const { neighbours: k, power } = options
-      const own = search(data, { ...partOf(site, site.rank), k, power }, memory)
-      const ofRanks = yield* site.gather(encode(own))
-      const all = Array.from({ length: worldSize }, (_, rank) => nearestIn(ofRanks[rank]))
-      const places = joined(all.map((each) => each.places))
-      const distances = new Float64Array(places.length)
-      for (let rank = 0, at = 0; rank < worldSize; at += all[rank++].distances.length) distances.set(all[rank].distances, at)
+      const part = partOf(site, site.rank)
+      const own = searchWithoutRoots(data, { ...part, k, power }, memory)
+      const all = (yield* site.gather(encode(own))).map(nearestIn)
+      const { places, distances } = withRoots(part.dividesRows ? all.reduce((a, b) => merged(a, b, k)) : appended(all), power)
       const shape = [places.length / k, k]
-      const state = { neighbours: { shape, values: places }, distances: { shape, values: distances } }
+      const state = { neighbours: { shape, values: places as I32 }, distances: { shape, values: distances as F64 } }
       const truth = data.targetWidth === 1 ? data.targets.subarray(rows - places.length / k) : undefined
       site.endIf(true)
       yield* site.step(truth ? scoreOf({ places, distances }, k, classes, data.targets, truth) : 0, state)
@@ -90,6 +93,23 @@ export const knnSearch = defineRoleSystem({
     },
   },
 })
+
+/** Joins the neighbours of different queries. */
+function appended(all: readonly Nearest[]): Nearest {
+  const distances = all.map((each) => each.distances)
+  return { places: joined(all.map((each) => each.places)), distances: concatenate(Float64Array, distances) }
+}
+
+/** Keeps the k nearest of two results for the same queries. `a` has the earlier rows, so it wins a tie. */
+function merged(a: Nearest, b: Nearest, k: number): Nearest {
+  const [places, distances] = [a.places.slice(), a.distances.slice()]
+  for (let first = 0; first < places.length; first += k)
+    for (let to = first, i = first, j = first; to < first + k; to++) {
+      distances[to] = Math.min(a.distances[i], b.distances[j])
+      places[to] = b.distances[j] < a.distances[i] ? b.places[j++] : a.places[i++]
+    }
+  return { places, distances }
+}
 
 function scoreOf(nearest: Nearest, k: number, classes: number, targets: ArrayLike<number>, truth: ArrayLike<number>): number {
   if (classes === 0) return r2Score(truth, valuesOf(nearest, k, 'uniform', targets))

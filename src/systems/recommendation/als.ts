@@ -61,7 +61,7 @@ export const als = defineRoleSystem({
       const [users = 0, items = 0, total = 0, weight = 1] = countRatings({ data, range: all, width: site.width })
       const mean = options.implicit ? 0 : total / weight
       const [userStarts, itemStarts] = [startsOf(data, all, 0, users), startsOf(data, all, 1, items)]
-      const [ownUsers, ownItems] = [shareOf(userStarts, p, rank), shareOf(itemStarts, p, rank)]
+      const [ownUsers, ownItems] = [shareOf(userStarts, p, rank, options), shareOf(itemStarts, p, rank, options)]
       const pairsOf = (ratings: Grouped, others: number): Grouped => (options.implicit ? sumOfPairs(ratings, others) : ratings)
       const byUser = pairsOf(groupRatings(data, all, 0, userStarts, ownUsers), items)
       const byItem = pairsOf(groupRatings(data, all, 1, itemStarts, ownItems), users)

@@ -122,20 +122,25 @@ it('ar-pfp equals mlxtend, and sends each group one prefix of a basket', async (
   )
   const longer = Object.keys(long.itemsets).filter((set) => set.length > 1)
   const levels = new Set(longer.map((set) => `${groupOf(sorted(set).at(-1)!)} ${set.length}`)).size
-  const inSplits = total([golden.baskets.slice(0, 150), golden.baskets.slice(150)].map((split) => new Set(split.join('')).size))
-  const counting = { splits: 2, partitions: 2, broadcast: 0, pairs: 8 * inSplits, outputs: 8 * order.length }
-  const pairs = 8 * 2 * groups + 4 * total(prefixes.filter((m) => m > 1).map((m) => 1 + m))
+  const items = new Set(golden.baskets.join('')).size
+  const counts = 8 * p + 4 * items
+  const counting = { splits: p, partitions: p, broadcast: 0, pairs: p * counts, outputs: counts }
+  const pairs = 8 * p * groups + 4 * total(prefixes.filter((m) => m > 1).map((m) => 1 + m))
   const outputs = 8 * groups + 8 * levels + 4 * total(longer.map((set) => 1 + set.length))
-  const growing = { splits: 2, partitions: groups, broadcast: 4 * order.length, pairs, outputs }
-  expect(messageBytes(model.run_)).toBe(mapReduceBytes(p, [counting, growing]))
+  const growing = { splits: p, partitions: groups, broadcast: 4 * order.length, pairs, outputs }
+  // The master counts as one more worker, except for the last message.
+  expect(messageBytes(model.run_)).toBe(mapReduceBytes(p + 1, [counting, growing]) - 8)
 })
 
-it('ar-pfp finds the same itemsets if a reducer is lost', slow, async () => {
-  // Operation 18 of a worker reports the result of its second reduce task.
-  const model = await mine('ar-pfp', { fabric: 'threads', faults: [{ rank: 2, kind: 'crash', afterOperations: 18 }] })
-  expectGolden(model)
-  expect(model.run_.ranks[2]?.error).toBeDefined()
-})
+it.each([3, 5, 7, 11, 15, 17, 22])(
+  'ar-pfp finds the same itemsets if a worker is lost after %i operations',
+  slow,
+  async (afterOperations) => {
+    const model = await mine('ar-pfp', { fabric: 'threads', faults: [{ rank: 2, kind: 'crash', afterOperations }] })
+    expectGolden(model)
+    expect(model.run_.ranks[2]?.error).toBeDefined()
+  },
+)
 
 describe.each(ids)('%s', (system) => {
   it('respects maxLength on one worker, and accepts a support that no item has', slow, async () => {

@@ -1,6 +1,7 @@
 // Scores rows in a Gaussian mixture, in float64. For the squared Mahalanobis distances, rows are transposed into tiles of 16, so
 // that each element of a factor is loaded once for 16 rows.
 
+import { Kind, scatter } from './products'
 import { TILE_BYTES } from './tiles'
 
 @inline
@@ -131,7 +132,9 @@ export function mixtureShares(shares: usize, count: usize, k: usize, stride: usi
   for (let own = shares; own < end; own += stride << 3)
     for (let at: usize = 0; at < bytes; at += 16) {
       const below = f64x2.sub(v128.load(own + at), v128.load(scores + at))
-      const share = v128.and(f64x2.ge(below, least), negligible == 0 ? f64x2.splat(1) : expOfPair(f64x2.pmax(least, below)))
+      const counts = f64x2.ge(below, least)
+      const needsExp = v128.any_true(v128.and(counts, below))
+      const share = v128.and(counts, needsExp ? expOfPair(f64x2.pmax(least, below)) : f64x2.splat(1))
       v128.store(own + at, share)
       v128.store(scratch + at, f64x2.add(v128.load(scratch + at), share))
     }
@@ -142,4 +145,51 @@ export function mixtureShares(shares: usize, count: usize, k: usize, stride: usi
   }
   for (let own = shares; own < end; own += stride << 3)
     for (let at: usize = 0; at < bytes; at += 16) v128.store(own + at, f64x2.mul(v128.load(own + at), v128.load(scratch + at)))
+}
+
+// Adds Σ r·(x − mean) and Σ r·(x − mean)² of the listed rows. An entry has the address of a row and, 8 bytes later, its share r.
+function addMoments(list: usize, end: usize, d: usize, mean: usize, sums: usize, squares: usize): void {
+  for (let j: usize = 0; j < d << 3; j += 16) {
+    const m = v128.load(mean + j)
+    let sum = v128.load(sums + j)
+    let square = v128.load(squares + j)
+    for (let entry = list; entry < end; entry += 16) {
+      const x = f64x2.sub(v128.load(load<usize>(entry) + j), m)
+      const weighted = f64x2.mul(x, v128.load64_splat(entry, 8))
+      sum = f64x2.add(sum, weighted)
+      square = f64x2.add(square, f64x2.mul(x, weighted))
+    }
+    v128.store64_lane(sums + j, sum, 0)
+    v128.store64_lane(squares + j, square, 0)
+    if (j + 8 == d << 3) return
+    v128.store64_lane(sums + j + 8, sum, 1)
+    v128.store64_lane(squares + j + 8, square, 1)
+  }
+}
+
+// Adds rows [count, d] to the statistic of mixture-sums.ts, which has `length` values for each component. scratch: as for `scatter`, and at
+// least 16·count bytes.
+export function mixtureSums(
+  count: usize, rows: usize, means: usize, shares: usize, scores: usize, statistic: usize, scratch: usize,
+  d: usize, k: usize, stride: usize, length: usize, isDiagonal: bool,
+): void {
+  let score = load<f64>(statistic)
+  for (let row: usize = 0; row < count; row++) score += load<f64>(scores + (row << 3))
+  store<f64>(statistic, score)
+  for (let own = statistic + 8; k > 0; k--, own += length << 3, means += d << 3, shares += stride << 3) {
+    let total = isDiagonal ? load<f64>(own) : 0
+    let end = scratch
+    // Most shares are 0. They are skipped without a branch, which would often be mispredicted.
+    for (let at = shares, row = rows; at < shares + (count << 3); at += 8, row += d << 3) {
+      const share = load<f64>(at)
+      total += share
+      store<usize>(end, row)
+      store<f64>(end, share, 8)
+      end += usize(load<u64>(at) != 0) << 4
+    }
+    store<f64>(own, isDiagonal ? total : load<f64>(own) + total)
+    const squares = own + 8 + (d << 3)
+    if (isDiagonal) addMoments(scratch, end, d, means, own + 8, squares)
+    else if (total > 0) scatter(Kind.float64, rows, 0, count, d, 1, means, shares, squares, own + 8, scratch)
+  }
 }

@@ -39,8 +39,8 @@ export function apartBytes(x: usize, scale: f32, c: usize, d: u32): f64 {
   let j: u32 = 0
   for (; j + 8 <= d; j += 8, x += 8, c += 32) {
     const words = v128.load_ext<u8>(x)
-    const low = f32x4.sub(f32x4.mul(f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(words)), factor), v128.load(c))
-    const high = f32x4.sub(f32x4.mul(f32x4.convert_i32x4_u(i32x4.extend_high_i16x8_u(words)), factor), v128.load(c, 16))
+    const low = f32x4.sub(f32x4.mul(f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_u(words)), factor), v128.load(c))
+    const high = f32x4.sub(f32x4.mul(f32x4.convert_i32x4_s(i32x4.extend_high_i16x8_u(words)), factor), v128.load(c, 16))
     sum = f32x4.add(sum, f32x4.add(f32x4.mul(low, low), f32x4.mul(high, high)))
   }
   let value = lanes(sum)

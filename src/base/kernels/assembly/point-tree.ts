@@ -6,6 +6,8 @@
 import { candidates, codedLimit, codePoint, gridScale, pairsOf } from './point-codes'
 import { addTerm, measureTile, TILE_BYTES } from './tiles'
 
+export * from './build-point-tree'
+
 enum Search { count, join, lowest, nearest }
 
 // For `join`, a witness is a member that is connected to all members below its node. For `lowest`, it is their lowest value. These two
@@ -33,6 +35,8 @@ let enough: f64 = 0
 let ownLeaf: usize = 0
 // The queries that are not finished.
 let open: u32 = 0
+// The address at which `unite` lists the next pair of roots that it connects.
+let nextLink: usize = 0
 
 @inline
 function boxBytes(): usize {
@@ -74,7 +78,11 @@ function rootOf(point: i32): i32 {
 function unite(a: i32, b: i32): void {
   const one = rootOf(a)
   const other = rootOf(b)
+  if (one == other) return
   store<i32>(values + (max(one, other) << 2), min(one, other))
+  store<i32>(nextLink, one)
+  store<i32>(nextLink, other, 4)
+  nextLink += 8
 }
 
 @inline
@@ -163,7 +171,10 @@ function visit(node: usize, first: usize, end: usize, asking: u32): void {
   if (ownLeaf >= middle) visit(right, middle, end, near)
   visit(node + 1, first, middle, near)
   if (ownLeaf < middle) visit(right, middle, end, near)
-  if (!joins || witness != MIXED) return
+  if (joins && witness == MIXED) joinWitnesses(node, right)
+}
+
+function joinWitnesses(node: usize, right: usize): void {
   const a = witnessOf(node + 1)
   const b = witnessOf(right)
   if (a != MIXED && b != MIXED && (a == EMPTY || b == EMPTY || rootOf(a) == rootOf(b))) store<i32>(witnesses + (node << 2), max(a, b))
@@ -188,10 +199,11 @@ function descend(q: usize, end: usize): void {
 }
 
 // scratch: 32 limits, 32 answers and 32 distances, followed by the queries [32, d] and their codes. `asking` has a bit for each query.
+// Returns a bit for each query whose count has reached `threshold`.
 export function searchTree(
   kind: Search, tilesAt: usize, boxesAt: usize, membersAt: usize, witnessesAt: usize, scratch: usize, codesAt: usize, valuesAt: usize,
-  leaves: usize, width: usize, p: f64, threshold: f64, leaf: usize, asking: u32,
-): void {
+  leaves: usize, width: usize, p: f64, limit: f64, threshold: f64, leaf: i32, asking: u32,
+): u32 {
   search = kind
   tiles = tilesAt
   boxes = boxesAt
@@ -205,17 +217,91 @@ export function searchTree(
   d = width
   power = p
   enough = threshold
-  ownLeaf = leaf
+  ownLeaf = max(leaf, 0)
   open = asking
   codes = codesAt
-  if (codes != 0) {
-    scale = gridScale(boxes, d)
-    for (let left = asking; left != 0; left &= left - 1) {
-      const q = ctz(left) as usize
-      codePoint(queries + ((q * d) << 3), 8, d, boxes, scale, codesOf(q), 4)
-      setLimit(q, load<f64>(limits + (q << 3)))
-    }
+  if (codes != 0) scale = gridScale(boxes, d)
+  for (let left = asking; left != 0; left &= left - 1) {
+    const q = ctz(left) as usize
+    const query = queries + ((q * d) << 3)
+    const point = tiles + ((ownLeaf << 1) + (q >> 4)) * d * TILE_BYTES + ((q & 15) << 3)
+    if (leaf >= 0) for (let j: usize = 0; j < d; j++) store<f64>(query + (j << 3), load<f64>(point + j * TILE_BYTES))
+    if (codes != 0) codePoint(query, 8, d, boxes, scale, codesOf(q), 4)
+    setLimit(q, limit)
+    store<f64>(answers + (q << 3), kind == Search.count ? 0 : Infinity)
   }
   if (kind == Search.nearest) for (let left = asking; left != 0; left &= left - 1) descend(ctz(left) as usize, leaves)
   visit(0, 0, leaves, asking)
+  return asking & ~open
+}
+
+// Resets the witnesses below the node of the leaves [first, end), whose witness is at `node`. `valuesAt` is 0 unless the search is `lowest`.
+export function resetWitnesses(node: usize, first: usize, end: usize, membersAt: usize, valuesAt: usize): i32 {
+  const middle = (first + end) >> 1
+  let least = i32.MAX_VALUE
+  if (end - first > 1) {
+    least = resetWitnesses(node + 4, first, middle, membersAt, valuesAt)
+    least = min(least, resetWitnesses(node + ((middle - first) << 3), middle, end, membersAt, valuesAt))
+  } else
+    for (let own = load<u32>(membersAt + (first << 2)); own != 0 && least != MIXED; own &= own - 1)
+      least = min(least, valuesAt == 0 ? MIXED : load<i32>(valuesAt + (first << 7) + (ctz(own) << 2)))
+  store<i32>(node, least == i32.MAX_VALUE ? EMPTY : least)
+  return least
+}
+
+// Finds the witnesses for `join` below a node.
+function findWitnesses(node: usize, first: usize, end: usize): void {
+  if (witnessOf(node) == EMPTY) return
+  if (end - first == 1) return store<i32>(witnesses + (node << 2), witnessOfLeaf(first))
+  const middle = (first + end) >> 1
+  const right = node + ((middle - first) << 1)
+  findWitnesses(node + 1, first, middle)
+  findWitnesses(right, middle, end)
+  joinWitnesses(node, right)
+}
+
+// Prepares the witnesses for `join`, and starts a list of links.
+export function startLinks(parents: usize, membersAt: usize, witnessesAt: usize, leaves: usize, links: usize): void {
+  values = parents
+  members = membersAt
+  witnesses = witnessesAt
+  nextLink = links
+  resetWitnesses(witnesses, 0, leaves, members, 0)
+  findWitnesses(0, 0, leaves)
+}
+
+export function bytesOfLinks(links: usize): usize {
+  return nextLink - links
+}
+
+// Makes each point its own root.
+export function plantForest(parents: usize, count: i32): void {
+  for (let at = 0; at < count; at++) store<i32>(parents + (at << 2), at)
+}
+
+export function addLinks(parents: usize, links: usize, bytes: usize): void {
+  values = parents
+  nextLink = links
+  for (const end = links + bytes; links < end; links += 8) unite(load<i32>(links), load<i32>(links, 4))
+}
+
+// Numbers the clusters in the order of their first rows. Writes them by row to `labels` and by position to `parents`, with −1 for points
+// that are not members. Lists the rows of the members in `rows`, and returns their number.
+export function numberClusters(parents: usize, count: i32, membersAt: usize, order: usize, labels: usize, rows: usize): i32 {
+  values = parents
+  for (let at = 0; at < count; at++) {
+    const isMember = (load<u32>(membersAt + ((at >> 5) << 2)) >> (at & 31)) & 1
+    store<i32>(labels + (load<i32>(order + (at << 2)) << 2), isMember ? rootOf(at) : -1)
+  }
+  memory.fill(parents, 0xff, count << 2)
+  let found = 0
+  for (let row = 0, next = 0; row < count; row++) {
+    const root = load<i32>(labels + (row << 2))
+    if (root < 0) continue
+    if (load<i32>(parents + (root << 2)) < 0) store<i32>(parents + (root << 2), next++)
+    store<i32>(labels + (row << 2), load<i32>(parents + (root << 2)))
+    store<i32>(rows + (found++ << 2), row)
+  }
+  for (let at = 0; at < count; at++) store<i32>(parents + (at << 2), load<i32>(labels + (load<i32>(order + (at << 2)) << 2)))
+  return found
 }

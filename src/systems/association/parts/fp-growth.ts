@@ -2,9 +2,11 @@
  * FP-growth (Han, Pei, Yin 2000). Items are replaced by their rank in the order of descending counts, so that baskets share long prefixes.
  * A path is the ascending ranks of a basket. Lists of paths are flat: each path follows its length.
  */
+import { ConfigError } from '../../../base/errors.ts'
+import { exportsFor } from '../../../base/kernels/load.ts'
+import { maximumSegmentBytes, Segment } from '../../../base/memory/segment.ts'
 import { GrowableArray } from '../../../data/growable-array.ts'
 import type { Baskets } from './baskets.ts'
-import { FpTree } from './fp-tree.ts'
 import { type Level, type Limits, requireFewSets } from './levels.ts'
 
 /** The frequent items by descending count: the F-list of the paper. */
@@ -23,7 +25,10 @@ export function byFrequency({ items, counts }: Level): Int32Array {
 export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, width: number, groups: number): Int32Array[] {
   const rankOf = new Int32Array(width).fill(-1)
   for (const [rank, item] of order.entries()) rankOf[item] = rank
-  const paths = Array.from({ length: groups }, () => new GrowableArray('int32'))
+  const paths = Array.from(
+    { length: groups },
+    () => new GrowableArray('int32', Math.ceil((items.length + starts.length) * Math.min(1, 4 / groups))),
+  )
   const lastBasket = new Int32Array(groups).fill(-1)
   const path = new Int32Array(order.length)
   for (let basket = 0; basket < starts.length - 1; basket++) {
@@ -40,7 +45,7 @@ export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, widt
       for (let i = 0; i < length; i++) own.push(path[i])
     }
   }
-  return paths.map((own) => own.toArray())
+  return paths.map((own) => own.view())
 }
 
 /** Sorts the first values. Insertion is faster than the built-in sort for the few values of most baskets. */
@@ -59,13 +64,6 @@ function sortFirst(values: Int32Array, length: number): void {
 export class FpGrowth {
   readonly #limits: Limits
   readonly #least: number
-  /** One tree for each length of the suffix. */
-  readonly #trees: FpTree[] = []
-  /** The items that the current tree is conditional on, in ascending order. */
-  readonly #suffix: number[] = []
-  /** First the count of each rank above a rank of the current tree, and then its rank in the conditional tree, or −1. */
-  #counts = new Int32Array(0)
-  #found: { readonly items: GrowableArray<'int32'>; readonly counts: GrowableArray<'int32'> }[] = []
   #total = 0
 
   /** @param least - The count that a frequent set needs */
@@ -81,62 +79,38 @@ export class FpGrowth {
    * @throws {ConfigError} if there are too many
    */
   search(paths: readonly Int32Array[], order: Int32Array, group: number, groups: number): Level[] {
-    const tree = this.#treeAt(0)
-    tree.items.length = 0
-    for (const item of order) tree.items.push(item)
-    tree.build(paths)
-    this.#counts = new Int32Array(order.length)
-    this.#found = []
-    for (let rank = group; rank < order.length; rank += groups) this.#grow(tree, rank)
-    return this.#found.map(({ items, counts }, at) => ({ length: at + 2, items: items.toArray(), counts: counts.toArray() }))
-  }
-
-  /** Adds a rank's item to the suffix, and finds all sets that extend it by earlier ranks. */
-  #grow(tree: FpTree, rank: number): void {
-    const suffix = this.#suffix
-    const { maxLength } = this.#limits
-    if (rank === 0 || suffix.length + 1 === maxLength) return
-    const counts = this.#counts
-    // With very many items, a visit to every earlier rank would take most of the time.
-    const few = rank > 256 && 16 * tree.sizeAbove(rank) < rank ? tree.ranksAbove(rank) : undefined
-    if (few) for (const each of few) counts[each] = 0
-    else counts.fill(0, 0, rank)
-    tree.countAbove(rank, counts)
-
-    let place = suffix.length
-    while (place > 0 && suffix[place - 1] > tree.items[rank]) place--
-    suffix.splice(place, 0, tree.items[rank])
-    const conditional = this.#treeAt(suffix.length)
-    const { items } = conditional
-    items.length = 0
-    for (let i = 0, end = few?.length ?? rank; i < end; i++) {
-      const each = few ? few[i] : i
-      const isFrequent = counts[each] >= this.#least
-      if (isFrequent) this.#emit(tree.items[each], counts[each])
-      counts[each] = isFrequent ? items.push(tree.items[each]) - 1 : -1
+    const { maxLength, maxResults } = this.#limits
+    const entries = paths.reduce((sum, { length }) => sum + length, 0)
+    const firstSet = 5 * order.length + 2 + entries
+    const limits = [this.#least, maxLength, maxResults - this.#total].map((limit) => Math.min(limit, 2 ** 30))
+    // If the room is too small, the search starts again. More room at first would trigger the garbage collector.
+    for (let bytes = 2 ** 22 + 24 * firstSet; 4 * firstSet < maximumSegmentBytes; bytes *= 8) {
+      const segment = Segment.renew(Math.min(bytes, maximumSegmentBytes), 'FP-trees')
+      try {
+        const room = segment.allocate('int32', segment.sizeBytes / 4, 'FP-trees', false)
+        room.set(order)
+        for (let list = 0, at = order.length + 2; list < paths.length; at += paths[list++].length) room.set(paths[list], at)
+        const fpGrowth = exportsFor(segment)['fpGrowth'] as (...of: number[]) => number
+        const end = fpGrowth(room.byteOffset, room.length, order.length, entries, group, groups, ...limits)
+        if (end >= 0) return this.#levelsOf(room.subarray(firstSet, end))
+      } finally {
+        segment.rest()
+      }
+      if (bytes >= maximumSegmentBytes) break
     }
-    if (items.length > 1 && suffix.length + 1 !== maxLength) {
-      conditional.buildConditional(tree, rank, counts)
-      for (let each = 1; each < items.length; each++) this.#grow(conditional, each)
+    throw new ConfigError('itemsets: the FP-trees are too large — expected at most 4 GiB for a group (raise minSupport or groups)')
+  }
+
+  /** Sorts the sets of assembly/fp-growth.ts by their length. */
+  #levelsOf(sets: Int32Array): Level[] {
+    const found: Record<'items' | 'counts', GrowableArray<'int32'>>[] = []
+    for (let at = 0; at < sets.length; at += 3 + sets[at]) {
+      requireFewSets(++this.#total, this.#limits)
+      found[sets[at] - 2] ??= { items: new GrowableArray('int32'), counts: new GrowableArray('int32') }
+      const { items, counts } = found[sets[at] - 2]
+      counts.push(sets[at + 1])
+      for (let i = 0; i < sets[at]; i++) items.push(sets[at + 3 + i])
     }
-    suffix.splice(place, 1)
-  }
-
-  /** Stores the set of the suffix and one more item. */
-  #emit(item: number, count: number): void {
-    const suffix = this.#suffix
-    requireFewSets(++this.#total, this.#limits)
-    this.#found[suffix.length - 1] ??= { items: new GrowableArray('int32'), counts: new GrowableArray('int32') }
-    const { items, counts } = this.#found[suffix.length - 1]
-    let at = 0
-    while (at < suffix.length && suffix[at] < item) items.push(suffix[at++])
-    items.push(item)
-    while (at < suffix.length) items.push(suffix[at++])
-    counts.push(count)
-  }
-
-  #treeAt(depth: number): FpTree {
-    this.#trees[depth] ??= new FpTree()
-    return this.#trees[depth]
+    return found.map(({ items, counts }, at) => ({ length: at + 2, items: items.toArray(), counts: counts.toArray() }))
   }
 }

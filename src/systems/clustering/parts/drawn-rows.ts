@@ -1,9 +1,9 @@
 /** Samples rows from all workers in proportion to their weights. The sample does not depend on the number of workers. */
 import type { I32 } from '../../../base/memory/dtype.ts'
-import { u } from '../../../base/rng.ts'
+import { word } from '../../../base/rng.ts'
 import type { Site } from '../../../engine/roles/role.ts'
 
-/** One worker's part of a sample. */
+/** One worker's part of a sample. The next sample overwrites it. */
 export interface Drawn {
   /** The positions of these rows in the sample, ascending. */
   readonly places: I32
@@ -11,17 +11,17 @@ export interface Drawn {
   readonly rows: I32
 }
 
-/** Returns a function that finds this worker's part of a sample. `step` selects the sample, and `count` is its size over all workers. */
+/** The random words of a sample of `count` rows. `Kernels.philox` computes the same ones faster. */
+export const sampleWords = (seed: number, step: number, count: number): I32 =>
+  new Int32Array(count).map((_, place) => word(seed, drawStream, step, place))
+
+/** Returns a function that finds this worker's part of a sample, from one random word for each row of the whole sample. */
 export function drawing({
   data,
   range,
   blocks,
   rank,
-  seed,
-}: Pick<Site, 'range' | 'blocks' | 'rank' | 'seed'> & { readonly data: { readonly weight?: Float64Array | undefined } }): (
-  step: number,
-  count: number,
-) => Drawn {
+}: Pick<Site, 'range' | 'blocks' | 'rank'> & { readonly data: { readonly weight?: Float64Array | undefined } }): (words: I32) => Drawn {
   const own = range.end - range.start
   const weights = data.weight?.subarray(range.start, range.end)
   /** Cumulative weight at the end of each group of rows. */
@@ -45,16 +45,19 @@ export function drawing({
     for (let sum = (ends[first - 1] ?? 0) + weights[row]; sum <= target && row < own - 1; ) sum += weights[++row]
     return row
   }
-  return (step, count) => {
-    const places: number[] = []
-    const rows: number[] = []
-    for (let place = 0; place < count; place++) {
-      const target = u(seed, drawStream, step, place) * all - before
-      if (target < 0 || target >= here) continue
-      places.push(place)
-      rows.push(range.start + rowAt(target))
+  let [places, rows] = [new Int32Array(0), new Int32Array(0)]
+  const targetOf = (word: number): number => ((word >>> 0) + 0.5) * 2 ** -32 * all - before
+  return (words) => {
+    if (places.length < words.length) [places, rows] = [words.slice(), words.slice()]
+    let count = 0
+    for (let place = 0; place < words.length; place++) {
+      const target = targetOf(words[place])
+      places[count] = place
+      // With several workers, a branch would often be mispredicted.
+      count += +(target >= 0) & +(target < here)
     }
-    return { places: Int32Array.from(places), rows: Int32Array.from(rows) }
+    for (let i = 0; i < count; i++) rows[i] = range.start + rowAt(targetOf(words[places[i]]))
+    return { places: places.subarray(0, count), rows: rows.subarray(0, count) }
   }
 }
 

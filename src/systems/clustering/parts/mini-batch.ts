@@ -2,7 +2,7 @@
 import { countOf, numberAt, type RowNumbers } from '../../../data/rows/row-numbers.ts'
 import { kernelsFor } from '../../../base/kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
-import type { F32, F64 } from '../../../base/memory/dtype.ts'
+import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
@@ -17,16 +17,17 @@ export interface BatchMemory extends Omit<LocalMeansMemory<F32>, 'counts'> {
   /** k·d sums of rows, k counts, and one element for the inertia. */
   readonly statistic: F64
   readonly block: F32
+  readonly numbers: I32
 }
 
 /** Allocates the arrays for a batch of at most `batchRows` rows. */
 export function layOutBatch(
   { k, width, batchRows, isSparse }: { readonly k: number; readonly width: number; readonly batchRows: number; readonly isSparse: boolean },
   allocate: Allocate,
-): BatchMemory {
+): Omit<BatchMemory, 'statistic'> {
   const denseWidth = isSparse ? 0 : width
   return {
-    statistic: allocate('float64', k * (width + 1) + 1, 'statistic'),
+    numbers: allocate('int32', batchRows, 'row numbers of a batch'),
     labels: allocate('int32', batchRows, 'labels'),
     block: allocate('float32', batchRows * denseWidth, 'rows of a batch'),
     centers: allocate('float32', k * denseWidth, 'centres'),
@@ -54,13 +55,25 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
   const kernels = kernelsFor(Segment.of(scratch) as Segment)
   const d = start.origin.length
   const k = centers.length / d
+  const hasOrigin = start.origin.some((value) => value !== 0)
+
+  /** The kernel copies random rows faster, because their cache misses overlap. */
+  function blockOf(data: BatchRows, numbers: RowNumbers): F32 {
+    const { features, scale } = data
+    const isPlain = !hasOrigin && scale === 1 && features instanceof Float32Array && features.buffer === scratch.buffer
+    if (!(isPlain && numbers instanceof Int32Array)) return nearRows(data, numbers, start.origin, memory.block)
+    memory.numbers.set(numbers)
+    kernels.gather(features, memory.numbers.subarray(0, numbers.length), d, memory.block, 1, 0)
+    return memory.block.subarray(0, numbers.length * d)
+  }
+
   return {
     begin() {
       statistic.fill(0)
       centers.set(start.centres)
     },
     add(data, numbers, weights) {
-      const block = nearRows(data, numbers, start.origin, memory.block)
+      const block = blockOf(data, numbers)
       if (block.length === 0) return 0
       const survey = kernels.survey(block, 0, block.length / d, d, memory.survey)
       const inertia = kernels.lloyd(block, 1, survey, centers, k, sums.fill(0), sums.subarray(k * d), labels, scratch)

@@ -1,7 +1,9 @@
 /** The sums of a step of expectation–maximisation. Rows are measured from the current means, so that no precision is lost far from 0. */
-import { padded, productKernels, scatterBytes } from '../../../base/kernels/products.ts'
+import { exportsFor } from '../../../base/kernels/load.ts'
+import { padded, scatterBytes } from '../../../base/kernels/products.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64, U8 } from '../../../base/memory/dtype.ts'
+import { Segment } from '../../../base/memory/segment.ts'
 import { blockRows, type CovarianceType, isDiagonal, layOutMixture, type Mixture, type MixtureMemory } from './mixture.ts'
 
 /** The arrays of one worker. */
@@ -17,7 +19,7 @@ export function layOutSums(type: CovarianceType, k: number, d: number, allocate:
   return {
     ...layOutMixture(type, k, d, allocate),
     statistic: allocate('float64', 1 + k * (1 + d + squaresOf(type, d)), 'statistic'),
-    scratch: allocate('uint8', scatterBytes(d), 'kernel scratch'),
+    scratch: allocate('uint8', Math.max(scatterBytes(d), 16 * blockRows), 'kernel scratch'),
   }
 }
 
@@ -25,7 +27,7 @@ export function layOutSums(type: CovarianceType, k: number, d: number, allocate:
 export interface MixtureSums {
   /** The part of `memory.statistic` that is in use. */
   readonly statistic: F64
-  /** Adds the first `count` rows of `block` to each component, with the weights in `shares`. */
+  /** Adds the first `count` rows of `block` to each component, with the weights in `shares`, and their `scores` to the log-likelihood. */
   add(count: number): void
   /** Moves the means, and replaces the weights and covariances. @returns the total weight of the rows */
   maximise(into: Pick<Mixture, 'weights' | 'covariances'>, regCovar: number): number
@@ -35,31 +37,22 @@ export interface MixtureSums {
 const leastWeight = 10 * Number.EPSILON
 
 export function mixtureSums(memory: SumsMemory, type: CovarianceType): MixtureSums {
-  const { block, means, shares, scratch } = memory
+  const { block, means, shares, scores, scratch } = memory
   const k = memory.offsets.length
   const d = means.length / k
   const length = 1 + d + squaresOf(type, d)
   const statistic = memory.statistic.subarray(0, 1 + k * length)
-  const kernels = productKernels({ features: block, width: d, scale: 1 })
+  const addRows = exportsFor(Segment.of(block) as Segment)['mixtureSums'] as (...of: number[]) => void
+  const arrays = [block, means, shares, scores, statistic, scratch].map(({ byteOffset }) => byteOffset)
+  const layout = [...arrays, d, k, blockRows, length, Number(isDiagonal(type))]
   const components = Array.from({ length: k }, (_, c) => {
     const own = statistic.subarray(1 + c * length, 1 + (c + 1) * length)
     const moments = { counts: own.subarray(0, 1), sums: own.subarray(1, 1 + d), squares: own.subarray(1 + d) }
-    return { ...moments, mean: means.subarray(c * d, (c + 1) * d), share: shares.subarray(c * blockRows, (c + 1) * blockRows) }
+    return { ...moments, mean: means.subarray(c * d, (c + 1) * d) }
   })
   return {
     statistic,
-    add(count) {
-      for (const component of components) {
-        const { counts, sums, squares, mean, share } = component
-        if (isDiagonal(type)) kernels.moments(0, count, mean, share, undefined, component)
-        else {
-          let sum = 0
-          for (let row = 0; row < count; row++) sum += share[row]
-          counts[0] += sum
-          if (sum > 0) kernels.scatter(0, count, mean, share, squares, sums, scratch)
-        }
-      }
-    },
+    add: (count) => addRows(count, ...layout),
     maximise({ weights, covariances }, regCovar) {
       const total = components.reduce((sum, { counts }) => sum + counts[0] + leastWeight, 0)
       covariances.fill(0)

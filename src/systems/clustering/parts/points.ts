@@ -9,6 +9,8 @@ export type Metric = (typeof metricNames)[number]
 export interface Points extends Norm {
   readonly count: number
   readonly width: number
+  /** All points, `[count, width]`, if they equal the stored rows. */
+  readonly values?: ArrayLike<number>
   at(point: number, column: number): number
 }
 
@@ -36,7 +38,8 @@ export function pointsOf(
   const count = features.length / width
   const at = (row: number, column: number): number => features[row * width + column] * scale + shift
   const power = { euclidean: 2, manhattan: 1, chebyshev: Number.POSITIVE_INFINITY, cosine: 2, minkowski: p }[metric]
-  if (metric !== 'cosine') return { count, width, power, isRooted: power === 2, at }
+  if (metric !== 'cosine')
+    return { count, width, power, isRooted: power === 2, at, ...(scale === 1 && shift === 0 && { values: features }) }
   const lengths = new Float64Array(count)
   for (let row = 0; row < count; row++) {
     for (let j = 0; j < width; j++) lengths[row] += at(row, j) ** 2

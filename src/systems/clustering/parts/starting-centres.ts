@@ -4,7 +4,8 @@ import { rng } from '../../../base/rng.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { setOrigin } from '../../shared/moments/origin.ts'
-import { drawing, type Drawn, drawStream } from './drawn-rows.ts'
+import { nearRows } from '../../shared/near-rows.ts'
+import { drawing, type Drawn, drawStream, sampleWords } from './drawn-rows.ts'
 import type { CentresInput } from './local-means.ts'
 import { seedCentres, type Seeding, seedSparseCentres } from './seed-centres.ts'
 
@@ -28,7 +29,7 @@ interface Sample extends Drawn {
 function* sampleFor(site: StartingSite, k: number): Task<Sample> {
   const { data, range, blocks, rank, rows: count } = site
   const most = Math.max(2000, 3 * k)
-  if (count > most) return { count: most, ...drawing(site)(0, most) }
+  if (count > most) return { count: most, ...drawing(site)(sampleWords(site.seed, 0, most)) }
   const before = blocks.slice(0, rank).reduce((sum, { start, end }) => sum + end - start, 0)
   const own = Int32Array.from({ length: range.end - range.start }, (_, i) => i)
   const all = { count, places: own.map((i) => before + i), rows: own.map((i) => range.start + i) }
@@ -63,7 +64,7 @@ export function* startingCentres(site: StartingSite, k: number, seeding?: Seedin
   setOrigin({ features: sample, scale: 1 }, d, { start: 0, end: count }, origin)
   const given = site.input.initialCenters
   if (given) return { origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }
-  const features = Float32Array.from(sample, (value, at) => value - origin[at % d])
+  const features = nearRows({ features: sample, scale: 1 }, { start: 0, end: count }, origin, new Float32Array(count * d))
   const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights }
   const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding)
   if (count < site.rows) yield* separateCentres(site, centres, origin)

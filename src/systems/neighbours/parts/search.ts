@@ -35,8 +35,9 @@ export function layOutSearch(
   }
 }
 
-/** A search for the neighbours of the query rows `[start, end)` among the reference rows `[0, references)`. */
+/** A search for the neighbours of the query rows `[start, end)` among the reference rows `[firstReference, references)`. */
 export interface Search {
+  readonly firstReference?: number
   readonly references: number
   readonly start: number
   readonly end: number
@@ -50,7 +51,13 @@ export interface Search {
 type Rows = Pick<PlacedRows, 'features' | 'scale' | 'sparse'>
 
 /** The k nearest rows of every query, nearest first and without the query itself. `places` is `[queries, k]`, padded with −1. */
-export function search(data: Rows, { references, start, end, asked = data, k, power }: Search, memory: SearchMemory): Nearest {
+export function search(data: Rows, what: Search, memory: SearchMemory): Nearest {
+  return withRoots(searchWithoutRoots(data, what, memory), what.power)
+}
+
+/** Like {@link search}, but a distance is Σ|x − y|^p. */
+export function searchWithoutRoots(data: Rows, what: Search, memory: SearchMemory): Nearest {
+  const { firstReference = 0, references, start, end, asked = data, k, power } = what
   const { mean, block, records, table } = memory
   const d = mean.length
   const count = end - start
@@ -67,12 +74,18 @@ export function search(data: Rows, { references, start, end, asked = data, k, po
   const apart = memory.apart.subarray(0, count)
   kernelsFor(Segment.of(block) as Segment).survey(values, 0, count, d, records)
   const size = tableRows(d)
-  for (let first = 0; first < references; first += size) {
+  for (let first = firstReference; first < references; first += size) {
     const rows = nearRows(data, { start: first, end: Math.min(references, first + size) }, origin, block)
     // Any point near the rows will do.
-    if (first === 0) meanOf(rows, mean, values, apart)
+    if (first === firstReference) meanOf(rows, mean, values, apart)
     askRows(rows, first, { values, first: own, records, apart, mean, power }, nearest, table)
   }
+  return nearest
+}
+
+/** Takes the p-th root of each distance, in place. */
+export function withRoots(nearest: Nearest, power: number): Nearest {
+  const { distances } = nearest
   if (power === Number.POSITIVE_INFINITY || power === 1) return nearest
   for (let i = 0; i < distances.length; i++) distances[i] = power === 2 ? Math.sqrt(distances[i]) : distances[i] ** (1 / power)
   return nearest

@@ -49,7 +49,7 @@ interface RegressExports {
  * Groups per kernel call. Calls are short because the Wasm engine switches to optimised code only between calls, and so that the factors
  * are still in the cache when the errors are summed.
  */
-const groupsOfCall = 8
+const groupsOfCall = 64
 
 export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, options: AlternateOptions): Alternation {
   const { factors: f, decay, implicit, confidence, steps } = options
@@ -94,12 +94,10 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
     items: items.table,
     regress(side, { start, end }) {
       const [{ entries, weights, table: into }, { table: from }] = side === 'users' ? [users, items] : [items, users]
-      const own = into.slice(start * n, end * n)
-      into.fill(0)
+      into.fill(0, 0, start * n).fill(0, (goesAll ? start : end) * n)
       // With implicit ratings, the unrated pairs count too.
       if (implicit) wasm.sumOfFactors(from.byteOffset, from.length / n, n, base.byteOffset, scratch.byteOffset)
       if (!goesAll) {
-        into.set(own, start * n)
         for (let i = 0; i < f; i++)
           for (let j = 0; j < padded; j++) floats[i * padded + j] = j < f ? base[Math.min(i, j) * stride + Math.max(i, j)] : 0
       }
@@ -120,9 +118,16 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   }
 }
 
-/** The groups of one worker, chosen so that all workers have about the same number of ratings. */
-export function shareOf(starts: Int32Array, p: number, rank: number): RowRange {
-  const total = starts[starts.length - 1]
-  const cut = (share: number): number => (share === p ? starts.length - 1 : starts.findIndex((at) => at * p >= total * share))
-  return { start: cut(rank), end: cut(rank + 1) }
+/** The groups of one worker, chosen so that all workers need about the same time. */
+export function shareOf(starts: Int32Array, p: number, rank: number, { factors, implicit, steps }: AlternateOptions): RowRange {
+  // The solution for a group takes about as long as this number of its ratings.
+  const solving = implicit && steps > 0 ? 4 + factors : 20 + factors / 3
+  const groups = starts.length - 1
+  const costs = new Float64Array(p === 1 ? 0 : groups + 1)
+  for (let group = 1; group < costs.length; group++) {
+    const ratings = starts[group] - starts[group - 1]
+    costs[group] = costs[group - 1] + (ratings > 0 ? ratings + solving : 0)
+  }
+  const cut = (share: number): number => costs.findIndex((cost) => cost * p >= costs[groups] * share)
+  return { start: rank === 0 ? 0 : cut(rank), end: rank === p - 1 ? groups : cut(rank + 1) }
 }

@@ -1,0 +1,121 @@
+// Builds the k-d tree of point-tree.ts. The points start as rows [count, d] in the memory of the tiles.
+
+import { TILE_BYTES } from './tiles'
+
+// The number of points whose variance chooses the column that splits a node.
+const SAMPLED = 32
+
+@inline
+function valueAt(rows: usize, d: usize, order: usize, at: i32, column: usize): f64 {
+  return load<f64>(rows + ((load<usize>(order + (at << 2)) * d + column) << 3))
+}
+
+function widestColumn(rows: usize, d: usize, order: usize, start: i32, end: i32): usize {
+  const step = (end - start) / SAMPLED
+  let widest: usize = 0
+  let most: f64 = -1
+  for (let j: usize = 0; j < d; j++) {
+    const origin = valueAt(rows, d, order, end - 1, j)
+    let sum: f64 = 0
+    let squares: f64 = 0
+    for (let i = 0; i < SAMPLED; i++) {
+      const value = valueAt(rows, d, order, start + i * step, j) - origin
+      sum += value
+      squares += value * value
+    }
+    // The origin counts as one more point.
+    const spread = squares - (sum * sum) / (SAMPLED + 1)
+    if (spread > most) {
+      most = spread
+      widest = j
+    }
+  }
+  return widest
+}
+
+@inline
+function swap<T>(array: usize, i: usize, j: usize): void {
+  const held = load<T>(array + i * sizeof<T>())
+  store<T>(array + i * sizeof<T>(), load<T>(array + j * sizeof<T>()))
+  store<T>(array + j * sizeof<T>(), held)
+}
+
+// Hoare's selection: reorders [low, high] of both arrays, so that no key before `place` is larger than a key from `place` on.
+function selectKey(keys: usize, order: usize, low: i32, high: i32, place: i32): void {
+  for (let draw: u32 = 1; low < high; draw = draw * 1664525 + 1013904223) {
+    const pivot = load<f64>(keys + ((draw == 1 ? place : low + ((draw % ((high - low + 1) as u32)) as i32)) << 3))
+    let i = low
+    let j = high
+    while (i <= j) {
+      while (load<f64>(keys + (i << 3)) < pivot) i++
+      while (load<f64>(keys + (j << 3)) > pivot) j--
+      if (i > j) break
+      swap<f64>(keys, i, j)
+      swap<i32>(order, i++, j--)
+    }
+    if (j < place) low = i
+    if (place < i) high = j
+  }
+}
+
+// Finds the point at each position of the leaves [from, to), below the node of the leaves [first, end). Other subtrees stay unordered.
+export function orderPoints(rows: usize, count: i32, d: usize, order: usize, keys: usize, first: i32, end: i32, from: i32, to: i32): void {
+  const stop = min(count, end << 5)
+  if (first == 0 && stop == count) for (let at = 0; at < count; at++) store<i32>(order + (at << 2), at)
+  if (end - first == 1 || end <= from || to <= first) return
+  const middle = (first + end) >> 1
+  const column = widestColumn(rows, d, order, first << 5, stop)
+  for (let at = first << 5; at < stop; at++) store<f64>(keys + (at << 3), valueAt(rows, d, order, at, column))
+  selectKey(keys, order, first << 5, stop - 1, middle << 5)
+  orderPoints(rows, count, d, order, keys, first, middle, from, to)
+  orderPoints(rows, count, d, order, keys, middle, end, from, to)
+}
+
+// Moves the rows to their positions, along the cycles of `order`. isPlaced: room for `count` bytes. held: room for a row.
+export function placePoints(rows: usize, count: usize, d: usize, order: usize, isPlaced: usize, held: usize): void {
+  memory.fill(isPlaced, 0, count)
+  for (let start: usize = 0; start < count; start++) {
+    if (load<bool>(isPlaced + start)) continue
+    memory.copy(held, rows + ((start * d) << 3), d << 3)
+    for (let at = start; !load<bool>(isPlaced + at); ) {
+      const from = load<usize>(order + (at << 2))
+      memory.copy(rows + ((at * d) << 3), from == start ? held : rows + ((from * d) << 3), d << 3)
+      store<bool>(isPlaced + at, true)
+      at = from
+    }
+  }
+}
+
+// Transposes the rows of a leaf into two tiles, and finds their box. The last leaf is filled up with copies, which are not members.
+function fillLeaf(leaf: usize, points: usize, d: usize, box: usize, scratch: usize): void {
+  memory.copy(scratch, leaf, (points * d) << 3)
+  for (let j: usize = 0; j < d; j += 2, box += 32) {
+    const hasPair = j + 1 < d
+    let low = f64x2.splat(Infinity)
+    let high = f64x2.splat(-Infinity)
+    for (let q: usize = 0; q < 32; q++) {
+      const pair = v128.load(scratch + ((min(q, points - 1) * d + j) << 3))
+      const to = leaf + ((q >> 4) * d + j) * TILE_BYTES + ((q & 15) << 3)
+      store<f64>(to, f64x2.extract_lane(pair, 0))
+      if (hasPair) store<f64>(to + TILE_BYTES, f64x2.extract_lane(pair, 1))
+      low = f64x2.pmin(low, pair)
+      high = f64x2.pmax(high, pair)
+    }
+    v128.store(box, hasPair ? low : f64x2.replace_lane(low, 1, -Infinity))
+    v128.store(box, hasPair ? high : f64x2.replace_lane(high, 1, Infinity), 16)
+  }
+}
+
+// Fills the tiles and boxes below the node of the leaves [first, end), whose box is at `box`. scratch: 32·d + 1 values.
+export function fillNodes(rows: usize, count: usize, d: usize, box: usize, first: usize, end: usize, scratch: usize): void {
+  if (end - first == 1) return fillLeaf(rows + ((first * d) << 8), min<usize>(32, count - (first << 5)), d, box, scratch)
+  const bytes = ((d + 1) & ~1) << 4
+  const middle = (first + end) >> 1
+  const toRight = (middle - first) * 2 * bytes
+  fillNodes(rows, count, d, box + bytes, first, middle, scratch)
+  fillNodes(rows, count, d, box + toRight, middle, end, scratch)
+  for (let at = box; at < box + bytes; at += 32) {
+    v128.store(at, f64x2.pmin(v128.load(at + bytes), v128.load(at + toRight)))
+    v128.store(at, f64x2.pmax(v128.load(at + bytes, 16), v128.load(at + toRight, 16)), 16)
+  }
+}

@@ -1,0 +1,234 @@
+// FP-growth. An FP-tree is a prefix tree of paths of ascending ranks, with a count in each node. A path that adds nodes is stored whole, and
+// a node is the position of its rank in that path. So the ancestors of a node are next to it in memory, which is faster than following parents.
+//
+// All arrays are int32. The sets that were found grow from the start of the free memory, and the stack of trees grows from its end. A set is
+// stored as [length, count, newest item, all items in ascending order].
+
+@unmanaged
+class Tree {
+  // The set of each rank: its item, and those that the tree is conditional on.
+  sets: usize
+  size: i32
+  // The stored paths. Each is followed by −1, and so is the root at position 0.
+  ranks: usize
+  end: i32
+  // The count of the node at each position. It is 0 in a prefix that an earlier path has added.
+  counts: usize
+  // A hash table with the first node that each path has added. A slot has the node and its parent.
+  table: usize
+  shift: i32
+  // The header table: for each node, the start of its path, its position and its count. Rank r has those from heads[r] on.
+  header: usize
+  heads: usize
+}
+
+let found: usize = 0
+let stack: usize = 0
+let isFull = false
+let setsLeft = 0
+let least = 0
+let maxLength = 0
+// For each rank, first its count above the current rank, and then its rank in the conditional tree plus 1. It is 0 between two uses.
+let tally: usize = 0
+
+@inline
+function get(array: usize, at: i32): i32 {
+  return load<i32>(array + (at << 2))
+}
+
+@inline
+function put(array: usize, at: i32, value: i32): void {
+  store<i32>(array + (at << 2), value)
+}
+
+function fits(length: i64): bool {
+  isFull = isFull || 4 * length > i64(stack - found)
+  return !isFull
+}
+
+function push(length: i32): usize {
+  return (stack -= length << 2)
+}
+
+// An empty tree, or null if the memory is full. entries: the number of ranks in all paths, plus one for each path.
+function emptyTree(sets: usize, size: i32, entries: i32, paths: i32, ranks: usize): Tree | null {
+  const bits = 32 - clz(2 * paths + 1)
+  if (!fits(i64(entries + 2) * (ranks == 0 ? 2 : 1) + (2 << bits) + size + 18)) return null
+  const tree = changetype<Tree>(push(16))
+  tree.sets = sets
+  tree.size = size
+  tree.ranks = ranks == 0 ? push(entries + 2) : ranks
+  tree.end = 2
+  tree.counts = push(entries + 2)
+  tree.heads = push(size + 2)
+  tree.table = push(2 << bits)
+  tree.shift = 32 - bits
+  memory.fill(tree.table, 0, 8 << bits)
+  put(tree.ranks, 1, -1)
+  return tree
+}
+
+// Finds the child of `parent` with the rank at position `at`. If there is none, that position becomes the child.
+function childOf(tree: Tree, parent: i32, at: i32): i32 {
+  const rank = get(tree.ranks, at)
+  if (get(tree.ranks, parent + 1) == rank) return parent + 1
+  let slot = ((parent * 0x2c1b3c6d + rank) * 0x9e3779b1) >>> tree.shift
+  for (let node = get(tree.table, 2 * slot); node != 0; node = get(tree.table, 2 * slot)) {
+    if (get(tree.table, 2 * slot + 1) == parent && get(tree.ranks, node) == rank) return node
+    slot = (slot + 1) & (-1 >>> tree.shift)
+  }
+  put(tree.table, 2 * slot, at)
+  put(tree.table, 2 * slot + 1, parent)
+  return at
+}
+
+// Inserts the path that has been written after the stored ones, up to `end`.
+function insert(tree: Tree, end: i32, count: i32): void {
+  const counts = tree.counts
+  for (let at = tree.end, node = 0; at < end; at++) {
+    node = childOf(tree, node, at)
+    if (node == at) {
+      for (; at < end; at++) put(counts, at, count)
+      put(tree.ranks, end, -1)
+      put(counts, end, 0)
+      tree.end = end + 1
+      return
+    }
+    put(counts, node, get(counts, node) + count)
+    put(counts, at, 0)
+  }
+}
+
+// Builds the header table of every `step`-th rank from `first` on, in place of the hash table, and finds the sets of these ranks.
+function growRanks(tree: Tree, first: i32, step: i32): void {
+  const ranks = tree.ranks
+  const counts = tree.counts
+  const heads = tree.heads
+  memory.fill(heads, 0, (tree.size + 2) << 2)
+  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 3)
+  for (let at = 2; at < tree.end; at++) {
+    const rank = get(ranks, at)
+    put(heads, rank + 2, get(heads, rank + 2) + get(tally, rank) * i32(get(counts, at) > 0))
+  }
+  for (let rank = 2; rank < tree.size + 2; rank++) put(heads, rank, get(heads, rank) + get(heads, rank - 1))
+  stack = heads
+  const unused = get(heads, tree.size + 1)
+  if (!fits(unused + 3)) return
+  const header = push(unused + 3)
+  tree.header = header
+  for (let at = 2, start = 2; at < tree.end; at++) {
+    // Other positions, including those of −1, write to an unused entry, because a branch would often be mispredicted.
+    const rank = get(ranks, at)
+    const length = get(tally, rank) * i32(get(counts, at) > 0)
+    const entry = select(get(heads, rank + 1), unused, length > 0)
+    put(heads, rank + 1, get(heads, rank + 1) + length)
+    put(header, entry, start)
+    put(header, entry + 1, at)
+    put(header, entry + 2, get(counts, at))
+    start = select(at + 1, start, rank < 0)
+  }
+  memory.fill(tally, 0, tree.size << 2)
+  for (let rank = first; rank < tree.size && setsLeft >= 0 && !isFull; rank += step) {
+    grow(tree, rank)
+    stack = header
+  }
+}
+
+// Stores the set of `length` items and one more item.
+function addSet(items: usize, length: i32, item: i32, count: i32): void {
+  put(found, 0, length + 1)
+  put(found, 1, count)
+  put(found, 2, item)
+  let at = length
+  for (; at > 0 && get(items, at - 1) > item; at--) put(found, 3 + at, get(items, at - 1))
+  put(found, 3 + at, item)
+  while (at-- > 0) put(found, 3 + at, get(items, at))
+  found += (length + 4) << 2
+}
+
+// Clears the tally of a rank. If the rank is frequent, it joins the ascending list of pairs (count, rank). Returns the new size of the list.
+@inline
+function keepFrequent(rank: i32, list: usize, size: i32): i32 {
+  const count = get(tally, rank)
+  put(tally, rank, 0)
+  if (count < least) return size
+  let at = list + (size << 3)
+  for (; at > list && get(at, -1) > rank; at -= 8) store<u64>(at, load<u64>(at - 8))
+  put(at, 0, count)
+  put(at, 1, rank)
+  return size + 1
+}
+
+// Finds all sets that extend the set of a rank by earlier ranks.
+function grow(tree: Tree, rank: i32): void {
+  const length = get(tree.sets, 0)
+  if (rank == 0 || length == maxLength || !fits(i64(rank) * (length + 6))) return
+  const ranks = tree.ranks
+  const totals = tally
+  const first = tree.header + (get(tree.heads, rank) << 2)
+  const last = tree.header + (get(tree.heads, rank + 1) << 2)
+  let entries = 0
+  for (let entry = first; entry < last; entry += 12) {
+    entries += get(entry, 1) - get(entry, 0) + 1
+    for (let at = get(entry, 0), node = get(entry, 1), count = get(entry, 2); at < node; at++)
+      put(totals, get(ranks, at), get(totals, get(ranks, at)) + count)
+  }
+  const list = push(2 * rank)
+  let size = 0
+  // With very many items, a visit to every earlier rank would take most of the time.
+  if (entries < rank >> 4) {
+    for (let entry = first; entry < last; entry += 12)
+      for (let at = get(entry, 0); at < get(entry, 1); at++) size = keepFrequent(get(ranks, at), list, size)
+  } else for (let each = 0; each < rank; each++) size = keepFrequent(each, list, size)
+  const sets = found
+  const items = tree.sets + ((rank * (length + 3) + 3) << 2)
+  for (let i = 0; i < size; i++) addSet(items, length, get(tree.sets, get(list, 2 * i + 1) * (length + 3) + 2), get(list, 2 * i))
+  setsLeft -= size
+
+  const conditional = size > 1 && length + 1 != maxLength ? emptyTree(sets, size, entries, i32((last - first) / 12), 0) : null
+  if (conditional == null) return
+  for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), i + 1)
+  for (let entry = first, into = conditional.ranks; entry < last; entry += 12) {
+    let end = conditional.end
+    for (let at = get(entry, 0), node = get(entry, 1); at < node; at++) {
+      const kept = get(totals, get(ranks, at))
+      put(into, end, kept - 1)
+      end += i32(kept > 0)
+    }
+    // A single rank has no ranks above it, so it adds nothing to any count.
+    if (end > conditional.end + 1) insert(conditional, end, get(entry, 2))
+  }
+  for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), 0)
+  growRanks(conditional, 1, 1)
+}
+
+// Finds the sets whose last rank belongs to a group, and stops soon after `most`. The `room` values at `order` start with the item of each
+// rank, two free values, and the paths, each after its length. The sets follow them, starting with the single items.
+// Returns the end of the sets, or −1 if the room is too small.
+export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group: i32, groups: i32, count: i32, length: i32, most: i32): i32 {
+  const ranks = order + (size << 2)
+  found = ranks + ((entries + 2) << 2)
+  stack = order + (room << 2)
+  isFull = false
+  least = count
+  maxLength = length
+  setsLeft = most
+  if (!fits(5 * i64(size))) return -1
+  tally = push(size)
+  memory.fill(tally, 0, size << 2)
+  for (let rank = 0; rank < size; rank++) addSet(0, 0, get(order, rank), 0)
+  let paths = 0
+  for (let at = 2; at < entries + 2; at += 1 + get(ranks, at)) paths++
+  const tree = emptyTree(found - (size << 4), size, entries, paths, ranks)
+  if (tree == null) return -1
+  for (let at = 2; at < entries + 2; ) {
+    const path = get(ranks, at)
+    memory.copy(ranks + (tree.end << 2), ranks + ((at + 1) << 2), path << 2)
+    insert(tree, tree.end + path, 1)
+    at += 1 + path
+  }
+  // The header table of a huge tree is built in parts, to save memory.
+  const parts = 1 + (tree.end >> 25)
+  for (let part = 0; part < parts; part++) growRanks(tree, group + part * groups, parts * groups)
+  return isFull ? -1 : i32((found - order) >> 2)
+}
