@@ -3,7 +3,7 @@
  * backend.
  */
 import { paddingOf } from '../../data/dataset.ts'
-import type { RankTask } from '../../fabric/launch.ts'
+import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { gradientPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
 import { summedPrefix } from '../../nn/graph/transforms/micro.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
@@ -25,6 +25,7 @@ import { appliesOwnGradient, touchedRows, withRowSums } from './row-gradients.ts
 import type { TouchedRows } from '../parameters/update-rule.ts'
 
 type Named = Record<string, NumericArray>
+type Rank = Pick<RankEnvironment, 'rank' | 'worldSize'>
 
 /** The arrays that subgraphs read and write. */
 export interface PieceMemory {
@@ -47,18 +48,20 @@ export class Pieces {
   readonly #runs: readonly Map<PieceRun, () => Promise<void>>[]
   /** The floating-point operations of each run, for the clock of `virtual`. */
   readonly #flops = new Map<PieceRun, number>()
-  /** The table rows that have a gradient from the last run. The update visits only these. */
+  /** The table rows that have a gradient from the last run. The update or the `GradientSum` visits only these. */
   readonly touched: TouchedRows[] = []
+  readonly #appliesOwn: boolean
 
-  private constructor(job: TrainJob, rank: number, memory: PieceMemory) {
+  private constructor(job: TrainJob, { rank, worldSize }: Rank, memory: PieceMemory) {
     this.#job = job
     this.#memory = memory
     this.#runs = memory.frames.map(() => new Map())
     this.#pieceOf = runsOf(job.program, rank, memory.batches[0]?.rows.length ?? 1)
+    this.#appliesOwn = memory.frames.length === 1 && appliesOwnGradient(job.program, worldSize === 1)
   }
 
   /** Compiles and binds all subgraphs. It yields while the backend builds its sessions. */
-  static *open(job: TrainJob, rank: number, memory: PieceMemory): RankTask<Pieces> {
+  static *open(job: TrainJob, rank: Rank, memory: PieceMemory): RankTask<Pieces> {
     const pieces = new Pieces(job, rank, memory)
     const runs = new Set(pieces.#pieceOf.values())
     const arena = new Set([...runs].map(({ graph }) => graph)).size > 1 ? 'shared' : 'own'
@@ -91,7 +94,7 @@ export class Pieces {
   }
 
   #bind({ instruction, uses, start, end }: PieceRun, executable: Executable, frame: number): () => Promise<void> {
-    const { layout, optimizer, program } = this.#job
+    const { layout, optimizer, sumPlan } = this.#job
     const { kernels, gradients, carried } = this.#memory
     const batch = this.#memory.batches[frame] as BatchBuffers
     const rows = <A extends NumericArray>(array: A): A => {
@@ -113,7 +116,9 @@ export class Pieces {
       divisor: this.#memory.divisor,
     }
     const bound = executable.bind(named)
-    if (this.#runs.length === 1 && appliesOwnGradient(program)) this.touched.push(...touchedRows(uses, named, layout, optimizer))
+    if (this.#appliesOwn) this.touched.push(...touchedRows(uses, named, layout, optimizer))
+    const exchanged = layout.ranges.filter((range) => sumPlan?.tables.some(({ name }) => name === range.name))
+    this.touched.push(...touchedRows(uses, named, { ranges: exchanged }))
     const { values } = this.#memory.frames[frame] as FrameMemory
     const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as F32]))
     return withRowSums(() => bound.run(), uses, named, kernels, this.touched, parts || undefined)

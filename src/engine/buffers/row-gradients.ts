@@ -1,6 +1,7 @@
 /**
  * Graphs return the gradients of embedding tables as rows (see `sparseRows`). A rank adds them into the flat gradient, so that all-reduce,
- * compression and the optimiser see a dense gradient. If no other rank contributes, only these rows of the table are read and written.
+ * compression and the optimiser see a dense gradient. If no other rank contributes, or if the ranks exchange rows (`GradientSum`), only
+ * these rows of the table are read and written.
  */
 import { gradientPrefix } from '../../nn/graph/graph.ts'
 import type { RowUse } from '../../nn/graph/transforms/sparse-rows.ts'
@@ -12,18 +13,18 @@ import { type Program, walk } from '../program/program.ts'
 import { passesOverZeros, type TouchedRows } from '../parameters/update-rule.ts'
 
 /**
- * The tables that the optimiser may update row by row. Their gradient comes from this rank alone, and the optimiser changes nothing where
- * the gradient is zero.
+ * The rows of each table that a run reads.
  * @param named - The arrays that the graph is bound to
+ * @param optimizer - Leaves out the tables that this optimiser changes where the gradient is zero
  */
 export function touchedRows(
   uses: readonly RowUse[],
   named: Readonly<Record<string, NumericArray>>,
-  { ranges }: ParameterLayout,
-  optimizer: OptimizerSpec,
+  { ranges }: Pick<ParameterLayout, 'ranges'>,
+  optimizer?: OptimizerSpec,
 ): TouchedRows[] {
   return ranges
-    .filter((range) => passesOverZeros(optimizer, range))
+    .filter((range) => optimizer === undefined || passesOverZeros(optimizer, range))
     .map((range) => ({
       range,
       numbers: uses.filter(({ parameter }) => parameter === range.name).map(({ rows }) => named[rows] as Int32Array),
@@ -64,11 +65,12 @@ export function withRowSums(
   }
 }
 
-/** Whether each rank applies the unchanged gradient of its own batch exactly once. */
-export function appliesOwnGradient({ body, store }: Program): boolean {
+/** Whether each rank applies the unchanged gradient of its own batch exactly once. @param isAlone - The run has one rank */
+export function appliesOwnGradient({ body, store }: Program, isAlone = false): boolean {
   if (store !== undefined) return false
   let isFresh = false
   for (const instruction of walk(body)) {
+    if (isAlone && instruction.do === 'allReduce' && instruction.codec === undefined) continue
     if ('buffer' in instruction && instruction.buffer === 'gradients') return false
     if ('into' in instruction && instruction.into === 'gradients') return false
     if (instruction.do === 'update' && !isFresh) return false

@@ -1,3 +1,4 @@
+import { denseStart, messageLength } from '../exchange/sum-plan.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { Instruction, Loop, Program } from '../program/program.ts'
 import { simulate } from './simulate.ts'
@@ -20,7 +21,9 @@ export async function expectedBytesPerStep(job: TrainJob, workers: number): Prom
     const { traffic } = await simulate({ ...job, program }, workers, { latencySeconds: 0, secondsPerByte: 0, run: () => 0 })
     bytes += times * traffic.flatMap(({ links }) => [...links]).reduce((sum, link) => sum + link.bytes, 0)
   }
-  return bytes / workers / job.steps
+  // The simulation all-reduces the sparse tables, but the run all-gathers their rows.
+  const savedWords = job.sumPlan ? (workers - 1) * ((2 * denseStart(job.sumPlan)) / workers - messageLength(job.sumPlan)) : 0
+  return bytes / workers / job.steps - 4 * savedWords
 }
 
 function partsOf({ program, steps }: TrainJob): Part[] {

@@ -10,6 +10,7 @@ import type { DatasetArrays } from '../../data/dataset-arrays.ts'
 import type { Count, WholeNumber } from '../../base/option-checks.ts'
 import type { DriverPlan } from '../../nn/runtime/choice/driver-plan.ts'
 import type { AugmentationSpec } from '../rows/augmentation.ts'
+import type { SumPlan } from '../exchange/sum-plan.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import type { Program } from '../program/program.ts'
 import type { RowPlan } from '../rows/row-plan.ts'
@@ -126,6 +127,8 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly sumsBeside: boolean
   /** Whether the workers are synchronous threads that update one shared replica. */
   readonly sharesReplica: boolean
+  /** Present if each worker gets only the parts of the summed gradient that it updates. */
+  readonly sumPlan?: SumPlan
   /** The backend that all workers use. */
   readonly driverPlan: DriverPlan
   /** Initial parameter values, by name (default: random, from the seed). */

@@ -1,7 +1,7 @@
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
-import type { ParameterLayout, ParameterRange } from './layout.ts'
+import { type ParameterLayout, type ParameterRange, wholeLines } from './layout.ts'
 import { lbfgsUpdate, norm } from './lbfgs.ts'
 
 /** A table whose gradient is zero except in known rows. */
@@ -110,7 +110,7 @@ function partsOf(
     }
     const last = parts.at(-1)
     const alike = last !== undefined && last.update === range.update && (decaysNothing || last.decay === range.decay)
-    if (alike && !layerwise && last.touched === undefined) last.end = to
+    if (alike && !layerwise && last.touched === undefined && from === wholeLines(last.end)) last.end = to
     else parts.push({ start: from, end: to, update: range.update, decay: range.decay })
   }
   return parts

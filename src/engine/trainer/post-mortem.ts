@@ -1,4 +1,3 @@
-import { sliceOf } from '../../fabric/collectives/blocks.ts'
 import type { LostProcess } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
 import type { ArrayOf, DType, F32 } from '../../base/memory/dtype.ts'
@@ -7,6 +6,7 @@ import type { Segment } from '../../base/memory/segment.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import { writeRescue } from '../checkpoint/rescue.ts'
+import { sumsSlices, updatedLayout } from '../exchange/sum-plan.ts'
 import type { TrainJob } from '../job/job.ts'
 import { applyRule } from '../parameters/update-rule.ts'
 import { readScoreState } from './evaluator.ts'
@@ -29,7 +29,7 @@ export async function saveFromMemory(job: TrainJob, process: LostProcess): Promi
   const newest = ranks.filter((each) => each.step === step)
   // A thread that was lost during its update has left the shared replica half written.
   if (step === 0 || (job.sharesReplica && ranks.length < worldSize)) return
-  if (job.sharesReplica) for (const late of ranks) if (late.step < step) updateSlice(job, process, late.rank, newest[0] as FrozenRank)
+  if (job.sharesReplica) for (const late of ranks) if (late.step < step) updateSlice(job, process, late, newest[0] as FrozenRank)
 
   for (const { rank, parameters, slots, best, declared, score, scoredStep } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
     const described = manifest(job, step, worldSize, score, step % job.evaluateEvery === 0 && scoredStep !== step)
@@ -62,10 +62,13 @@ function freezeRank(job: TrainJob, { segments, handles }: LostProcess, rank: num
   }
 }
 
-/** Updates the slice of the shared replica that `rank` did not reach. A rank that is `ahead` still has the whole summed gradient. */
-function updateSlice({ optimizer, layout, schedule, steps }: TrainJob, process: LostProcess, rank: number, ahead: FrozenRank): void {
-  const { parameters, gradients, slots, step } = ahead
-  const { start, end } = sliceOf(layout.length, process.worldSize, rank)
+/** Updates the slice of the shared replica that `late` did not reach. */
+function updateSlice(job: TrainJob, process: LostProcess, late: FrozenRank, ahead: FrozenRank): void {
+  const { optimizer, schedule, steps } = job
+  const { parameters, slots, step } = ahead
+  // A rank that is ahead still has the summed gradient, unless each rank got only its own slice.
+  const { gradients } = sumsSlices(job) ? late : ahead
+  const layout = updatedLayout(job, late.rank, process.worldSize)
   const rate = learningRateAt(schedule, optimizer.learningRate, step - 1, steps)
-  applyRule(kernelsFor(process.segments.model as Segment), optimizer, layout, parameters, gradients, slots, rate, step, start, end)
+  applyRule(kernelsFor(process.segments.model as Segment), optimizer, layout, parameters, gradients, slots, rate, step, 0, layout.length)
 }

@@ -17,6 +17,8 @@ import {
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { CarriedState } from '../buffers/carried-state.ts'
 import { roomForCodes, specsOf } from '../exchange/coded-sum.ts'
+import { rowLists, rowMessages } from '../exchange/gradient-sum.ts'
+import type { I32 } from '../../base/memory/dtype.ts'
 import { frameMemory } from '../program/frames.ts'
 import { letterMemory } from '../program/replay-buffer.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
@@ -84,16 +86,18 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
     evaluation: new CarriedState(job.model.graph, job.globalBatchSize, allocate),
   }
   const server = job.program.store && !sharesMemory ? shardMemory(job, rank, worldSize, allocate) : undefined
-  return { ...flat, frames, letters, coded, overlapWords: queue, carried, server }
+  const messages = job.sharesReplica ? undefined : rowMessages(job, worldSize, allocate)
+  return { ...flat, frames, letters, coded, overlapWords: queue, carried, server, messages, lists: rowLists(job, worldSize, allocate) }
 }
 
 /** Allocates what all ranks of a process share in the model segment: a parameter server, or one replica. */
 export function layOutShared(job: TrainJob, worldSize: number, sharesMemory: boolean, allocate: Allocate): SharedMemory {
   if (job.program.store && sharesMemory) return { store: passiveStoreMemory(allocate, job, worldSize) }
-  return job.sharesReplica ? { replica: replicaBuffers(job, allocate) } : {}
+  return job.sharesReplica ? { replica: replicaBuffers(job, allocate), messages: rowMessages(job, worldSize, allocate) } : {}
 }
 
 interface SharedMemory {
   readonly store?: PassiveStoreMemory
   readonly replica?: Replica
+  readonly messages?: I32 | undefined
 }

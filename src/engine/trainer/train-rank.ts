@@ -1,5 +1,6 @@
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
+import { withHugePages } from '../../base/memory/pages.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import type { Handle } from '../../base/memory/handle.ts'
 import { Region } from '../../base/memory/region.ts'
@@ -15,6 +16,7 @@ import { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart, viewsByName } from '../parameters/layout.ts'
 import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
+import { GradientSum } from '../exchange/gradient-sum.ts'
 import { Pieces } from '../buffers/pieces.ts'
 import { isAsynchronous, programHash, walk } from '../program/program.ts'
 import { layOutRank, layOutShared, layOutStaging, needsService } from './rank-memory.ts'
@@ -29,6 +31,9 @@ import { PassiveStore, type PassiveStoreMemory, type StoreClient } from '../para
 import { serveStore } from '../parameter-server/store-server.ts'
 import { Trainer } from './trainer.ts'
 import { DiskTable } from '../disk/disk-table.ts'
+
+/** From this many parameters on, huge pages speed up the lookups in tables, and the copies between MPI processes. */
+const hugeLength = 2 ** 18
 
 /** The result of `prepare` that the ranks of its process get. */
 export interface DataInfo {
@@ -96,6 +101,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const stage = info.staging[rank.rank] as Handle
   const region = new Region(dataSegment, stage.byteOffset, stage.length, `staging of rank ${rank.rank}`)
   const staged = layOutStaging(job, rank.rank, worldSize, (...of) => region.allocate(...of))
+  if (job.layout.length >= hugeLength) withHugePages(new Uint8Array(rank.segment.buffer))
   const shared = layOutShared(job, worldSize, info.sharesMemory, (...of) => rank.shared(...of))
   const own = layOutRank(rank.job, rank.rank, worldSize, info.sharesMemory, (...of) => rank.allocate(...of))
   const pushed = shared.store && { gradients: shared.store.gradients[rank.rank] as F32 }
@@ -110,7 +116,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const kernels = kernelsFor(rank.segment)
   const dataKernels = kernelsFor(dataSegment)
   const divisor = buffers.scalars.subarray(0, 1)
-  const pieces = yield* Pieces.open(job, rank.rank, {
+  const pieces = yield* Pieces.open(job, rank, {
     parameters: buffers.parameters,
     gradients: buffers.gradients,
     divisor,
@@ -131,6 +137,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const clock = new StepClock(() => rank.now(), rank.rank, job.steps)
   const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
   const store = openStore(rank, job, shared.store, own.server)
+  const summed = { gradients: buffers.gradients, messages: (shared.messages ?? own.messages)!, lists: own.lists, read: pieces.touched }
   const trainer = new Trainer({
     job,
     rank,
@@ -149,6 +156,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     shard,
     frames: own.frames,
     coded: own.coded,
+    gradientSum: job.sumPlan && new GradientSum(rank, job.sumPlan, summed),
     ...(store ? { store } : {}),
     ...(queue ? { overlap: queue } : {}),
   })

@@ -5,6 +5,7 @@ import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
 import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
 import type { CarriedState } from '../buffers/carried-state.ts'
 import type { CodedMemory } from '../exchange/coded-sum.ts'
+import type { GradientSum } from '../exchange/gradient-sum.ts'
 import type { OverlapChannel } from '../program/exchanges.ts'
 import type { FrameMemory } from '../program/frames.ts'
 import type { ParameterShard } from '../sharding/parameter-shard.ts'
@@ -40,5 +41,6 @@ export interface TrainerParts {
   readonly overlap?: OverlapChannel
   readonly shard: ParameterShard
   readonly frames: readonly FrameMemory[]
+  readonly gradientSum?: GradientSum | undefined
   readonly coded?: CodedMemory | undefined
 }

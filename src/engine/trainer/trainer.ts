@@ -3,7 +3,6 @@
  * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
  */
 import { ConfigError } from '../../base/errors.ts'
-import { sliceOf } from '../../fabric/collectives/blocks.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../nn/graph/graph.ts'
 import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
@@ -11,13 +10,15 @@ import type { Kernels } from '../../base/kernels/kernels.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { NumericArray, F32, F64 } from '../../base/memory/dtype.ts'
 import { CodedSum } from '../exchange/coded-sum.ts'
+import type { GradientSum } from '../exchange/gradient-sum.ts'
+import { updatedLayout } from '../exchange/sum-plan.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import { Evaluator, type Moment } from './evaluator.ts'
 import type { Machine } from '../program/executor.ts'
 import { Exchanges, type OverlapChannel } from '../program/exchanges.ts'
 import { FrameRing } from './frame-ring.ts'
 import type { TrainJob } from '../job/job.ts'
-import { exchangedPart, type ParameterRange, tail } from '../parameters/layout.ts'
+import { exchangedPart, type ParameterLayout, type ParameterRange, tail } from '../parameters/layout.ts'
 import { lbfgsAccepted } from '../parameters/lbfgs.ts'
 import type { Factor } from '../program/instructions/algebra.ts'
 import type { Run } from '../program/instructions/batches.ts'
@@ -53,6 +54,8 @@ export class Trainer implements Machine, WorkingRank {
   readonly clock: StepClock
   readonly overlap: OverlapChannel | undefined
   readonly coded: CodedSum | undefined
+  readonly gradientSum: GradientSum | undefined
+  readonly #updated: ParameterLayout
   readonly store: StoreClient | undefined
   readonly exchanges: Exchanges
   readonly frames: FrameRing
@@ -88,6 +91,8 @@ export class Trainer implements Machine, WorkingRank {
     this.overlap = parts.overlap
     this.store = parts.store
     this.coded = coded && new CodedSum(coded, this)
+    this.gradientSum = parts.gradientSum
+    this.#updated = updatedLayout(job, rank.rank, rank.worldSize)
     this.#mark = new StateMark(rank.segment, parts.buffers.mark, (isWriting) => rank.committing(isWriting))
     this.#rescuesOwn = rescuedState(job, rank.worldSize) === 'survivors'
     this.#sumsParameters = [...walk(job.program.body)].some((each) => each.do !== 'combine' && changesParameters(each))
@@ -164,6 +169,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   run(instruction: Run): Promise<void> {
+    this.gradientSum?.clear()
     const { pieces } = this.#parts
     const { virtualSecondsPerRow, flopsPerRow } = this.job
     const reads = this.#blockReads
@@ -254,23 +260,21 @@ export class Trainer implements Machine, WorkingRank {
   update(): RankTask | undefined {
     const { buffers } = this.#parts
     const { layout, optimizer, sharesReplica } = this.job
-    const { rank, worldSize } = this.#rank
-    const { start, end } = sharesReplica ? sliceOf(layout.length, worldSize, rank) : { start: 0, end: layout.length }
     this.#mark.begin()
     applyRule(
       this.kernels,
       optimizer,
-      layout,
+      this.#updated,
       buffers.parameters,
       buffers.gradients,
       buffers.slots,
       this.rate,
       // The number of updates that this rank has applied, for the bias correction of Adam.
       this.step - this.skipped + 1,
-      start,
-      end,
+      0,
+      layout.length,
       buffers.gradients[layout.length + tail.loss],
-      this.#parts.pieces.touched,
+      (this.gradientSum ?? this.#parts.pieces).touched,
     )
     if (optimizer.kind === 'lbfgs' && this.step + 1 === this.job.steps) {
       this.kernels.copy(lbfgsAccepted(buffers.slots), buffers.parameters.subarray(0, layout.length))

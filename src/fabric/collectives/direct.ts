@@ -36,16 +36,19 @@ export function directShare(operation: CollectiveOperation, rank: number, size: 
       if (rank !== operation.root) copy(passed.data(operation.root), operation.data)
       return
     case 'reduce':
-      foldSlice(operation.op, operation.data.length, rank, size, passed, [operation.root])
+      foldRange(operation.op, sliceOf(operation.data.length, size, rank), size, passed, operation.root)
       return
-    case 'allReduce':
-      foldSlice(operation.op, operation.data.length, rank, size, passed, undefined)
+    case 'allReduce': {
+      const { op, data, slicedLength = 0 } = operation
+      if (slicedLength > 0) foldRange(op, sliceOf(slicedLength, size, rank), size, passed, rank)
+      const { start, end } = sliceOf(data.length - slicedLength, size, rank)
+      foldRange(op, { start: slicedLength + start, end: slicedLength + end }, size, passed)
       return
+    }
     case 'reduceScatter': {
-      const { start, end } = blockOf(operation.data.length, size, rank, operation.lengths)
-      const parts = Array.from({ length: size }, (_, peer) => part(passed.data(peer), start, end))
-      foldAll(operation.op, parts)
-      copy(parts[0] as NumericArray, operation.into)
+      const block = blockOf(operation.data.length, size, rank, operation.lengths)
+      foldRange(operation.op, block, size, passed, rank)
+      copy(part(operation.data, block.start, block.end), operation.into)
       return
     }
     case 'allGather':
@@ -78,25 +81,25 @@ export function directShare(operation: CollectiveOperation, rank: number, size: 
   }
 }
 
-/** Reduces slice `rank` of all buffers in rank order, and writes it to the buffers of `targets` (default: all). */
-function foldSlice(op: ReduceOp, length: number, rank: number, size: number, passed: Passed, targets: readonly number[] | undefined): void {
-  const { start, end } = sliceOf(length, size, rank)
+/** Reduces a range of all buffers in rank order, and writes it to the buffer of `target` (default: to all buffers). */
+function foldRange(op: ReduceOp, { start, end }: { start: number; end: number }, size: number, passed: Passed, target?: number): void {
   if (start === end || size === 1) return
-  if (size === 2 && targets === undefined && passed.foldBoth !== undefined) {
+  if (size === 2 && target === undefined && passed.foldBoth !== undefined) {
     passed.foldBoth(op, start, end)
     return
   }
-  const buffers = Array.from({ length: size }, (_, peer) => passed.data(peer))
-  for (let tile = start; tile < end; tile += tileLength) {
-    const stop = Math.min(end, tile + tileLength)
-    const parts = buffers.map((buffer) => part(buffer, tile, stop))
-    foldAll(op, parts)
-    for (const target of targets ?? parts.keys()) if (target !== 0) copy(parts[0] as NumericArray, parts[target] as NumericArray)
+  const step = size === 2 ? end - start : tileLength
+  for (let tile = start; tile < end; tile += step) {
+    const stop = Math.min(end, tile + step)
+    const first = part(passed.data(0), tile, stop)
+    const result = part(passed.data(target ?? 0), tile, stop)
+    let sum = first
+    for (let peer = 1; peer < size; peer++) {
+      // The target's buffer can hold the partial result only after its own term was added.
+      const into = peer < (target ?? 0) ? first : result
+      fold(op, sum, part(passed.data(peer), tile, stop), into)
+      sum = into
+    }
+    if (target === undefined) for (let peer = 1; peer < size; peer++) copy(result, part(passed.data(peer), tile, stop))
   }
-}
-
-/** parts[0] = ((parts[0] op parts[1]) op parts[2]) … */
-function foldAll(op: ReduceOp, parts: readonly NumericArray[]): void {
-  const into = parts[0] as NumericArray
-  for (let peer = 1; peer < parts.length; peer++) fold(op, into, parts[peer] as NumericArray, into)
 }

@@ -1,12 +1,18 @@
 import { CollectiveTimeoutError, PeerLostError, type TuttiError } from '../../base/errors.ts'
+import { exportsFor } from '../../base/kernels/load.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Workspace } from '../collectives/link.ts'
 import { type Parker, Progress, timeoutError, type WaitSubject } from '../core/progress.ts'
 import type { ControlBlock } from './control-block.ts'
 import { Copies } from './copies.ts'
 import { head, lane as word, laneState, numPieces, pieceBytes } from './control-layout.ts'
-import { Polling } from './polling.ts'
+import { Polling, pollsPerOffer } from './polling.ts'
 import { upTo } from '../../base/up-to.ts'
+
+/** The kernel reads a counter about this often in the time of one poll in JavaScript. */
+const readsPerPoll = 64
+/** The sleeps of a brief wait, in ms. Together, they outlast most delays that the scheduler causes. */
+const briefSleepsMs = [0.1, 0.4, 1.5, 6, 24]
 
 /** Maps the lanes of a process to world ranks. */
 export interface LanePlacement {
@@ -24,6 +30,8 @@ export class Lane implements Parker, Workspace {
   readonly pieceBytes = pieceBytes
   readonly copies: Copies
   readonly #polling: Polling
+  readonly #reads: number
+  #pollCounters: ((...values: number[]) => number) | undefined
   readonly #placement: LanePlacement
   readonly #words: Int32Array<SharedArrayBuffer>
   readonly #at: number
@@ -46,6 +54,7 @@ export class Lane implements Parker, Workspace {
     this.#at = control.layout.lane(index) / 4
     this.#decides = options.decides
     this.#polling = new Polling(options.spins)
+    this.#reads = readsPerPoll * Math.min(options.spins, pollsPerOffer)
     this.progress = new Progress(this, options.timeoutMs)
   }
 
@@ -65,6 +74,31 @@ export class Lane implements Parker, Workspace {
 
   pollsAgain(polls: number): boolean {
     return this.#polling.goesOn(polls)
+  }
+
+  /**
+   * Waits until `count` words of the control block, `stride` words apart, have reached `least`. Returns false if that takes long.
+   * A kernel polls them, because V8 would compile a hot loop again and again, on a core that a rank needs.
+   */
+  waitBriefly(first: number, stride: number, count: number, least: number): boolean {
+    this.#pollCounters ??= exportsFor(this.control.segment)['pollCounters'] as (...values: number[]) => number
+    const address = this.#words.byteOffset + 4 * first
+    let polls = -1
+    do {
+      if (this.#pollCounters(address, 4 * stride, count, least, this.#reads)) return true
+      polls += pollsPerOffer
+    } while (this.#polling.goesOn(polls))
+    // Only the wait of a task advances the background tasks.
+    if (this.progress.stays) return false
+    let isReached = false
+    for (const ms of briefSleepsMs) {
+      const ticket = this.ticket()
+      isReached = this.#pollCounters(address, 4 * stride, count, least, 0) !== 0
+      if (isReached) break
+      this.sleep(ticket, ms)
+    }
+    this.end()
+    return isReached
   }
 
   /** Announces a sleep. Threads that change something after this ring the doorbell, and the next poll sees all earlier changes. */

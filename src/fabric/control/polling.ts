@@ -8,7 +8,7 @@ import { koffi } from '../../base/memory/koffi.ts'
 const raisedPriority = -10
 
 /** Number of polls between two offers of the core to other programs. */
-const pollsPerOffer = 256
+export const pollsPerOffer = 256
 /** If the thread gets its core back later than this, in ms, another program has used it. */
 const usedMs = 0.05
 /** A longer delay, in ms, means that several programs ran. The thread then shares the core with programs of its own Linux session. */

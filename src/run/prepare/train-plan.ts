@@ -25,6 +25,7 @@ import type { BuildContext } from '../../engine/program/parts.ts'
 import { programHash } from '../../engine/program/program.ts'
 import { spellOut } from '../../engine/program/short-forms.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
+import { planSum, withTablesFirst } from '../../engine/exchange/sum-plan.ts'
 import { learnsInStep } from '../../engine/sharding/one-replica.ts'
 import { scoringUnits } from '../../engine/sharding/scoring-units.ts'
 import { type Spread, spreadOf, workersOf } from '../launch/spread.ts'
@@ -247,6 +248,10 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const buckets = built.buckets ?? [[...context.backwardOrder, ...ownParameters.map(({ name }) => name)]]
   const layout = layoutParameters([...model.parameters, ...ownParameters], buckets)
   const program = spellOut(built, context.graph, settings.microBatches)
+  const isInStep = learnsInStep(program, recipe.optimizer, workers)
+  // Simulations compare the systems as they were published, so they send whole gradients.
+  const isReal = spread.fabric !== 'virtual' && spec.network === undefined
+  const sumPlan = isInStep && isReal ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
   const units = isSpread(program, workers) ? scoringUnits(evaluationGraph(model, loss, metric), layout) : []
 
   const intraOpThreads = intraOpThreadsOf(spec.intraOpThreads, spread)
@@ -262,7 +267,8 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     ...(units.length > 1 && { scoringUnits: units }),
     intraOpThreads,
     sumsBeside: !isOneMachine || hasCoresBeside(workers, intraOpThreads),
-    sharesReplica: isOneMachine && learnsInStep(program, recipe.optimizer, workers),
+    sharesReplica: isOneMachine && isInStep,
+    ...(sumPlan && { sumPlan, layout: withTablesFirst(layout, sumPlan) }),
     driverPlan: initialBackend(spec),
     ...(checkpoint && { checkpoint }),
   } satisfies Partial<TrainJob>

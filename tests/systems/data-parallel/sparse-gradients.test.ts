@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import * as graph from '../../../dist/nn/graph/index.js'
 import { data, nn, optim, train, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { distance, flat, sameBits } from '../small-run.ts'
+import { bytesIn } from '../traffic.ts'
 import { slow, slowExcept } from '../../slow.ts'
 
 const ids = 300
@@ -60,6 +61,7 @@ describe('sparse gradients give the bits of dense ones', () => {
     'solo, clipped': { gradClipNorm: 0.05, gradClipValue: 0.02 },
     'solo, micro-batches': { microBatches: 3 },
     'a padded last batch': { lastBatch: 'pad', globalBatchSize: 11 },
+    'bsp, one worker': { system: 'bsp', workers: 1 },
     bsp: { system: 'bsp', ...two },
     'bsp, SGD on threads': { system: 'bsp', fabric: 'threads', workers: 2, optimizer: optim.sgd({ learningRate: 0.1 }) },
     'bsp, parameter server': { system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, ...two },
@@ -77,6 +79,23 @@ it('N workers equal solo with N micro-batches, bit for bit', slow, async () => {
   const serial = await run(false, { system: 'solo', microBatches: 3 })
   const many = await run(false, { system: 'bsp', fabric: 'threads', workers: 3 })
   expect(sameBits(many, serial)).toBe(true)
+})
+
+describe('workers that exchange only rows give the bits of a dense all-reduce', () => {
+  const large = { model: nn.ctrNetwork({ rows: 3001, width: 6, hidden: [40] }), system: 'bsp', workers: 3, globalBatchSize: 13 }
+  const cases: Readonly<Record<string, Partial<TrainSpec>>> = {
+    Adagrad: {},
+    'Adam, clipped': { optimizer: optim.adam({ learningRate: 0.01 }), gradClipNorm: 0.05, workers: 2 },
+    'Adagrad, clipped': { gradClipNorm: 0.05, gradClipValue: 0.02 },
+    momentum: { optimizer: optim.sgd({ learningRate: 0.1, momentum: 0.9 }), lastBatch: 'pad' },
+    mpi: { fabric: 'mpi', workers: 2 },
+  }
+  it.each(Object.entries(cases))('%s', slowExcept(0), async (_, spec) => {
+    const rows = await run(false, { ...large, fabric: 'threads', ...spec })
+    const dense = await run(false, { ...large, ...spec, fabric: 'virtual' })
+    expect(sameBits(rows, dense)).toBe(true)
+    expect(bytesIn(rows, 'gradients')).toBeLessThan(bytesIn(dense, 'gradients') / 2)
+  })
 })
 
 it('two workers equal one', async () => {

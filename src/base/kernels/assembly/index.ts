@@ -1,5 +1,6 @@
 export * from './elementwise'
 export * from './reduce'
+export * from './poll'
 export * from './update'
 export { lloydBytes, lloydChanged, lloydFinish, lloydFloats, lloydPrepare } from './lloyd'
 export * from './neighbours'

@@ -3,6 +3,16 @@
 import { adagrad } from './adaptive'
 import { sgd } from './update'
 
+// The compiler cannot remove reads whose result reaches this export.
+export let prefetched = 0
+
+// Loads the start of each row into the cache. In such a short loop, the processor waits for many rows at once.
+function prefetch(table: usize, rows: usize, n: usize, bytes: usize): void {
+  let bits = 0
+  for (const last = rows + (n << 2); rows < last; rows += 4) bits |= load<i32>(table + (load<u32>(rows) as usize) * bytes)
+  prefetched = bits
+}
+
 // Stops at a row number outside the table. Returns the number of rows that it added.
 export function addRows(values: usize, rows: usize, n: usize, width: usize, into: usize, numRows: u32): usize {
   const bytes = width << 2
@@ -45,9 +55,54 @@ export function sgdRows(w: usize, g: usize, rows: usize, n: usize, width: usize,
 
 export function adagradRows(w: usize, g: usize, a: usize, rows: usize, n: usize, width: usize, learningRate: f32, epsilon: f32): void {
   const bytes = width << 2
+  prefetch(w, rows, n, bytes)
+  prefetch(a, rows, n, bytes)
   for (const last = rows + (n << 2); rows < last; rows += 4) {
     const at = (load<u32>(rows) as usize) * bytes
-    adagrad(w + at, g + at, a + at, width, learningRate, epsilon, 0)
+    inline.always(adagrad(w + at, g + at, a + at, width, learningRate, epsilon, 0))
     clear(g + at, bytes)
   }
+}
+
+// Moves the listed rows out of a table, and leaves zeros. It skips rows of zeros, and so all repetitions. Returns the number of rows.
+export function takeRows(table: usize, rows: usize, n: usize, width: usize, numbers: usize, values: usize): usize {
+  const bytes = width << 2
+  let count: usize = 0
+  for (const last = rows + (n << 2); rows < last; rows += 4) {
+    const row = load<u32>(rows)
+    const from = table + (row as usize) * bytes
+    const to = values + count * bytes
+    let bits = 0
+    let at: usize = 0
+    for (; at + 16 <= bytes; at += 16) {
+      const four = v128.load(from + at)
+      bits |= v128.any_true(four) as i32
+      v128.store(to + at, four)
+    }
+    for (; at < bytes; at += 4) {
+      const one = load<i32>(from + at)
+      bits |= one
+      store<i32>(to + at, one)
+    }
+    clear(from, bytes)
+    store<u32>(numbers + (count << 2), row)
+    count += (bits != 0) as usize
+  }
+  return count
+}
+
+// Like `addRows`, for a slice that begins with row `first` of its table. Lists the rows of the slice that it changed, and returns their number.
+export function addRowsToSlice(values: usize, rows: usize, n: usize, width: usize, slice: usize, first: u32, numRows: u32, list: usize): usize {
+  // The first loop selects without a branch, so that the second can wait for many rows of the table at once.
+  let count: usize = 0
+  for (let i: usize = 0; i < n; i++) {
+    store<u32>(list + (count << 2), i as u32)
+    count += (load<u32>(rows + (i << 2)) - first < numRows) as usize
+  }
+  for (const last = list + (count << 2); list < last; list += 4) {
+    const i = load<u32>(list) as usize
+    store<u32>(list, load<u32>(rows + (i << 2)) - first)
+    inline.always(addRows(values + ((i * width) << 2), list, 1, width, slice, numRows))
+  }
+  return count
 }

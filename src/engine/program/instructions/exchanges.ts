@@ -53,6 +53,7 @@ const summed: InstructionRule<AllReduce> = exchange({
     if (codec && bucket !== undefined && exchanges.lastBucket > 0)
       throw new ConfigError('allReduce: a codec compresses all layers at once — expected a codec or a bucket, got both')
     if (bucket === undefined || bucket === exchanges.lastBucket) rank.beforeSum(buffer)
+    if (rank.gradientSum) return yield* rank.gradientSum.run()
     // The service thread handles only uncompressed gradients over all ranks. This thread starts all other sums.
     const isItsWork = buffer === 'gradients' && over === undefined && codec === undefined
     if (overlap && isItsWork && rank.overlap) return rank.overlap.post(bucket ?? 0)

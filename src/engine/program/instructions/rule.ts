@@ -37,6 +37,8 @@ export interface AnyRank {
   diskOf?(name: string): DiskTable | undefined
   /** Computes compressed sums. */
   readonly coded?: CodedSums | undefined
+  /** Replaces the all-reduce of the gradients, if the job has a `sumPlan`. */
+  readonly gradientSum?: { run(): RankTask } | undefined
   /** The rank's service thread, if the fabric has one. */
   readonly overlap?: OverlapChannel | undefined
 }
