@@ -40,18 +40,33 @@ export function sortByKey(keys: Uint32Array, values: Int32Array): void {
   let toKeys: Uint32Array = new Uint32Array(count)
   let toValues: Int32Array = new Int32Array(count)
   for (let shift = 0; shift < 32; shift += digitBits) {
-    const starts = new Uint32Array(digits + 1)
-    for (let i = 0; i < count; i++) starts[((fromKeys[i] >>> shift) & (digits - 1)) + 1]++
-    for (let digit = 0; digit < digits; digit++) starts[digit + 1] += starts[digit]
-    for (let i = 0; i < count; i++) {
-      const key = fromKeys[i]
-      const place = starts[(key >>> shift) & (digits - 1)]++
-      toKeys[place] = key
-      toValues[place] = fromValues[i]
-    }
+    moveByDigit(fromKeys, fromValues, shift, runningSums(countDigits(fromKeys, shift)), toKeys, toValues)
     ;[fromKeys, toKeys] = [toKeys, fromKeys]
     ;[fromValues, toValues] = [toValues, fromValues]
   }
   // After an odd number of passes, the result is in the scratch array.
   if (fromValues !== values) values.set(fromValues)
+}
+
+// Each loop has its own function. Otherwise V8 compiles the whole sort once for each loop, in every worker.
+
+/** Element d + 1 is the number of keys with digit d. */
+function countDigits(keys: Uint32Array, shift: number): Uint32Array {
+  const counts = new Uint32Array(digits + 1)
+  for (let i = 0; i < keys.length; i++) counts[((keys[i] >>> shift) & (digits - 1)) + 1]++
+  return counts
+}
+
+function runningSums(counts: Uint32Array): Uint32Array {
+  for (let digit = 0; digit < digits; digit++) counts[digit + 1] += counts[digit]
+  return counts
+}
+
+function moveByDigit(keys: Uint32Array, values: Int32Array, shift: number, starts: Uint32Array, toKeys: Uint32Array, toValues: Int32Array) {
+  for (let i = 0; i < keys.length; i++) {
+    const key = keys[i]
+    const place = starts[(key >>> shift) & (digits - 1)]++
+    toKeys[place] = key
+    toValues[place] = values[i]
+  }
 }

@@ -14,6 +14,7 @@ export interface Booking {
     readonly lengths: BlockLengths | undefined
   }
   readonly phase: PhaseCounter
+  readonly algorithm: PhaseCounter['algorithm']
   readonly rounds: number
   readonly sends: readonly { readonly link: LinkTraffic; readonly bytes: number; readonly messages: number }[]
 }
@@ -27,12 +28,11 @@ export function bookingFor(
   traffic: TrafficCounter,
 ): Booking {
   const { algorithm, rounds, sends } = caller.planned?.(operation) ?? plannedTraffic(operation, caller.rank, caller.size, caller.hostOf)
-  const counter = traffic.phase(phase)
-  counter.algorithm = algorithm
   const from = caller.worldRank(caller.rank)
   return {
     operation: shapeOf(operation, bytes),
-    phase: counter,
+    phase: traffic.phase(phase),
+    algorithm,
     rounds,
     sends: sends.map((send) => ({
       link: traffic.link(from, caller.worldRank(send.to), phase),
@@ -71,5 +71,6 @@ export function book(booking: Booking, bytes: number): ((seconds: number) => voi
     send.link.bytes += send.bytes
     send.link.messages += send.messages
   }
+  booking.phase.algorithm = booking.algorithm
   return booking.phase.begin(booking.rounds, bytes)
 }

@@ -82,12 +82,19 @@ it('N workers equal solo with N micro-batches, bit for bit', slow, async () => {
 })
 
 describe('workers that exchange only rows give the bits of a dense all-reduce', () => {
+  const readTwice = nn.model('twice', { ids: { shape: [20], dtype: 'int32' } }, ({ ids: given }) => {
+    const weight = nn.parameter(given, 'table', [5000, 5])
+    const read = (divisor: number) => nn.embedding(given.builder.add('modulo', [given], { divisor }, 'hash'), 5000, 5, { weight })
+    const idle = nn.scale(nn.embedding(given, 100_000, 5, { name: 'idle' }), 0)
+    return nn.reshape(nn.dense(nn.flatten(nn.add(nn.add(read(5000), read(7)), idle)), 1, { name: 'out' }), [])
+  })
   const large = { model: nn.ctrNetwork({ rows: 3001, width: 6, hidden: [40] }), system: 'bsp', workers: 3, globalBatchSize: 13 }
   const cases: Readonly<Record<string, Partial<TrainSpec>>> = {
     Adagrad: {},
     'Adam, clipped': { optimizer: optim.adam({ learningRate: 0.01 }), gradClipNorm: 0.05, workers: 2 },
     'Adagrad, clipped': { gradClipNorm: 0.05, gradClipValue: 0.02 },
     momentum: { optimizer: optim.sgd({ learningRate: 0.1, momentum: 0.9 }), lastBatch: 'pad' },
+    'a table that is read twice, and one without any gradient': { model: readTwice, workers: 5 },
     mpi: { fabric: 'mpi', workers: 2 },
   }
   it.each(Object.entries(cases))('%s', slowExcept(0), async (_, spec) => {
