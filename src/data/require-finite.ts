@@ -60,7 +60,8 @@ export function findNotFinite(
 /** Tests the exponent bits of each value, which takes a third of the time of testing the numbers. */
 function firstNotFinite(values: ArrayLike<number>, missing: boolean, asFloat32: boolean): number {
   if (!(values instanceof Float32Array || values instanceof Float64Array)) return -1
-  const [step, exponent] = values instanceof Float32Array ? [1, 0x7f800000] : [2, 0x7ff00000]
+  const step = values instanceof Float32Array ? 1 : 2
+  const exponent = step === 1 ? 0x7f800000 : 0x7ff00000
   const least = step === 2 && asFloat32 ? 0x47f00000 : exponent
   const words = new Int32Array(values.buffer, values.byteOffset, step * values.length)
   for (let at = step - 1; at < words.length; at += step) {

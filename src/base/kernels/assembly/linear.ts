@@ -1,5 +1,6 @@
 // The forward and backward products of linear models, in float64. Weights are `[d, lanes]`, where `lanes` is the number of outputs padded
 // to 1 or an even number. Rows are dense (`columns` is 0) or sparse.
+import { two } from './products'
 
 /** x . w of a dense row and one output. */
 @inline
@@ -84,19 +85,18 @@ export function lanesOf(columns: usize, entry: usize, table: usize, stride: usiz
 /** x . w of a sparse row and one output. */
 @inline
 export function dotSparse<T>(columns: usize, x: usize, count: usize, w: usize): f64 {
-  let a: f64 = 0
-  let b: f64 = 0
-  let c: f64 = 0
-  let e: f64 = 0
+  let low = f64x2.splat(0)
+  let high = low
   const end = columns + (count << 2)
   for (; columns + 16 <= end; columns += 16, x += 4 * sizeof<T>()) {
-    a += (load<T>(x) as f64) * load<f64>(w + ((load<u32>(columns) as usize) << 3))
-    b += (load<T>(x, sizeof<T>()) as f64) * load<f64>(w + ((load<u32>(columns, 4) as usize) << 3))
-    c += (load<T>(x, 2 * sizeof<T>()) as f64) * load<f64>(w + ((load<u32>(columns, 8) as usize) << 3))
-    e += (load<T>(x, 3 * sizeof<T>()) as f64) * load<f64>(w + ((load<u32>(columns, 12) as usize) << 3))
+    const first = v128.load64_zero(w + (load<usize>(columns) << 3))
+    const third = v128.load64_zero(w + (load<usize>(columns, 8) << 3))
+    low = f64x2.add(low, f64x2.mul(two<T>(x), v128.load64_lane(w + (load<usize>(columns, 4) << 3), first, 1)))
+    high = f64x2.add(high, f64x2.mul(two<T>(x + 2 * sizeof<T>()), v128.load64_lane(w + (load<usize>(columns, 12) << 3), third, 1)))
   }
+  let a = f64x2.extract_lane(low, 0)
   for (; columns < end; columns += 4, x += sizeof<T>()) a += (load<T>(x) as f64) * load<f64>(w + ((load<u32>(columns) as usize) << 3))
-  return a + b + (c + e)
+  return a + f64x2.extract_lane(low, 1) + (f64x2.extract_lane(high, 0) + f64x2.extract_lane(high, 1))
 }
 
 @inline

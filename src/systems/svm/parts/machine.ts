@@ -61,6 +61,7 @@ export function solveAlone(site: MachineSite, svm: SvmRows, space: ComparedRows)
 
 /** Returns a function that gives the intercept of an SVM for the true kernel function, which is not centred at the origin. */
 export function interceptsIn({ atOrigin }: ComparedRows): (machine: Machine) => number {
+  if (atOrigin.every((value) => value === 0)) return ({ smo }) => smo.intercept
   return ({ rows, smo }) => rows.reduce((sum, row, at) => sum - smo.coef[at] * atOrigin[row], smo.intercept)
 }
 
