@@ -16,7 +16,7 @@ it.each([
   ['km-private', 300],
   ['fab-mapreduce', 34],
   ['rec-cosine-mr', 34],
-  ['ar-pfp', 13],
+  ['ar-pfp', 40],
   ['st-vfdt', 13],
   ['fl-fedprox', 89],
   ['fl-secagg', 89],

@@ -1,5 +1,7 @@
 import { layOutTree, leafPoints, plantForest, treeSearches } from '../../base/kernels/point-tree.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
+import type { U8 } from '../../base/memory/dtype.ts'
+import type { Site, Task } from '../../engine/roles/role.ts'
 import { buildTree, orderPoints, resetWitnesses } from './parts/build-tree.ts'
 import { metricNames, pointsOf, widthOfPoints, withoutRoot } from './parts/points.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -33,7 +35,7 @@ export const dbscanPds = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the fraction of the rows that are in a cluster',
-  bytesPerStep: '4·n·2(p−1)/p for the tree, and 8·(p−1) for each link of a worker’s forest and each of its border rows, once',
+  bytesPerStep: 'about 12·n·2(p−1)/p for the tree and the forests, and 8·(p−1) for each border row of a worker, once',
   faultOutcome: 2,
   workloads: ['dbscan/blobs'],
   deviations: [
@@ -102,7 +104,7 @@ export const dbscanPds = defineRoleSystem({
       for (const some of worldSize > 1 ? [ownCores, cores.map((bits, leaf) => bits & ~ownCores[leaf])] : [cores]) {
         members.set(some)
         const own = forest.linksOf(() => eachLeaf(cores, (leaf, bits) => search.join(leaf, bits, parents)))
-        if (worldSize > 1) for (const links of (yield* site.gather(own)).toSpliced(rank, 1)) forest.addLinks(links)
+        if (worldSize > 1) for (const links of yield* linksOfOthers(site, own)) forest.addLinks(links)
       }
       members.set(cores)
       const coreRows = forest.numberClusters(labels)
@@ -131,6 +133,16 @@ export const dbscanPds = defineRoleSystem({
     },
   },
 })
+
+/** Exchanges links by a sum, which is faster than `site.gather` for long lists, and does not pad them to the longest one. */
+function* linksOfOthers({ rank, worldSize, sum }: Site, own: U8): Task<U8[]> {
+  const starts = new Float64Array(worldSize + 1).fill(own.length, rank + 1)
+  yield* sum(starts)
+  const all = new Uint8Array(starts[worldSize])
+  all.set(own, starts[rank])
+  yield* sum(new Int32Array(all.buffer))
+  return Array.from({ length: worldSize }, (_, each) => all.subarray(starts[each], starts[each + 1])).toSpliced(rank, 1)
+}
 
 function eachBit(bits: number, visit: (bit: number) => void): void {
   for (let left = bits; left !== 0; left &= left - 1) visit(31 - Math.clz32(left & -left))

@@ -1,4 +1,4 @@
-import { openAlternation, shareOf } from './parts/alternate.ts'
+import { openAlternation, shareOf, solvingCost } from './parts/alternate.ts'
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from './parts/ratings.ts'
 import { rng } from '../../base/rng.ts'
 import type { State } from '../../engine/roles/role.ts'
@@ -61,7 +61,7 @@ export const als = defineRoleSystem({
       const [users = 0, items = 0, total = 0, weight = 1] = countRatings({ data, range: all, width: site.width })
       const mean = options.implicit ? 0 : total / weight
       const [userStarts, itemStarts] = [startsOf(data, all, 0, users), startsOf(data, all, 1, items)]
-      const [ownUsers, ownItems] = [shareOf(userStarts, p, rank, options), shareOf(itemStarts, p, rank, options)]
+      const [ownUsers, ownItems] = [userStarts, itemStarts].map((starts) => shareOf(starts, p, rank, solvingCost(options)))
       const pairsOf = (ratings: Grouped, others: number): Grouped => (options.implicit ? sumOfPairs(ratings, others) : ratings)
       const byUser = pairsOf(groupRatings(data, all, 0, userStarts, ownUsers), items)
       const byItem = pairsOf(groupRatings(data, all, 1, itemStarts, ownItems), users)

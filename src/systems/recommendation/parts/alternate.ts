@@ -118,10 +118,12 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   }
 }
 
-/** The groups of one worker, chosen so that all workers need about the same time. */
-export function shareOf(starts: Int32Array, p: number, rank: number, { factors, implicit, steps }: AlternateOptions): RowRange {
-  // The solution for a group takes about as long as this number of its ratings.
-  const solving = implicit && steps > 0 ? 4 + factors : 20 + factors / 3
+/** The solution for a group takes about as long as this number of its ratings. */
+export const solvingCost = ({ factors, implicit, steps }: AlternateOptions): number =>
+  implicit && steps > 0 ? 4 + factors : 20 + factors / 3
+
+/** The groups of one worker, chosen so that all workers have about the same cost: their ratings, plus `solving` for each group. */
+export function shareOf(starts: Int32Array, p: number, rank: number, solving = 0): RowRange {
   const groups = starts.length - 1
   const costs = new Float64Array(p === 1 ? 0 : groups + 1)
   for (let group = 1; group < costs.length; group++) {
