@@ -167,8 +167,8 @@ async function* compared(
 }
 
 async function numbersOf({ dir, signal }: Bench, [script, ...args]: Script): Promise<Numbers> {
-  // Without this, transformers asks the hub for newer files, which is not what is measured.
-  const env = { ...process.env, ...(script.endsWith('first_step.py') && { HF_HUB_OFFLINE: '1' }) }
+  // Without this, both libraries ask the hub for newer files, which is not what is measured.
+  const env = { ...process.env, ...(/first[-_]step/.test(script) && { HF_HUB_OFFLINE: '1' }) }
   const { stdout } = await execute(script.endsWith('.py') ? python : process.execPath, [join(dir, script), ...args], { signal, env })
   const { versions: used, ...numbers } = JSON.parse(stdout) as Readonly<Record<string, unknown>>
   Object.assign(found, used)
