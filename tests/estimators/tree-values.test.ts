@@ -31,10 +31,10 @@ test.each([
   expect(Math.max(...near.map((value, i) => Math.abs(value - far[i]!)))).toBeLessThan(1e-3)
 })
 
-test('boosting few rows uses one worker, or all if a fabric is given', async () => {
+test('boosting few rows uses all workers, with or without a fabric', async () => {
   const learn = (how: object) => new HistGradientBoostingRegressor({ maxIter: 3 }).fit(x, y, { workers: 3, ...how })
   const [own, named] = [await learn({}), await learn({ fabric: 'threads' })]
-  expect([own.run_.config.workers, named.run_.config.workers]).toEqual([1, 3])
+  expect([own.run_.config.workers, named.run_.config.workers]).toEqual([3, 3])
   expect(own.predict(x)).toEqual(named.predict(x))
   await expect(learn({ workers: 2.5 })).rejects.toThrow('workers: expected an integer ≥ 1, got 2.5')
 })

@@ -1,42 +1,44 @@
-"""Trees of 31 leaves: boosting.py PEER classes|values ROWS FEATURES.f32 TARGET.f32, then `run TREES` on standard input; times are those of the processor."""
+"""Fits trees of 31 leaves: boosting.py PEER CLASSES ROWS THREADS FEATURES.f32 TARGET.f32, then `run ROUNDS` on standard input."""
+import importlib
 import json
 import sys
 import time
 
-import lightgbm
 import numpy as np
-import sklearn
-from sklearn.ensemble import HistGradientBoostingClassifier, HistGradientBoostingRegressor
-from sklearn.metrics import log_loss, mean_squared_error
 
-peer, task, rows = sys.argv[1], sys.argv[2], int(sys.argv[3])
-x = np.fromfile(sys.argv[4], dtype=np.float32).reshape(rows, -1)
-y = np.fromfile(sys.argv[5], dtype=np.float32)
+peer = sys.argv[1]
+classes, rows, threads = map(int, sys.argv[2:5])
+x = np.fromfile(sys.argv[5], dtype=np.float32).reshape(rows, -1)
+y = np.fromfile(sys.argv[6], dtype=np.float32).astype(np.int32 if classes else np.float32)
+library = importlib.import_module("sklearn" if peer == "scikit-learn" else peer.lower())
 
 
-def fit(trees):
-    """Seconds of the processor, and what answers."""
-    start = time.process_time()
-    if peer == "scikit-learn":
-        kind = HistGradientBoostingClassifier if task == "classes" else HistGradientBoostingRegressor
-        model = kind(max_iter=trees, early_stopping=False).fit(x, y)
-        answer = (lambda: model.predict_proba(x)[:, 1]) if task == "classes" else (lambda: model.predict(x))
-    else:
-        options = {
-            "objective": "binary" if task == "classes" else "regression",
-            "num_threads": 1,
-            "verbose": -1,
-            "use_quantized_grad": peer == "lightgbm-quantised",
-        }
-        model = lightgbm.train(options, lightgbm.Dataset(x, y), trees)
-        answer = lambda: model.predict(x, num_threads=1)
-    return time.process_time() - start, answer
+def model_of(rounds):
+    if peer == "LightGBM":
+        kind = library.LGBMClassifier if classes else library.LGBMRegressor
+        return kind(n_estimators=rounds, n_jobs=threads, verbose=-1)
+    if peer == "XGBoost":
+        kind = library.XGBClassifier if classes else library.XGBRegressor
+        return kind(n_estimators=rounds, n_jobs=threads, learning_rate=0.1, grow_policy="lossguide", max_leaves=31, max_depth=0, reg_lambda=0)
+    from sklearn.ensemble import HistGradientBoostingClassifier, HistGradientBoostingRegressor
+
+    kind = HistGradientBoostingClassifier if classes else HistGradientBoostingRegressor
+    return kind(max_iter=rounds, early_stopping=False)
+
+
+def loss_of(model, x, y):
+    if classes:
+        return -np.log(model.predict_proba(x)[np.arange(len(y)), y]).mean()
+    return np.square(model.predict(x) - y).mean()
 
 
 for line in sys.stdin:
-    trees = int(line.split()[1])
-    one, _ = fit(1)
-    all_trees, answer = fit(1 + trees)
-    loss = log_loss(y, answer()) if task == "classes" else mean_squared_error(y, answer())
-    versions = {"scikit-learn": sklearn.__version__, "lightgbm": lightgbm.__version__, "numpy": np.__version__}
-    print(json.dumps({"seconds_per_iteration": (all_trees - one) / trees, "loss": float(loss), "versions": versions}), flush=True)
+    rounds = int(line.split()[1])
+    model = model_of(rounds)
+    start = time.perf_counter()
+    model.fit(x, y)
+    seconds = time.perf_counter() - start
+    loss = float(loss_of(model, x[:5000], y[:5000]))
+    # The idle threads of OpenMP spin for a moment, which would slow the other side.
+    time.sleep(0.05)
+    print(json.dumps({"seconds_per_iteration": seconds / rounds, "loss": loss, "versions": {peer: library.__version__}}), flush=True)

@@ -6,7 +6,8 @@ import type { Allocate } from '../memory/allocate.ts'
 import type { I32, U8 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
-import { type Bins, numBins, type TreeKernels } from './trees.ts'
+import type { GrowerFields } from './pair-grower.ts'
+import { type Bins, numBins } from './trees.ts'
 
 /** The arrays for the codes. All are empty if the table is too wide or too large for a second copy. */
 export interface JointMemory {
@@ -40,24 +41,20 @@ export function layOutJoint(rows: number, width: number, allocate: Allocate): Jo
 type Address = number
 interface JointExports {
   joinBins(codes: Address, width: number, column: Address, step: number, count: number, table: Address, combinations: Address): number
-  spreadSums(from: Address, links: Address, count: number, into: Address): void
 }
 
 /** The columns that share a column of codes, each with its bin for each code. */
 type Group = readonly { readonly column: number; readonly bins: ArrayLike<number> }[]
 
 /**
- * Returns `kernels` with a `histogramPairs` that uses codes, or `kernels` itself if too few columns can be joined. It takes only these bins.
- * @param size - The numbers of rows and of columns that are not padding. The sums of the padding are undefined.
+ * Returns the fields with which a grower uses codes, or none if too few columns can be joined.
+ * @param size - The number of rows, and the number of bins of each column that is not padding. The sums of the padding are undefined.
  */
-export function withJointBins(
-  kernels: TreeKernels,
-  bins: Bins,
-  size: { readonly rows: number; readonly columns: number },
-  memory: JointMemory,
-): TreeKernels {
+export function joinBins(bins: Bins, size: { readonly rows: number; readonly used: I32 }, memory: JointMemory): GrowerFields {
   const width = jointWidth(bins.width)
-  if (memory.codes.length === 0 || width >= size.columns || size.rows === 0) return kernels
+  if (memory.codes.length === 0 || width >= size.used.length || size.rows === 0) return {}
+  // Two columns with many bins rarely have few combinations, and the attempt takes several passes.
+  if (size.used.filter((count) => count > numBins / 2).length > width) return {}
   const wasm = exportsFor(Segment.of(memory.codes) as Segment) as unknown as JointExports
   const { codes, links, table } = memory
   const groups: Group[] = []
@@ -74,10 +71,10 @@ export function withJointBins(
     return true
   }
 
-  for (let column = 0; column < size.columns; column++) {
+  for (let column = 0; column < size.used.length; column++) {
     let at = 0
     while (at < width && !join(column, at)) at++
-    if (at === width) return kernels
+    if (at === width) return {}
   }
   let count = 0
   // Neighbouring links belong to different columns, so that the additions to a frequent bin do not wait for each other.
@@ -85,17 +82,5 @@ export function withJointBins(
     for (let at = 0; at < groups.length; at++)
       for (const { column, bins: ofCodes } of groups[at])
         if (code < ofCodes.length) links[count++] = 65_536 * (numBins * column + ofCodes[code]) + numBins * at + code
-
-  const joint: Bins = { values: codes, width, columns: codes.subarray(0, 0) }
-  const sums = memory.sums.subarray(0, 2 * numBins * width)
-  // A link costs about twice as much as a bin of a row.
-  const leastRows = (2 * count) / (bins.width - width)
-  return {
-    ...kernels,
-    histogramPairs(_, rows, pairs, into) {
-      if (rows.length < leastRows) return kernels.histogramPairs(bins, rows, pairs, into)
-      kernels.histogramPairs(joint, rows, pairs, sums.fill(0))
-      wasm.spreadSums(sums.byteOffset, links.byteOffset, count, into.byteOffset)
-    },
-  }
+  return { codes, codeWidth: width, codeSums: memory.sums, links, numLinks: count }
 }

@@ -42,90 +42,17 @@ function bothBins(bins: readonly number[], width: number): [Bins, Bins] {
   ]
 }
 
-test('histograms hold the exact sums of the listed rows', () => {
+test('histogramCounts counts the listed rows by bin', () => {
   fc.assert(
-    fc.property(binned, ({ n, width, bins, rows: named }) => {
+    fc.property(binned, ({ width, bins, rows: named }) => {
       const [own, plainBins] = bothBins(bins, width)
       const [rows, plainRows] = both('int32', named)
-      const [pairs, plainPairs] = both(
-        'int32',
-        Array.from({ length: 2 * n }, (_, i) => (i % 2 === 0 ? 7 * i : (i % 3) - 40 * i)),
-      )
       const [into, plainInto] = both('int32', new Int32Array(width * numBins * 2))
-      fast.histogramPairs(own, rows, pairs, into)
-      plain.histogramPairs(plainBins, plainRows, plainPairs, plainInto)
       fast.histogramCounts(own, rows, into)
       plain.histogramCounts(plainBins, plainRows, plainInto)
       expect(sameBytes(into, plainInto)).toBe(true)
     }),
     { seed: 1, numRuns: 50 },
-  )
-})
-
-test('findAllowed agrees with the plain loop, and bestBin keeps to its result', () => {
-  fc.assert(
-    fc.property(binned, fc.integer({ min: 1, max: 8 }), ({ n, width, bins, rows: named }, minRows) => {
-      const [own, plainBins] = bothBins(bins, width)
-      const [rows] = both('int32', named)
-      const [scratch] = both('int32', [], 4 * numBins)
-      const [allowed, plainAllowed] = both('uint8', [], 4 * width)
-      for (let column = 0; column < width; column++) {
-        fast.findAllowed(own, column, rows, minRows, scratch, allowed)
-        plain.findAllowed(plainBins, column, rows, minRows, scratch, plainAllowed)
-      }
-      expect([...allowed]).toEqual([...plainAllowed])
-      // Every hessian is 1, so a limit on hessians is a limit on rows.
-      const [pairs] = both(
-        'int32',
-        Array.from({ length: 2 * n }, (_, i) => (i % 2 === 0 ? 1 : ((i * i) % 23) - 11)),
-      )
-      const [histogram] = both('int32', [], 2 * width * numBins)
-      fast.histogramPairs(own, rows, pairs, histogram)
-      const all = { hessian: rows.length, gradient: named.reduce((sum, row) => sum + pairs[2 * row + 1], 0) }
-      const [used] = both('int32', new Int32Array(width).fill(5))
-      const expected = plain.bestBin(histogram, used, all, { l2: 0, leastHessian: minRows })
-      for (const kernels of [fast, plain])
-        expect(kernels.bestBin(histogram, used, all, { l2: 0, leastHessian: 0 }, allowed)).toEqual(expected)
-    }),
-  )
-})
-
-test('bestBin and subtract agree with the plain loops', () => {
-  const cell = fc.record({
-    bin: fc.nat(2 * numBins - 1),
-    h: fc.integer({ min: 1, max: 2 ** 20 }),
-    g: fc.integer({ min: -(2 ** 20), max: 2 ** 20 }),
-  })
-  const missing = fc.record({ bin: fc.constantFrom(missingBin, numBins + missingBin), h: fc.nat(9), g: fc.integer({ min: -9, max: 9 }) })
-  fc.assert(
-    fc.property(fc.array(fc.oneof(cell, missing), { maxLength: 40 }), fc.nat(3), fc.nat(2 ** 20), (cells, l2, leastHessian) => {
-      const sums = new Int32Array(4 * numBins)
-      for (const { bin, h, g } of cells) {
-        sums[2 * bin] += h
-        sums[2 * bin + 1] += g
-      }
-      const all = { hessian: 1, gradient: 0 }
-      for (const { h, g } of cells) {
-        all.hessian += h
-        all.gradient += g
-      }
-      const [own, plainSums] = both('int32', sums)
-      const [used, plainUsed] = both('int32', [missingBin, missingBin])
-      expect(fast.bestBin(own, used, all, { l2, leastHessian })).toEqual(plain.bestBin(plainSums, plainUsed, all, { l2, leastHessian }))
-      expect(fast.bestFlag(own, used, all, { l2, leastHessian })).toBe(plain.bestFlag(plainSums, plainUsed, all, { l2, leastHessian }))
-      const [part] = both(
-        'int32',
-        sums.map((each) => each >> 1),
-      )
-      fast.subtract(own, part, used)
-      plain.subtract(plainSums, part, plainUsed)
-      expect(sameBytes(own, plainSums)).toBe(true)
-      const [few, plainFew] = both('int32', [3, 254])
-      fast.clear(own, few)
-      plain.clear(plainSums, plainFew)
-      expect(sameBytes(own, plainSums)).toBe(true)
-    }),
-    { seed: 5, numRuns: 200 },
   )
 })
 
@@ -141,33 +68,6 @@ test('rows with the weight −0 are listed last', () => {
     { seed: 2, numRuns: 50 },
   )
 })
-
-test.each([2, 1])(
-  'partition keeps the order of the rows, and sends missing values to the requested side (%i copies of the bins)',
-  (copies) => {
-    fc.assert(
-      fc.property(binned, fc.nat(3), fc.nat(5), fc.boolean(), ({ width, bins, rows: named }, feature, limit, missingLeft) => {
-        const [twice, plainBins] = bothBins(bins, width)
-        const own = copies === 2 ? twice : { ...twice, columns: twice.columns.subarray(0, 0) }
-        const [rows, plainRows] = both('int32', named)
-        const left = fast.partition(own, feature, limit, missingLeft, rows, arena.allocate('int32', named.length))
-        expect(left).toBe(plain.partition(plainBins, feature, limit, missingLeft, plainRows, plainRows))
-        expect(rows).toEqual(plainRows)
-        const others = fast.partitionFlag(own, feature, limit + 1, rows, arena.allocate('int32', named.length))
-        expect(others).toBe(plain.partitionFlag(plainBins, feature, limit + 1, plainRows, plainRows))
-        expect(rows).toEqual(plainRows)
-        const [table, plainTable] = both(
-          'uint8',
-          Array.from({ length: numBins }, (_, bin) => (bin * limit) % 2),
-        )
-        const some = fast.partitionBy(own, feature, table, rows, arena.allocate('int32', named.length))
-        expect(some).toBe(plain.partitionBy(plainBins, feature, plainTable, plainRows, plainRows))
-        expect(rows).toEqual(plainRows)
-      }),
-      { seed: 2, numRuns: 100 },
-    )
-  },
-)
 
 test('the bin of a value is the number of cuts below it, and missing values get the last bin', () => {
   const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constant(Number.NaN), fc.float({ noNaN: true, min: -4, max: 4 }))
@@ -210,7 +110,7 @@ test.each([
   ['softmax', 3],
   ['squared', 1],
 ] as const)('gradients, hessians and loss of %s agree with the plain loop within rounding', (loss, outputs) => {
-  const run = (kernels: typeof fast, of: Scored) =>
+  const run = (kernels: typeof plain, of: Scored) =>
     loss === 'softmax' ? kernels.softmax(of, outputs, units) : kernels[loss](of, loss === 'squared' ? { ...units, hessian: 1024 } : units)
   fc.assert(
     fc.property(scored, fc.boolean(), (rows, isWeighted) => {

@@ -52,54 +52,16 @@ export interface Pair {
   readonly hessian: number
 }
 
-/** Limits of a split, in the units of the histogram. */
-export interface SplitLimits {
-  /** λ */
-  readonly l2: number
-  /** The minimum hessian of each side. */
-  readonly leastHessian: number
-}
-
-/** Kernels for growing trees. `rows` always lists row numbers. */
+/** Kernels for the rows of boosted trees; pair-grower.ts grows the trees. `rows` always lists row numbers. */
 export interface TreeKernels {
-  /** into[f, bin] += pairs[row] for every listed row. `into` is int32 `[width, 256, 2]`. */
-  histogramPairs(bins: Bins, rows: Int32Array, pairs: Int32Array, into: Int32Array): void
-  /** Like `histogramPairs`, with the pair (1, 0) for every row. */
+  /** into[f, bin, 0] += 1 for every listed row. `into` is `[width, 256, 2]`. */
   histogramCounts(bins: Bins, rows: Int32Array, into: Int32Array): void
-  /**
-   * Finds the bins of a column after which a split leaves at least `minRows` of the listed rows on both sides.
-   * @param scratch - Room for 1024 numbers
-   * @param allowed - `[width, 4]`: for each column, the start and end of these bins if missing values go right, and if they go left
-   */
-  findAllowed(bins: Bins, column: number, rows: Int32Array, minRows: number, scratch: Int32Array, allowed: Uint8Array): void
   /** Fills `rows` with 0, 1, …, but puts the rows last whose weight is negative or −0. Returns the number of the others. */
   listBySign(weights: Float32Array, rows: Int32Array, spare: Int32Array): number
-  /** Zeroes histograms. `used` holds the number of bins of each column, without the one for missing values. Other bins are not accessed. */
-  clear(x: Int32Array, used: Int32Array): void
-  /** x −= y for histograms. A parent's histogram minus that of one child is that of the other child. */
-  subtract(x: Int32Array, y: Int32Array, used: Int32Array): void
-  /**
-   * Finds the bin of `histogram` `[features, 256, 2]` after which a split maximises G_L²/(H_L + λ) + G_R²/(H_R + λ), with both H at least
-   * `leastHessian`. `at` is its index in `[features, 256]`, or −1 if no split has a gain. `missingLeft` means that missing values go left.
-   * @param allowed - The bins to try, as `findAllowed` writes them (default: all)
-   */
-  bestBin(
-    histogram: Int32Array,
-    used: Int32Array,
-    all: Pair,
-    limits: SplitLimits,
-    allowed?: Uint8Array,
-  ): { readonly at: number; readonly missingLeft: boolean }
-  /** Like `bestBin` for shared columns: the bin (from 1) that is best separated from all others, or −1. */
-  bestFlag(histogram: Int32Array, used: Int32Array, all: Pair, limits: SplitLimits): number
-  /** Moves the rows with a bin of at most `limit` to the front, and missing values too if `missingLeft`. Returns their number. */
-  partition(bins: Bins, feature: number, limit: number, missingLeft: boolean, rows: Int32Array, spare: Int32Array): number
-  /** Like `partition`, with the rows that are not in `bin` at the front. */
-  partitionFlag(bins: Bins, column: number, bin: number, rows: Int32Array, spare: Int32Array): number
-  /** Like `partition`, with a table of 256 bytes in the segment that has 1 for the bins that go left. */
-  partitionBy(bins: Bins, feature: number, table: Uint8Array, rows: Int32Array, spare: Int32Array): number
-  /** x[row] += value. */
-  addToRows(rows: Int32Array, value: number, x: Float32Array): void
+  /** Copies the rows `[start, end)` of `bins.values` to `bins.columns`, if there is such a copy. */
+  transpose(bins: Bins, start: number, end: number): void
+  /** Fills `into` with `word(seed, stream, firstRow + i, j)` of base/rng.ts, and returns it as unsigned numbers. */
+  wordsOfRows(seed: number, stream: number, firstRow: number, j: number, into: Int32Array): Uint32Array
   /** Bins the rows `x` `[count, d]` into the rows from `at`. `cuts` `[d, 256]` are ascending, padded with +∞, and have the type of `x`. */
   bin(x: Float32Array | Float64Array, places: Places, cuts: Float32Array | Float64Array, into: Bins, at: number): void
   /**
@@ -128,29 +90,12 @@ type BinRows = (
   clashes: Address,
 ) => void
 interface TreeExports {
-  histogramPairs(bins: Address, width: number, rows: Address, count: number, pairs: Address, into: Address): void
   histogramCounts(bins: Address, width: number, rows: Address, count: number, into: Address): void
-  findAllowed(column: Address, step: number, rows: Address, count: number, least: number, counts: Address, allowed: Address): void
   listBySign(weights: Address, count: number, rows: Address, spare: Address): number
-  clearSums(x: Address, used: Address, columns: number): void
-  subtractSums(x: Address, y: Address, used: Address, columns: number): void
-  bestBin(
-    histogram: Address,
-    used: Address,
-    allowed: Address,
-    features: number,
-    gradient: number,
-    hessian: number,
-    l2: number,
-    leastHessian: number,
-  ): number
-  bestFlag(histogram: Address, used: Address, columns: number, gradient: number, hessian: number, l2: number, leastHessian: number): number
-  partitionRows(column: Address, step: number, limit: number, turn: number, rows: Address, count: number, spare: Address): number
-  partitionByTable(column: Address, step: number, table: Address, rows: Address, count: number, spare: Address): number
   evenHessians(weights: Address, count: number, unit: number, pairs: Address): void
   hessianOfRows(rows: Address, count: number, weights: Address, unit: number, pairs: Address): number
   transposeBins(bins: Address, width: number, start: number, end: number, n: number, columns: Address): void
-  addToRows(rows: Address, count: number, value: number, x: Address): void
+  wordsOfRows(seed: number, stream: number, firstRow: number, j: number, into: Address, count: number): void
   binFloat32: BinRows
   binFloat64: BinRows
   logisticPairs(scores: Address, targets: Address, weights: Address, count: number, unit: number, lossUnit: number, pairs: Address): number
@@ -176,86 +121,30 @@ interface TreeExports {
   ): number
 }
 
-/** Address of the first bin of a column. */
-function columnAt({ values, columns, width }: Bins, column: number): Address {
-  return columns.length > 0 ? columns.byteOffset + column * (columns.length / width) : values.byteOffset + column
-}
-
-/** Bytes from one bin of a column to the next. */
-function stepOf({ columns, width }: Bins): number {
-  return columns.length > 0 ? 1 : width
-}
-
 /** The kernels on `segment`, which must contain all arrays. */
 export function treeKernels(segment: Segment): TreeKernels {
   const wasm = exportsFor(segment) as unknown as TreeExports
-  const part = (bins: Bins, feature: number, limit: number, turn: number, rows: Int32Array, spare: Int32Array): number => {
-    requireRoom('partition', 'spare', spare, rows.length)
-    return wasm.partitionRows(columnAt(bins, feature), stepOf(bins), limit, turn, rows.byteOffset, rows.length, spare.byteOffset)
+  const transpose: TreeKernels['transpose'] = ({ values, width, columns }, start, end) => {
+    if (columns.length > 0) wasm.transposeBins(values.byteOffset, width, start, end, columns.length / width, columns.byteOffset)
   }
   const weightsOf = ({ weights }: Scored): Address => weights?.byteOffset ?? 0
   return {
-    histogramPairs({ values, width }, rows, pairs, into) {
-      requireRoom('histogramPairs', 'into', into, width * numBins * 2)
-      wasm.histogramPairs(values.byteOffset, width, rows.byteOffset, rows.length, pairs.byteOffset, into.byteOffset)
+    transpose,
+    wordsOfRows(seed, stream, firstRow, j, { buffer, byteOffset, length }) {
+      wasm.wordsOfRows(seed, stream, firstRow, j, byteOffset, length)
+      return new Uint32Array(buffer, byteOffset, length)
     },
     histogramCounts({ values, width }, rows, into) {
       requireRoom('histogramCounts', 'into', into, width * numBins * 2)
       wasm.histogramCounts(values.byteOffset, width, rows.byteOffset, rows.length, into.byteOffset)
     },
-    findAllowed(bins, column, rows, minRows, scratch, allowed) {
-      requireRoom('findAllowed', 'scratch', scratch, 4 * numBins)
-      wasm.findAllowed(
-        columnAt(bins, column),
-        stepOf(bins),
-        rows.byteOffset,
-        rows.length,
-        minRows,
-        scratch.byteOffset,
-        allowed.byteOffset + 4 * column,
-      )
-    },
     listBySign(weights, rows, spare) {
       requireRoom('listBySign', 'spare', spare, rows.length)
       return wasm.listBySign(weights.byteOffset, rows.length, rows.byteOffset, spare.byteOffset)
     },
-    clear(x, used) {
-      requireRoom('clear', 'x', x, used.length * numBins * 2)
-      wasm.clearSums(x.byteOffset, used.byteOffset, used.length)
-    },
-    subtract(x, y, used) {
-      requireRoom('subtract', 'y', y, used.length * numBins * 2)
-      wasm.subtractSums(x.byteOffset, y.byteOffset, used.byteOffset, used.length)
-    },
-    bestBin(histogram, used, { gradient, hessian }, { l2, leastHessian }, allowed) {
-      requireRoom('bestBin', 'histogram', histogram, used.length * numBins * 2)
-      const found = wasm.bestBin(
-        histogram.byteOffset,
-        used.byteOffset,
-        allowed?.byteOffset ?? 0,
-        used.length,
-        gradient,
-        hessian,
-        l2,
-        leastHessian,
-      )
-      return { at: found >> 1, missingLeft: found > 0 && (found & 1) === 1 }
-    },
-    bestFlag(histogram, used, { gradient, hessian }, { l2, leastHessian }) {
-      requireRoom('bestFlag', 'histogram', histogram, used.length * numBins * 2)
-      return wasm.bestFlag(histogram.byteOffset, used.byteOffset, used.length, gradient, hessian, l2, leastHessian) >> 1
-    },
-    partition: (bins, feature, limit, missingLeft, rows, spare) => part(bins, feature, limit, missingLeft ? 1 : 0, rows, spare),
-    // Rotate the bins so that `bin` becomes 255, the last one.
-    partitionFlag: (bins, column, bin, rows, spare) => part(bins, column, bin - 1, missingBin - bin, rows, spare),
-    partitionBy(bins, feature, table, rows, spare) {
-      requireRoom('partitionBy', 'spare', spare, rows.length)
-      return wasm.partitionByTable(columnAt(bins, feature), stepOf(bins), table.byteOffset, rows.byteOffset, rows.length, spare.byteOffset)
-    },
     evenHessians: (weights, unit, pairs) => wasm.evenHessians(weights.byteOffset, weights.length, unit, pairs.byteOffset),
     hessianOfRows: (rows, weights, unit, pairs) =>
       wasm.hessianOfRows(rows.byteOffset, rows.length, weights.byteOffset, unit, pairs.byteOffset),
-    addToRows: (rows, value, x) => wasm.addToRows(rows.byteOffset, rows.length, value, x.byteOffset),
     bin(x, { of: places, clashes }, cuts, { values, width, columns }, at) {
       const d = places.length
       const count = x.length / d
@@ -264,7 +153,7 @@ export function treeKernels(segment: Segment): TreeKernels {
       const into = values.byteOffset + at * width
       const bin = x instanceof Float64Array ? wasm.binFloat64 : wasm.binFloat32
       bin(x.byteOffset, d, count, cuts.byteOffset, places.byteOffset, into, width, clashes.byteOffset)
-      if (columns.length > 0) wasm.transposeBins(values.byteOffset, width, at, at + count, columns.length / width, columns.byteOffset)
+      transpose({ values, width, columns }, at, at + count)
     },
     logistic(of, { gradient, loss }) {
       const { scores, targets, rows, pairs } = of

@@ -43,13 +43,10 @@ export function systemLoss(loss: string, quantile: number): { readonly loss: str
   return { loss: loss === 'squaredError' || loss === 'logLoss' ? 'auto' : loss, quantile }
 }
 
-/** Minimum number of rows per worker. Fewer rows do not pay off, because the workers synchronise at every leaf. */
-const rowsOfRank = 50_000
-
-/** Limits the workers, unless the caller has chosen how they divide the work. Voting gets shuffled rows, because sorted ones mislead it. */
+/** Each worker needs a row. Voting gets shuffled rows, because sorted ones mislead it. */
 function spreadOf(how: FitOptions, { rows }: Dataset): FitOptions {
   const parallel = how.systemOptions?.['parallel']
-  if (parallel === undefined) return atMostWorkers(Math.max(1, Math.floor(rows / rowsOfRank)), how)
+  if (parallel === undefined) return atMostWorkers(rows, how)
   return parallel === 'voting' ? { ...how, partition: how.partition ?? { kind: 'iid' } } : how
 }
 

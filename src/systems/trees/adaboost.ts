@@ -9,7 +9,7 @@ import { committeeSystem } from './parts/vote-options.ts'
  *   classes (SAMME)   ε = Σ w_i·[h(x_i) ≠ y_i];  α = η·(ln((1−ε)/ε) + ln(K−1));  w_i ← w_i·e^α where h was wrong
  *   values (R2)       L_i = (|h(x_i) − y_i| / max)^p;  ε = Σ w_i·L_i;  β = ε/(1−ε);  w_i ← w_i·β^(η(1−L_i));  α = η·ln(1/β)
  *
- * Every worker grows the same tree, and computes its errors on a part of the rows.
+ * For stumps of classes, each worker searches some of the columns. Every worker grows the whole of any other tree.
  */
 export const boostAdaboost = defineRoleSystem({
   ...committeeSystem,
@@ -26,7 +26,7 @@ export const boostAdaboost = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the weighted error of the last tree',
-  bytesPerStep: '48·(p−1)/p for three sums of two numbers',
+  bytesPerStep: '32·(5 + K)·(p−1) for stumps of K classes, and otherwise 0',
   faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/covtype'],
   deviations: ['A column is encoded with at most 4095 bins. Values in the same bin cannot be separated.'],

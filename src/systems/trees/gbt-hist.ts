@@ -2,19 +2,18 @@ import { mostBins } from './parts/bins.ts'
 import { boostedTreesFrom, GrowingTrees } from './parts/boosted-trees.ts'
 import { layOutPairs, openPairs } from './parts/pair-site.ts'
 import { rowLosses } from './parts/row-losses.ts'
-import type { Tree } from './parts/tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { togetherOf } from './parts/gbt-together.ts'
 
 /**
  * Use this system first for classification or regression on tables. It is gradient boosting as in LightGBM.
  *
  *   F = F₀                                                   prior: log-odds of the classes, or the mean
  *   repeat:  g_i, h_i ← loss′, loss″ at F(x_i)               each worker for its rows
- *            H[f][b] = Σ (g, h) of the rows in bin b of f    reduce-scatter: a worker gets the features that it searches
+ *            H[f][b] = Σ (g, h) of the rows in bin b of f    one message has the histograms of several leaves
  *            split by G_L²/(H_L+λ) + G_R²/(H_R+λ), best leaf first; the workers exchange their best splits
  *            F ← F − η·G/(H+λ) in every leaf
  *
+ *   several classes     on small tables, a worker gets the bins of all rows, and grows the trees of some classes alone
  *   parallel: columns   a worker has some columns of all rows, so no histogram is sent;
  *                       the owner of the best split sends one bit per row: left or right
  *   parallel: voting    a worker votes for the k features that split its own rows best;
@@ -39,12 +38,14 @@ export const gbtHist = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the mean loss of the training rows, or of the held-out rows',
   bytesPerStep:
-    'K·(leaves−1)·d·256·8·(p−1)/p for K outputs; by columns, K·(r/8 + 8(leaves−1))·(p−1)/p, where r is the sum of the rows of all split nodes; ' +
+    'about K·leaves·d·256·8·(p−1)/p for K outputs, or twice that for two workers and few features; by classes, 12·K·rows·(p−1)/p²; ' +
+    'by columns, K·(r/8 + 8(leaves−1))·(p−1)/p, where r is the sum of the rows of all split nodes; ' +
     'with k votes, K·(2·leaves−3)·(256·8·⌈2k/p⌉ + 8k)·(p−1); each plus the best splits',
   faultOutcome: 2,
   workloads: ['boosting/ringnorm', 'boosting/covtype', 'boosting/waveform', 'boosting/wide'],
   deviations: [
     'Gradients are quantised to integers whose sums fit into 31 bits, so the trees do not depend on the number of workers.',
+    'Workers split promising leaves before it is their turn, and drop the splits that the tree does not reach. This saves messages, and does not change the trees.',
     'A feature has at most 255 bins, which are computed from a sample of 10,000 rows.',
     'The losses `quantile` and `huber` send the residual of every row in each round.',
     'By columns, every worker needs the targets. For features with two values, the workers also exchange once which rows have them.',
@@ -107,12 +108,10 @@ export const gbtHist = defineRoleSystem({
     *site(site) {
       const before = site.resumed && boostedTreesFrom(site.resumed)
       const rows = yield* openPairs(site, before?.trees)
-      const together = togetherOf(site, rows.columns)
       const lossOfPrior = yield* rows.gradients()
       const learned = new GrowingTrees({ ...rows, lossOfPrior }, rows.gains, before)
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
-        const round: Tree[] = []
-        for (let k = 0; k < rows.outputs; k++) round.push(yield* rows.grow(k, together))
+        const round = yield* rows.grow()
         const loss = yield* rows.gradients()
         learned.add(round, loss, site.options.drawn < 1)
         site.endIf(!learned.mayImprove(site.options.patience, site.options.least))

@@ -7,6 +7,7 @@ import { boostedTreesFrom, scoresOf } from '../../../dist/systems/trees/parts/bo
 import { committeeFrom, committeeShares } from '../../../dist/systems/trees/parts/committee.js'
 import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '../../../dist/index.js'
 import { slow, slowExcept } from '../../slow.ts'
+import { bytesExcept } from '../traffic.ts'
 
 const waveforms = await data.load('waveform-21', { rows: 600, testRows: 1000 })
 const rings = await data.load('ringnorm', { rows: 400, testRows: 400 })
@@ -49,16 +50,11 @@ describe('gbt-hist', () => {
   })
 
   it('sends each worker only the histograms of the features that it searches', async () => {
-    const { traffic } = await learn({
-      system: 'gbt-hist',
-      data: waveforms,
-      workers: 2,
-      maxSteps: 2,
-      systemOptions: { leaves: 8, minRows: 1 },
-    })
-    const sums = traffic.links.filter(({ phase }) => phase === 'sum').reduce((sum, { bytes }) => sum + bytes, 0)
-    // 2 rounds, 3 classes, 7 histograms of 24 columns × 256 bins × 8 bytes. Each half of a histogram is sent once.
-    const histograms = 2 * 3 * 7 * 24 * 256 * 8
+    const spec = { system: 'gbt-hist', data: rings, workers: 4, systemOptions: { depth: 2, minRows: 1 } }
+    const bytesUpTo = async (maxSteps: number) => bytesExcept(await learn({ ...spec, maxSteps }), 'agree')
+    const sums = (await bytesUpTo(2)) - (await bytesUpTo(1))
+    // Each of 4 workers sends to 3 others: 5 columns of 2 histograms, and one column of counts for each of 4 jobs.
+    const histograms = 4 * 3 * (2 * 5 + 4) * 256 * 8
     expect(sums).toBeGreaterThan(0.9 * histograms)
     expect(sums).toBeLessThan(1.1 * histograms)
   })

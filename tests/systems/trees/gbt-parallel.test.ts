@@ -88,9 +88,10 @@ it('splits by weak features too if each split may use only one', async () => {
 })
 
 describe.each(cases)('%s', slowExcept(0), (_, rowsOf, options, spec = {}) => {
-  it('give the trees of one worker by columns, and if all features are elected', async () => {
+  it('give the trees of one worker by rows, by columns, and if all features are elected', async () => {
     const rows = rowsOf()
     const { state } = await learn(rows, options, { ...spec, workers: 1 })
+    for (const workers of [2, 3]) expect((await learn(rows, options, { ...spec, workers })).state).toEqual(state)
     for (const workers of [2, 5])
       expect((await learn(rows, { ...options, parallel: 'columns' }, { ...spec, workers })).state).toEqual(state)
     expect((await learn(rows, { ...options, parallel: 'voting' }, spec)).state).toEqual(state)
@@ -101,7 +102,7 @@ describe('by columns', () => {
   it('sends one bit for each row of a split node, and no histogram', async () => {
     // The two levels of the tree split all rows twice, and search three nodes.
     const [r, p, splits] = [2 * 1200, 3, 3]
-    const bits = (await bytesOfRound(wide, { parallel: 'columns', depth: 2 })) - splits * 256 * p * (p - 1)
+    const bits = (await bytesOfRound(wide, { parallel: 'columns', depth: 2 })) - (splits * 72 + 2 * 8) * p * (p - 1)
     expect(bits).toBeGreaterThanOrEqual((r / 8 + 8 * splits) * (p - 1))
     expect(bits).toBeLessThanOrEqual((r / 8 + 8 * splits + 1) * (p - 1))
   })
@@ -130,9 +131,9 @@ describe('voting', () => {
   it('sends only the histograms of the 2k elected features', async () => {
     const [leaves, k, p] = [4, 2, 3]
     const formula = (2 * leaves - 3) * (256 * 8 * Math.ceil((2 * k) / p) + 8 * k) * (p - 1) * p
-    const bestSplits = (2 * leaves - 3) * 256 * p * (p - 1)
+    const bestSplits = ((2 * leaves - 3) * 72 + (leaves - 1) * 8) * p * (p - 1)
     // The sums of the root, the rows of each left child, and the loss.
-    const sums = 16 * (3 + (leaves - 1) + 1) * (p - 1)
+    const sums = 2 * (3 * 4 + 8 * (leaves - 1) + 8) * (p - 1)
     expect(await bytesOfRound(wide, { parallel: 'voting', votes: k, leaves, minRows: 1 })).toBe(formula + bestSplits + sums)
   })
 })

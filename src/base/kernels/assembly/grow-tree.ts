@@ -12,7 +12,7 @@ function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
   for (let at = left, stop = order + ((end as usize) << 2); at < stop; at += 4) {
     const row = load<u32>(at)
     const own = load<u16>(column + ((row as usize) << 1)) as i32
-    const isLeft = (own <= code || (own == missing && side == 1)) as usize
+    const isLeft = ((own <= code) as usize) | (((own == missing) as usize) & side)
     // Write to both sides but advance only one, so that there is no branch to mispredict.
     store<u32>(left, row)
     store<u32>(right, row)
@@ -47,6 +47,7 @@ function close(slot: i32): void {
 /** Creates the node for rows [start, end). It becomes a leaf, or joins the frontier with its best split. */
 function open(start: i32, end: i32, depth: i32, slot: i32, place: u64, low: u64, high: u64): void {
   look(start, end)
+  if (slot < 0) allWeight = weight
   const isLeaf = isPure || depth >= maxDepth || count < leastRows || count < 2 * leastLeafRows || weight < 2 * leastLeafWeight
   if (isLeaf || !findSplit(start, place, low, high)) return close(slot)
   const gain = best - ownWorth()
@@ -76,8 +77,6 @@ export function growTree(rows: i32): i32 {
   numOpen = 0
   for (let k = 0; k < ownColumns; k++) store<i32>(choice + ((k as usize) << 2), firstColumn + k)
   memory.fill(gains, 0, (columns as usize) << 3)
-  look(0, rows)
-  allWeight = weight
   open(0, rows, 0, -1, drawPlace(), 0, 0)
   while (numOpen > 0 && (maxLeaves == 0 || numLeaves + numOpen < maxLeaves)) {
     let at = frontier + (((numOpen - 1) as usize) << 6)

@@ -1,6 +1,12 @@
 // Histograms of binned rows. Bins are bytes, `width` per row, a multiple of 4. A row's integer hessian and gradient share one 64-bit word,
 // so one addition adds both. Integer sums are exact, and do not depend on the order.
 
+import { philox } from './philox'
+
+export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree } from './pair-growth'
+export { readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
+export { scorePairColumns, searchPairs } from './pair-search'
+
 /** Adds to a bin of each of four columns. The bins are the bytes of `bins`. */
 @inline
 function four(bins: u32, into: usize, value: i64): void {
@@ -80,11 +86,8 @@ export function histogramCounts(bins: usize, width: usize, rows: usize, count: u
   }
 }
 
-/**
- * Counts the listed rows by their bin in one column, whose bins are `step` bytes apart. Writes the range of the bins after which a split
- * leaves `least` rows on both sides: two bytes for missing values on the right, and two for the left. `counts` has room for 1024 words.
- */
-export function findAllowed(column: usize, step: usize, rows: usize, count: u32, least: u32, counts: usize, allowed: usize): void {
+/** Like `histogramCounts` for one column, whose bins are `step` bytes apart. It overwrites `into`. `counts` has room for 1024 words. */
+export function countColumn(column: usize, step: usize, rows: usize, count: u32, counts: usize, into: usize): void {
   memory.fill(counts, 0, 4096)
   const end = rows + (count << 2)
   // Each bin has four counters, so that the rows of a frequent bin do not wait for each other.
@@ -99,18 +102,7 @@ export function findAllowed(column: usize, step: usize, rows: usize, count: u32,
     increment(d)
   }
   for (; rows < end; rows += 4) increment(counterOf(column, step, rows, counts))
-  for (let side: usize = 0; side < 2; side++) {
-    let left: u32 = side == 0 ? 0 : rowsIn(counts, 255)
-    let first: u32 = 0
-    let stop: u32 = 0
-    for (; stop < 255; stop++) {
-      left += rowsIn(counts, stop)
-      if (count - left < least) break
-      if (left < least) first++
-    }
-    store<u8>(allowed + 2 * side, first)
-    store<u8>(allowed + 2 * side, stop, 1)
-  }
+  for (let bin: u32 = 0; bin < 256; bin++) store<u64>(into + (bin << 3), rowsIn(counts, bin))
 }
 
 @inline
@@ -129,10 +121,14 @@ function rowsIn(counts: usize, bin: u32): u32 {
   return load<u32>(at) + load<u32>(at, 4) + load<u32>(at, 8) + load<u32>(at, 12)
 }
 
-/** Zeroes histograms. `used` holds the number of bins of each column, without the one for missing values. Other bins are not accessed. */
+/** Zeroes histograms. `used` holds the number of bins of each column, without the one for missing values. */
 export function clearSums(x: usize, used: usize, columns: i32): void {
   for (const end = used + ((columns as usize) << 2); used < end; used += 4, x += 2048) {
-    memory.fill(x, 0, (load<i32>(used) as usize) << 3)
+    // `memory.fill` is slow on shared memory.
+    for (let at = x, stop = x + ((load<i32>(used) as usize) << 3); at < stop; at += 32) {
+      v128.store(at, i32x4.splat(0))
+      v128.store(at, i32x4.splat(0), 16)
+    }
     store<i64>(x, 0, 2040)
   }
 }
@@ -148,123 +144,6 @@ export function subtractSums(x: usize, y: usize, used: usize, columns: i32): voi
       store<i32>(x, load<i32>(x, 2044) - load<i32>(y, 2044), 2044)
     }
   }
-}
-
-// The best split so far, and the sums of its leaf. Gains are computed to the same bits as those that workers compare, so ties do not depend
-// on the number of workers.
-let best: f64 = 0
-let ofAll: f64 = 0
-let found: i32 = 0
-let allG: i32 = 0
-let allH: i32 = 0
-let lambda: f64 = 0
-
-/** Computes the exact gain of a split, and keeps the split if it is better. */
-function take(h: i32, g: i32, at: i32): void {
-  // Divide both sides at once, because the division is the slowest part.
-  const G = f64x2(g as f64, (allG - g) as f64)
-  const shares = f64x2.div(f64x2.mul(G, G), f64x2.add(f64x2(h as f64, (allH - h) as f64), f64x2.splat(lambda)))
-  const gain = f64x2.extract_lane(shares, 0) + f64x2.extract_lane(shares, 1) - ofAll
-  if (gain <= best) return
-  best = gain
-  found = at
-}
-
-/** The prefix sums of two pairs. */
-@inline
-function running(x: v128): v128 {
-  return i32x4.add(x, v128.shuffle<i32>(i32x4.splat(0), x, 0, 1, 4, 5))
-}
-
-/** Tries the split after a bin, if that bin has rows and lies in `[first, end)`. */
-@inline
-function takeBin(histogram: usize, bin: i32, first: i32, end: i32, h: i32, g: i32, at: i32): void {
-  if (bin >= first && bin < end && load<i32>(histogram + ((bin as usize) << 3)) != 0) take(h, g, at + (bin << 1))
-}
-
-/** The approximate score from which a split's exact gain is computed. */
-@inline
-function nearBest(): v128 {
-  return f32x4.splat(((best + ofAll) * 0.999998) as f32)
-}
-
-/**
- * Finds the split that maximises G_L^2 / (H_L + l2) + G_R^2 / (H_R + l2). Returns 512 f + 2 bin, plus 1 if missing values go left, or -1 if
- * no split has a gain. The first wins a tie. A float32 filter without divisions tests four bins at a time, with a margin for rounding. The
- * few that pass are computed exactly. `allowed` has the result of `findAllowed` for each feature, or is 0.
- */
-export function bestBin(
-  histogram: usize, used: usize, allowed: usize, features: i32, gradient: i32, hessian: i32, l2: f64, leastHessian: f64,
-): i32 {
-  best = 0
-  ofAll = ((gradient as f64) * (gradient as f64)) / ((hessian as f64) + l2)
-  found = -1
-  allG = gradient
-  allH = hessian
-  lambda = l2
-  const below = i32x4.splat((min<f64>(max<f64>(ceil(leastHessian), 1), 0x7fffffff) as i32) - 1)
-  const G = i32x4.splat(gradient)
-  const H = i32x4.splat(hessian)
-  const l = f32x4.splat(l2 as f32)
-  let near = nearBest()
-  for (let f = 0; f < features; f++, histogram += 2048) {
-    const missing = load<i64>(histogram, 2040)
-    const bins = load<i32>(used + ((f as usize) << 2))
-    const sides = missing == 0 ? 1 : 2
-    for (let side = 0; side < sides; side++) {
-      let sum = i64x2.splat(side == 0 ? 0 : missing)
-      const range = allowed == 0 ? 0xff00 : (load<u16>(allowed + ((f << 2) + (side << 1))) as i32)
-      const first = range & 255
-      const end = min(bins, range >> 8)
-      for (let bin = 0; bin < end; bin += 4) {
-        const slot = histogram + ((bin as usize) << 3)
-        const low = i32x4.add(running(v128.load(slot)), sum)
-        const high = i32x4.add(running(v128.load(slot, 16)), v128.shuffle<i32>(low, low, 2, 3, 2, 3))
-        sum = v128.shuffle<i32>(high, high, 2, 3, 2, 3)
-        const h = v128.shuffle<i32>(low, high, 0, 2, 4, 6)
-        const g = v128.shuffle<i32>(low, high, 1, 3, 5, 7)
-        const rest = i32x4.sub(H, h)
-        const left = f32x4.add(f32x4.convert_i32x4_s(h), l)
-        const right = f32x4.add(f32x4.convert_i32x4_s(rest), l)
-        const ofLeft = f32x4.convert_i32x4_s(g)
-        const ofRight = f32x4.convert_i32x4_s(i32x4.sub(G, g))
-        const score = f32x4.add(f32x4.mul(f32x4.mul(ofLeft, ofLeft), right), f32x4.mul(f32x4.mul(ofRight, ofRight), left))
-        const isNear = f32x4.ge(score, f32x4.mul(f32x4.mul(near, left), right))
-        const which = i32x4.bitmask(v128.and(isNear, v128.and(i32x4.gt_s(h, below), i32x4.gt_s(rest, below))))
-        if (which == 0) continue
-        const at = (f << 9) + side
-        if ((which & 1) != 0) takeBin(histogram, bin, first, end, i32x4.extract_lane(h, 0), i32x4.extract_lane(g, 0), at)
-        if ((which & 2) != 0) takeBin(histogram, bin + 1, first, end, i32x4.extract_lane(h, 1), i32x4.extract_lane(g, 1), at)
-        if ((which & 4) != 0) takeBin(histogram, bin + 2, first, end, i32x4.extract_lane(h, 2), i32x4.extract_lane(g, 2), at)
-        if ((which & 8) != 0) takeBin(histogram, bin + 3, first, end, i32x4.extract_lane(h, 3), i32x4.extract_lane(g, 3), at)
-        near = nearBest()
-      }
-    }
-  }
-  return found
-}
-
-/** Like `bestBin` for shared columns, where a split separates one bin (from 1) from all others. Returns 512 f + 2 bin, or -1. */
-export function bestFlag(histogram: usize, used: usize, columns: i32, gradient: f64, hessian: f64, l2: f64, leastHessian: f64): i32 {
-  const ofAll = (gradient * gradient) / (hessian + l2)
-  let best: f64 = 0
-  let found = -1
-  for (let f = 0; f < columns; f++, histogram += 2048) {
-    const bins = load<i32>(used + ((f as usize) << 2))
-    for (let bin = 1; bin < bins; bin++) {
-      const slot = histogram + ((bin as usize) << 3)
-      const own = load<i32>(slot) as f64
-      const rest = hessian - own
-      if (own <= 0 || own < leastHessian || rest < leastHessian || rest <= 0) continue
-      const g = load<i32>(slot, 4) as f64
-      const gain = ((gradient - g) * (gradient - g)) / (rest + l2) + (g * g) / (own + l2) - ofAll
-      if (gain > best) {
-        best = gain
-        found = (f << 9) + (bin << 1)
-      }
-    }
-  }
-  return found
 }
 
 /** x[row] += value for the listed rows. */
@@ -331,4 +210,9 @@ export function binFloat32(x: usize, d: usize, count: usize, cuts: usize, places
 
 export function binFloat64(x: usize, d: usize, count: usize, cuts: usize, places: usize, bins: usize, width: usize, clashes: usize): void {
   binRows<f64>(x, d, count, cuts, places, bins, width, clashes)
+}
+
+/** Writes the random word j of the rows from `firstRow` on, as `word` in base/rng.ts computes it. */
+export function wordsOfRows(seed: u32, stream: u32, firstRow: u32, j: u32, into: usize, count: u32): void {
+  for (let i: u32 = 0; i < count; i++) philox(seed, stream, firstRow + i, 0, j, into + (i << 2), 1)
 }

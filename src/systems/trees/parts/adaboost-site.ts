@@ -1,9 +1,10 @@
 import { growthKernels } from '../../../base/kernels/impurity.ts'
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { codeRows } from './coded-rows.ts'
+import { type CodedRows, codeRows } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
 import type { ForestMemory } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
@@ -45,11 +46,14 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const x: Values = rowsAs<Values>(Kind, data, 0, n)
   const { targets } = data
   const centre = rows.origin[0]
-  const w = Float64Array.from({ length: n }, (_, i) => data.weight?.[i] ?? 1)
+  // The trees of classes read the weights in place. Those of values get a sample instead.
+  const w = K > 0 ? growth.weights : new Float64Array(n)
+  if (data.weight) w.set(data.weight.subarray(0, n))
+  else w.fill(1)
   const off = new Float64Array(n)
   const committee = new GrowingCommittee(undefined, centre)
   let goesOn = true
-  normalize()
+  normalize(w, sumOf(w))
 
   const before = site.resumed && committeeFrom(site.resumed)
   for (const [tree] of before?.groups ?? []) vote(tree)
@@ -85,20 +89,21 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   function* classTree(): Task<{ readonly tree: Tree; readonly gains: Float64Array }> {
     const isSpread = options.depth === 1 && p > 1
     const [first, end] = isSpread ? [Math.floor((rank * d) / p), Math.floor(((rank + 1) * d) / p)] : [0, d]
-    growth.weights.set(w)
     const limits = { ...wholeTree, features: d, depth: options.depth, columns: { first, count: end - first } }
     const own = growTree(kernels, rows, K, growth, limits)
     if (!isSpread) return { tree: hard(own), gains: growth.gains.slice() }
-    const gains = new Float64Array(d * p)
-    gains.set(growth.gains, rank * d)
-    yield* site.sum(gains)
-    const trees = (yield* site.gather(encodeTree(hard(own)))).flatMap(decodeTrees)
-    const gainOf = (of: number): number => gains.subarray(of * d, (of + 1) * d).reduce((a, b) => a + b, 0)
-    const best = trees.reduce((most, { feature }, of) => {
-      if (feature.length === 0) return most
-      return trees[most].feature.length === 0 || gainOf(of) > gainOf(most) ? of : most
-    }, 0)
-    return { tree: trees[best], gains: gains.slice(best * d, (best + 1) * d) }
+    // Each worker fills its own part of a sum: the gain, and then the words of the stump.
+    const size = 10 + 2 * K
+    const offers = new Float64Array(size * p)
+    const words = new Int32Array(encodeTree(hard(own)).buffer)
+    offers.set([own.feature.length > 0 ? sumOf(growth.gains) : -1, words.length, ...words], rank * size)
+    yield* site.sum(offers)
+    let best = 0
+    for (let at = size; at < offers.length; at += size) if (offers[at] > offers[best]) best = at
+    const [tree] = decodeTrees(bytesOf(new Int32Array(offers.subarray(best + 2, best + 2 + offers[best + 1]))))
+    const gains = new Float64Array(d)
+    for (const f of tree.feature) gains[f < 0 ? ~f : f] = offers[best]
+    return { tree, gains }
   }
 
   /** Grows a regression tree on rows that are sampled by their weight. */
@@ -108,9 +113,9 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     return { tree: growTree(kernels, rows, 0, growth, limits), gains: growth.gains.slice() }
   }
 
-  /** Reweights the rows by the tree's errors. Returns its error, and its vote `alpha` if it has one. */
-  function vote(tree: Tree): { readonly error: number; readonly alpha?: number } {
-    const { learningRate, power } = options
+  /** Writes the loss of each row to `off`, and returns their weighted sum. */
+  function errorOf(tree: Tree): number {
+    const { power } = options
     let most = 0
     for (let i = 0; i < n; i++) {
       const leaf = leafOf(tree, x, i * d)
@@ -126,6 +131,12 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
       }
       error += w[i] * off[i]
     }
+    return error
+  }
+
+  /** Reweights the rows by the tree's errors. Returns its error, and its vote `alpha` if it has one. */
+  function vote(tree: Tree): { readonly error: number; readonly alpha?: number } {
+    const error = K > 0 && tree.feature.length === 1 ? stumpError(tree, rows, w, off) : errorOf(tree)
     if (error <= 0) {
       goesOn = false
       return { error: 0, alpha: 1 }
@@ -135,17 +146,41 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
       return { error }
     }
     const odds = Math.log((1 - error) / error)
-    const alpha = learningRate * (K > 0 ? odds + Math.log(K - 1) : odds)
-    for (let i = 0; i < n; i++) {
-      const own = w[i]
-      if (own > 0) w[i] = own * Math.exp(K > 0 ? alpha * off[i] : -alpha * (1 - off[i]))
-    }
-    normalize()
+    const alpha = options.learningRate * (K > 0 ? odds + Math.log(K - 1) : odds)
+    for (let i = 0; K === 0 && i < n; i++) w[i] *= Math.exp(-alpha * (1 - off[i]))
+    normalize(w, K > 0 ? raiseWrong(w, off, Math.exp(alpha)) : sumOf(w))
     return { error, alpha }
   }
+}
 
-  function normalize(): void {
-    const sum = w.reduce((a, b) => a + b, 0)
-    for (let i = 0; i < n; i++) if (w[i] > 0) w[i] = Math.max(w[i] / sum, leastWeight)
+// Every worker repeats the following loops, so they avoid branches that depend on a row.
+
+/** Sets `off` to 1 for the rows that a stump misclassifies, and returns their weight. It reads one column of codes instead of all rows. */
+function stumpError({ feature, threshold, children, leaves, outputs }: Tree, rows: CodedRows, w: Float64Array, off: Float64Array): number {
+  const { codes, highest, numCodes, targets } = rows
+  const f = feature[0] < 0 ? ~feature[0] : feature[0]
+  const column = new Uint16Array(codes.buffer, codes.byteOffset + 2 * f * w.length, w.length)
+  const values = highest.subarray((2 * f * highest.length) / numCodes.length)
+  let error = 0
+  for (let i = 0; i < w.length; i++) {
+    off[i] = 1 - leaves[~children[Number(values[column[i]] > threshold[0])] * outputs + targets[i]]
+    error += w[i] * off[i]
   }
+  return error
+}
+
+/** Multiplies the weights of the rows whose `off` is 1, and returns the sum of all weights. */
+function raiseWrong(w: Float64Array, off: Float64Array, factor: number): number {
+  const factors = Float64Array.of(1, factor)
+  let sum = 0
+  for (let i = 0; i < w.length; i++) if (w[i] > 0) sum += w[i] *= factors[off[i] | 0]
+  return sum
+}
+
+function sumOf(values: Float64Array): number {
+  return values.reduce((a, b) => a + b, 0)
+}
+
+function normalize(w: Float64Array, sum: number): void {
+  for (let i = 0; i < w.length; i++) if (w[i] > 0) w[i] = Math.max(w[i] / sum, leastWeight)
 }

@@ -2,14 +2,14 @@
  * Bins the rows of a worker for gradient boosting. The workers may have different rows or different columns. In both cases they find the
  * cuts and the shared columns that a single worker would find, so the trees are the same, even if two splits have equal gains.
  */
+import { blockRange } from '../../../base/block-range.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import { type Bins, numBins, type TreeKernels } from '../../../base/kernels/trees.ts'
-import { u } from '../../../base/rng.ts'
 import { defineRecord } from '../../../engine/roles/records.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { type BinEnds, type BinMemory, cutsOf, narrowed, valueBlocks } from './bins.ts'
+import { type BinEnds, type BinMemory, cutsOf, narrowed, sampleRows, valueBlocks } from './bins.ts'
 import { flagsOf, type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
 import { valueKindOf, type Values, valuesIn } from './value-kind.ts'
 
@@ -19,8 +19,6 @@ export interface Binning {
   readonly categorical: readonly number[]
   /** Whether a feature must not share its column. */
   isApart(feature: number): boolean
-  /** Whether to find {@link BinnedRows.ends}. */
-  readonly needsEnds: boolean
   /** Receives the targets if the rows are on the disk. */
   readonly targets: Site['data']['targets']
 }
@@ -51,18 +49,23 @@ export function* binRows(
   site: Site<BinMemory>,
   overColumns: Pick<Site, 'gather' | 'sum' | 'sumOf'> | undefined,
   kernels: TreeKernels,
-  { maxBins, categorical, isApart, needsEnds, targets }: Binning,
+  { maxBins, categorical, isApart, targets }: Binning,
 ): Task<BinnedRows> {
   const { data, width: d, memory } = site
   const { start, end } = site.columns
   const ofOwn = (table: Values): Values => table.subarray(start * numBins, end * numBins)
-  const stored = yield* sampleOf(site)
+  const stored = yield* sampleOf(site, kernels)
   const isWide = Number(valueKindOf({ features: stored, width: data.width, scale: 1, shift: 0 }) === Float64Array)
   const Kind = (overColumns ? yield* overColumns.sumOf(isWide) : isWide) > 0 ? Float64Array : Float32Array
   const sample = stored instanceof Kind ? stored : Float32Array.from(stored)
   const [cuts, block] = [valuesIn(Kind, memory.cuts), valuesIn(Kind, memory.block)]
-  const ends = needsEnds ? { lowest: new Kind(d * numBins), highest: new Kind(d * numBins), isWhole: site.rows <= sampleRows } : undefined
-  cutsOf(sample, data.width, maxBins, ofOwn(cuts), ends && { ...ends, lowest: ofOwn(ends.lowest), highest: ofOwn(ends.highest) })
+  const bothEnds = memory.ends && valuesIn(Kind, memory.ends)
+  const isWhole = site.rows <= sampleRows
+  const ends = bothEnds && { lowest: bothEnds.subarray(0, cuts.length), highest: bothEnds.subarray(cuts.length), isWhole }
+  const ownEnds = ends && { isWhole, lowest: ofOwn(ends.lowest), highest: ofOwn(ends.highest) }
+  cutsOf(sample, data.width, maxBins, ofOwn(cuts), ownEnds, overColumns ? undefined : blockRange(d, site.worldSize, site.rank))
+  // Each worker has filled some features, and the others are 0. A sum of the bits keeps every value as it is.
+  for (const table of [cuts, bothEnds]) if (table) yield* site.sum(new Int32Array(table.buffer, table.byteOffset, table.byteLength / 4))
   for (const f of categorical) for (let c = 0; c < 255; c++) cuts[f * 256 + c] = c < 254 ? c + 0.5 : Number.POSITIVE_INFINITY
   const flags = flagsOf(sample, data.width, ofOwn(cuts), (f) => isApart(start + f))
   const { of, clashes } = memory.places
@@ -108,29 +111,25 @@ function rowsWithFlag({ values, width }: Bins, column: number): Int32Array {
   return rows
 }
 
-/** Maximum size of the sample from which cuts are computed. */
-const sampleRows = 10_000
-
 /** A sample `[rows, d]` that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0. */
-function* sampleOf({ data, range, rows: n, seed, gather }: Site): Task<Values> {
+function* sampleOf({ data, range, rows: n, seed, gather, memory }: Site<BinMemory>, kernels: TreeKernels): Task<Values> {
   const d = data.width
-  const counts = (row: number): boolean => data.weight?.[row] !== 0
-  const size = Math.min(n, sampleRows)
-  const own: number[] = []
   const { firstRow = 0 } = data
-  for (let i = Math.floor(((firstRow + range.start) * size) / n); i < size; i++) {
-    const [start, end] = [Math.floor((i * n) / size), Math.floor(((i + 1) * n) / size)]
-    const row = start - firstRow + Math.floor(u(seed, sampleStream, i, 0) * (end - start))
-    if (row >= range.end) break
-    if (row >= range.start && counts(row)) own.push(row)
-  }
+  const words = kernels.wordsOfRows(seed, sampleStream, 0, 0, memory.draws)
+  const own: number[] = []
+  // Callbacks are small, so V8 optimises them in a fraction of the time that this generator would take.
+  words.forEach((word, i) => {
+    const start = Math.floor((i * n) / words.length)
+    const row = start - firstRow + Math.floor(((word + 0.5) / 2 ** 32) * (Math.floor(((i + 1) * n) / words.length) - start))
+    if (row >= range.start && row < range.end && data.weight?.[row] !== 0) own.push(row)
+  })
   // Rows stored as float32 or bytes need only float32. For other types, the whole sample decides.
   const Stored = data.features instanceof Float32Array || data.features instanceof Uint8Array ? Float32Array : Float64Array
   const rows = new Stored(own.length * d)
-  for (const [i, row] of own.entries()) {
+  own.forEach((row, i) => {
     const place = placeOf(data, row)
     rows.set(rowsAs<Values>(Stored, visibleRows(data), place, place + 1), i * d)
-  }
+  })
   const parts = yield* gather(new Uint8Array(rows.buffer))
   const samples = parts.map(({ buffer }) => new Stored(buffer))
   return concatenate<Values>(Stored, samples)

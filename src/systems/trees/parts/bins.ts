@@ -10,6 +10,9 @@ import { type ValueKind, type Values, widestKind } from './value-kind.ts'
 /** Maximum number of bins for values. One more bin is for missing values. */
 export const mostBins = numBins - 1
 
+/** Maximum size of the sample from which cuts are computed. */
+export const sampleRows = 10_000
+
 /** Number of rows that are converted to floats at a time, if they are stored as another type. */
 const blockRows = windowStep
 
@@ -28,20 +31,26 @@ export interface BinMemory {
   readonly bins: Bins
   /** `[d, 256]`, ascending, padded with +∞. */
   readonly cuts: Values
+  /** Room for {@link BinEnds}, if thresholds are moved midway between the rows of their leaf. */
+  readonly ends: Values | undefined
   readonly places: Places & { readonly clashes: I32 }
+  /** One random word for each row of the sample. */
+  readonly draws: I32
   /** A buffer for some rows, with the element type of the cuts. */
   readonly block: Values
 }
 
 /** Allocates the bins of one worker, which has at most `ownColumns` of the columns. */
-export function layOutBins(shape: RoleShape, ownColumns: number, allocate: Allocate): BinMemory {
+export function layOutBins(shape: RoleShape, ownColumns: number, needsEnds: boolean, allocate: Allocate): BinMemory {
   const { rows, ownRows, width: d, featureDtype: dtype, windowRows } = shape
   const width = Math.ceil(ownColumns / 4) * 4
   const copiedRows = windowRows && rows * width > mostCopiedBytes ? 0 : ownRows
   return {
     bins: { values: allocate('uint8', ownRows * width, 'bins'), width, columns: allocate('uint8', copiedRows * width, 'columns of bins') },
     cuts: allocate(widestKind(dtype), d * numBins, 'cuts'),
+    ends: needsEnds ? allocate(widestKind(dtype), 2 * d * numBins, 'ends of bins') : undefined,
     places: { of: allocate('int32', d, 'places of features'), clashes: allocate('int32', width, 'clashes') },
+    draws: allocate('int32', Math.min(rows, sampleRows), 'random words'),
     block: allocate(widestKind(dtype), blockRows * ownColumns, 'block of rows'),
   }
 }
@@ -67,33 +76,49 @@ export function between(below: number, above: number, cuts: Values): number {
  * @param maxBins - 2 to 255
  * @param cuts - Receives the cuts, `[d, 256]`
  * @param ends - If given, receives the smallest and largest value of each bin
+ * @param features - The range of features to compute (default: all)
  */
-export function cutsOf(sample: Values, d: number, maxBins: number, cuts: Values, ends?: BinEnds): void {
+export function cutsOf(
+  sample: Values,
+  d: number,
+  maxBins: number,
+  cuts: Values,
+  ends?: BinEnds,
+  { start, end } = { start: 0, end: d },
+): void {
   const n = sample.length / d
   const column = new (sample.constructor as ValueKind)(n)
-  cuts.fill(Number.POSITIVE_INFINITY)
-  for (let f = 0; f < d; f++) {
-    let present = 0
-    for (let at = f; at < sample.length; at += d) if (!Number.isNaN(sample[at])) column[present++] = sample[at]
-    const values = column.subarray(0, present)
+  cuts.fill(Number.POSITIVE_INFINITY, start * numBins, end * numBins)
+  for (let f = start; f < end; f++) {
+    const values = column.subarray(0, copyPresent(sample, f, d, column))
     sort(values)
-    const isFew = distinct(values) <= maxBins
-    let made = 0
-    let left = values.length
-    ends?.lowest.set(values.subarray(0, 1), f * numBins)
-    for (let i = 1, since = 0; i < values.length; i++) {
-      const below = values[i - 1]
-      const above = values[i]
-      if (below === above || (!isFew && i - since < left / (maxBins - made))) continue
-      cuts[f * numBins + made] = between(below, above, cuts)
-      ends?.highest.set([below], f * numBins + made)
-      made++
-      ends?.lowest.set([above], f * numBins + made)
-      left -= i - since
-      since = i
+    const isFew = hasFew(values, maxBins)
+    for (let bin = 0, first = 0, at = f * numBins; first < values.length; bin++, at++) {
+      const least = isFew ? 1 : Math.ceil((values.length - first) / (maxBins - bin))
+      const next = endOfEqual(values, first + least - 1)
+      if (next < values.length) cuts[at] = between(values[next - 1], values[next], cuts)
+      if (ends) [ends.lowest[at], ends.highest[at]] = [values[first], values[next - 1]]
+      first = next
     }
-    ends?.highest.set(values.subarray(-1), f * numBins + made)
   }
+}
+
+/** Copies the values of feature f that are not missing, and returns their number. */
+function copyPresent(sample: Values, f: number, d: number, into: Values): number {
+  let count = 0
+  for (let at = f; at < sample.length; at += d) if (!Number.isNaN(sample[at])) into[count++] = sample[at]
+  return count
+}
+
+/** The first position in a sorted column whose value is above that at `at`, or its length. */
+function endOfEqual(column: Values, at: number): number {
+  let end = column[at + 1] === column[at] ? column.length : at + 1
+  for (let low = at + 1; low < end; ) {
+    const middle = (low + end) >> 1
+    if (column[middle] === column[at]) low = middle + 1
+    else end = middle
+  }
+  return end
 }
 
 /** Sorts numbers other than NaN. V8 sorts integers three times as fast as floats, and their bits differ in order only below 0. */
@@ -105,11 +130,11 @@ function sort(values: Values): void {
   bits.subarray(0, negative).reverse()
 }
 
-/** The number of distinct values in a sorted column. */
-function distinct(column: Values): number {
-  let count = column.length > 0 ? 1 : 0
-  for (let i = 1; i < column.length; i++) if (column[i] !== column[i - 1]) count++
-  return count
+/** Whether a sorted column has at most this many distinct values. */
+function hasFew(column: Values, most: number): boolean {
+  let at = 0
+  for (let count = 0; count < most && at < column.length; count++) at = endOfEqual(column, at)
+  return at === column.length
 }
 
 /** One pass over the rows of a worker, as values of the same type as `block`. `first` counts from the start of its range. */

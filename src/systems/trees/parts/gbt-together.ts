@@ -1,93 +1,134 @@
 /** The messages with which the workers of `gbt-hist` grow a tree, for each value of its option `parallel`. */
-import { numBins } from '../../../base/kernels/trees.ts'
-import { Ballot } from './ballot.ts'
-import { bestOf, decodeSplits, encodeSplits, type Split } from './best-split.ts'
+import { nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
+import type { Bins } from '../../../base/kernels/trees.ts'
+import { upTo } from '../../../base/up-to.ts'
+import type { Task } from '../../../engine/roles/role.ts'
+import { ballotOf } from './ballot.ts'
+import { ByteExchange } from './byte-exchange.ts'
 import type { Together } from './grow-pairs.ts'
-import type { PairMemory, PairSite, PairTreeOptions } from './pair-site.ts'
-import type { Site, Task } from '../../../engine/roles/role.ts'
+import type { GbtSite } from './pair-site.ts'
 
-type GbtSite = Site<PairMemory, PairTreeOptions & Readonly<Record<string, unknown>>>
-
-export function togetherOf(site: GbtSite, columns: PairSite['columns']): Together {
-  return site.worldSize === 1 ? alone : { rows: byRows, columns: byColumns, voting: byVoting }[site.options.parallel](site, columns)
+export function* togetherOf(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> {
+  if (site.worldSize === 1) return alone(grower)
+  const { parallel } = site.options
+  return parallel === 'rows' ? yield* byRows(site, grower, bins) : { columns: byColumns, voting: byVoting }[parallel](site, grower)
 }
 
-/** A single worker has all rows, so it exchanges nothing. */
-const alone: Together = {
-  *add() {},
-  *best(found) {
-    return found
-  },
-}
-
-function byRows(site: GbtSite): Together {
+/** A worker with the whole table exchanges nothing. */
+export function alone(grower: PairGrower): Together {
+  grower.set({ maxFailures: grower.get('numColumns') })
   return {
-    add: (own) => site.sum(own),
-    sum: (histogram, searched) => site.sumBlocks(histogram, searched),
-    *best(found) {
-      return (yield* splitsOfRanks(site, found)).map(bestOf)
+    *pass() {
+      grower.wasm.growPairsAlone(grower.at)
+    },
+    *sum() {},
+  }
+}
+
+/** Returns a function that sends messages of some length from the first `blocks` parts of the outbox, and fills the inbox. */
+function exchangeOf(site: GbtSite, { memory }: PairGrower, blocks: number): (length: number) => Task {
+  const { worldSize } = site
+  const others = new ByteExchange(site)
+  const sent = upTo(worldSize).map((rank) => memory.outbox.subarray((rank % blocks) * memory.boxBytes))
+  const received = upTo(worldSize).map((rank) => memory.inbox.subarray(rank * memory.boxBytes))
+  return (length) => others.allToAll(sent, received, length)
+}
+
+function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> {
+  const { wasm, at } = grower
+  const { blocks } = grower.memory
+  const startOf = (block: number): number => Math.floor((block * grower.get('numColumns')) / blocks)
+  const packedBytesOf = (block: number): number =>
+    site.memory.tables.used.subarray(startOf(block), startOf(block + 1)).reduce((sum, bins) => sum + 16 * Math.min((bins + 3) >> 1, 128), 0)
+  const own = site.rank % blocks
+  grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1), packedBytes: Math.max(...upTo(blocks).map(packedBytesOf)) })
+  grower.set({ ...site.memory.sample, numSampleRows: yield* shareSample(site, bins), maxFailures: 1 })
+  const [exchangeSums, exchangeSplits] = [exchangeOf(site, grower, blocks), exchangeOf(site, grower, 1)]
+  return {
+    sum: site.sum,
+    *pass() {
+      yield* exchangeSums(wasm.writePairJobs(at))
+      wasm.readPairJobs(at)
+      if (blocks === 1) return
+      yield* exchangeSplits(wasm.writePairSplits(at))
+      wasm.readPairSplits(at)
     },
   }
+}
+
+/** Gives all workers the bins of the same evenly spaced rows, and returns their number. */
+function* shareSample({ memory, rows, blocks, rank, sum }: GbtSite, { values, width }: Bins): Task<number> {
+  const { sampleBins, sampleRows } = memory.sample
+  const { start, end } = blocks[rank]
+  for (let i = 0; i < sampleRows.length; i++) {
+    const row = Math.floor((i * rows) / sampleRows.length) - start
+    if (row >= 0 && row < end - start) sampleBins.set(values.subarray(row * width, (row + 1) * width), i * width)
+    sampleRows[i] = i
+  }
+  yield* sum(new Int32Array(sampleBins.buffer, sampleBins.byteOffset, (sampleRows.length * width) / 4))
+  return sampleRows.length
 }
 
 /** The tag of the bits that tell which rows go left. */
 const sidesTag = 0
 
-function byColumns(site: GbtSite, { cuts, order }: PairSite['columns']): Together {
+const { task, start, middle, end, otherStart, otherMiddle, otherEnd } = nodeWords
+
+function byColumns(site: GbtSite, grower: PairGrower): Together {
+  const { wasm, at, memory } = grower
   const sides = new RowSides(site.rows)
-  const placeOf = new Int32Array(order.length)
-  for (const [place, feature] of order.entries()) placeOf[feature] = place
-  /** The worker that offered a split by each feature. */
-  const ownerOf = new Int32Array(order.length)
+  const exchangeSplits = exchangeOf(site, grower, 1)
+  /** Parts a range of the listed rows, and returns its middle. Only the worker that found the split has its column. */
+  function* part(node: Int32Array, from: number, to: number): Task<number> {
+    const [owner, rows] = [node[nodeWords.finder], site.memory.rows.subarray(from, to)]
+    if (rows.length === 0) return from
+    if (owner !== site.rank) return from + sides.apply(rows, (yield* site.receive(sidesTag, owner)).bytes)
+    const { left, bits } = sides.record(rows, () => wasm.partPairRows(at, node.byteOffset, from, to) - from)
+    for (let rank = 0; rank < site.worldSize; rank++) if (rank !== site.rank) yield* site.send(rank, sidesTag, bits)
+    return from + left
+  }
   return {
     // Every worker has all rows, so its sums are complete.
-    *add() {},
-    *best(found) {
-      const own = found.map((split) => ({ ...split, threshold: split.threshold ?? cuts[split.feature * numBins + split.bin] }))
-      return (yield* splitsOfRanks(site, own)).map((splits) => {
-        for (const [rank, { gain, feature }] of splits.entries()) if (gain > 0) ownerOf[feature] = rank
-        return bestOf(splits.sort((a, b) => placeOf[a.feature] - placeOf[b.feature]))
-      })
-    },
-    *part(split, rows, partOwn) {
-      const owner = ownerOf[split.feature]
-      if (rows.length === 0) return 0
-      if (owner !== site.rank) return sides.apply(rows, (yield* site.receive(sidesTag, owner)).bytes)
-      const { left, bits } = sides.record(rows, () => partOwn(split, rows))
-      for (let to = 0; to < site.worldSize; to++) if (to !== site.rank) yield* site.send(to, sidesTag, bits)
-      return left
+    *sum() {},
+    *pass() {
+      const node = grower.view(memory.jobs[0])
+      if (node[task] === tasks.split) {
+        node[middle] = yield* part(node, node[start], node[end])
+        node[otherMiddle] = yield* part(node, node[otherStart], node[otherEnd])
+      }
+      wasm.settleOwnJob(at, node.byteOffset, node[middle] - node[start])
+      if (node[task] === tasks.sum) wasm.searchPairNode(at, node.byteOffset, 0)
+      yield* exchangeSplits(wasm.writePairSplits(at))
+      wasm.readPairSplits(at)
     },
   }
 }
 
-function byVoting(site: GbtSite, columns: PairSite['columns']): Together {
-  const { add, best } = byRows(site)
-  const ballot = new Ballot(site, columns, site.options.votes, site.memory.ballot)
-  const { histogram, counts } = ballot.memory
-  const votes = new Int32Array(ballot.votes * site.worldSize)
+function byVoting(site: GbtSite, grower: PairGrower): Together {
+  const { wasm, at, memory } = grower
+  const elect = ballotOf(site, grower)
+  const exchangeSplits = exchangeOf(site, grower, 1)
+  // The kernel only lists the nodes to search, because their columns are elected afterwards.
+  grower.set({ endColumn: 0 })
   return {
-    add,
-    best,
-    *elect(leaf, limits, ownCounts) {
-      ballot.vote(leaf, limits, votes.fill(0).subarray(site.rank * ballot.votes))
-      yield* site.sum(votes)
-      const winners = ballot.winners(votes)
-      yield* site.sumBlocks(ballot.pack(leaf.histogram, winners), histogram)
-      if (ownCounts) yield* site.sumBlocks(ballot.pack(ownCounts, winners), counts)
-      return { columns: ballot.ownColumns(winners), histogram, counts: ownCounts && counts }
+    sum: site.sum,
+    *pass() {
+      const node = grower.view(memory.jobs[0])
+      const job = node[task]
+      if (job === tasks.split) {
+        node[middle] = wasm.partPairRows(at, node.byteOffset, node[start], node[end])
+        node[otherMiddle] = wasm.partPairRows(at, node.byteOffset, node[otherStart], node[otherEnd])
+      }
+      wasm.settleOwnJob(at, node.byteOffset, job === tasks.split ? yield* site.sumOf(node[middle] - node[start]) : 0)
+      if (job === tasks.sum) {
+        yield* site.sum(node.subarray(nodeWords.gradient, nodeWords.count + 1))
+        wasm.searchPairNode(at, node.byteOffset, 0)
+      }
+      for (const searched of memory.searched.subarray(0, grower.get('numSearched'))) yield* elect(searched, job === tasks.count)
+      yield* exchangeSplits(wasm.writePairSplits(at))
+      wasm.readPairSplits(at)
     },
   }
-}
-
-/** For each leaf, the splits that the workers found, by rank. */
-function* splitsOfRanks({ worldSize, rank, sum }: GbtSite, found: readonly Split[]): Task<Split[][]> {
-  // Each worker fills its own slice of a sum. This takes one collective, whereas `gather` first exchanges the lengths.
-  const own = encodeSplits(found)
-  const ofRanks = new Float64Array(own.length * worldSize)
-  ofRanks.set(own, rank * own.length)
-  yield* sum(ofRanks)
-  const splits = decodeSplits(ofRanks)
-  return found.map((_, leaf) => splits.filter((_, at) => at % found.length === leaf))
 }
 
 /** A split of a leaf's rows as one bit per row, so that a worker without the split's column can apply it. */

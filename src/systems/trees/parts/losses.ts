@@ -5,7 +5,6 @@
 import type { Pair, Scored, TreeKernels, Units } from '../../../base/kernels/trees.ts'
 import { DataError } from '../../../base/errors.ts'
 import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
-import { u } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { exactSums, finestUnit } from './exact-sums.ts'
@@ -84,17 +83,20 @@ export interface Loss {
   readonly weightUnit: number
   /** Whether splits give every row the same hessian. */
   readonly isEven: boolean
-  /** The Newton step −G/(H + λ) for summed pairs. */
-  newton(sum: Pair, l2: number): number
+  /** The factor of the Newton step −G/(H + λ). */
+  readonly stepFactor: number
   /** The scale of the hessians in the pairs. */
   readonly hessianUnit: number
   /** The current scale of the gradients in the pairs. */
   readonly gradientUnit: number
-  /** Computes the steps of finished leaves of score k, if they do not follow from the pairs. */
-  readonly steps?: (leaves: readonly FinishedLeaf[], l2: number, k: number) => Task<Float64Array>
+  /** Computes the steps of finished leaves, if they do not follow from the pairs. */
+  readonly steps?: (leaves: readonly FinishedLeaf[], l2: number, of: TreeRows) => Task<Float64Array>
   /** Whether the scores are logarithms of the predictions. */
   readonly isLog?: boolean
 }
+
+/** The pairs and weights of the rows of a tree, and the sum over the workers that have its other rows. */
+type TreeRows = Pick<LossMemory, 'pairs' | 'learned'> & Pick<Site, 'sum'>
 
 /** A leaf that is not split any more, with this worker's rows in it. */
 export interface FinishedLeaf extends Pair {
@@ -124,22 +126,28 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const weightOf = (i: number): number => Math.fround((data.weight?.[range.start + i] ?? 1) * weightUnit)
   const heldOutWeight = (i: number): number => weightOf(i) - learned[i]
   const firstRow = range.start + (data.firstRow ?? 0)
-  for (let i = 0; i < rows; i++) {
-    const weight = weightOf(i)
-    // The trees of scikit-learn leave out rows without weight, but its histograms count them.
-    if (weight === 0) learned[i] = isEven ? -0 : 0
-    else learned[i] = share > 0 && u(site.seed, heldOutStream, firstRow + i, 0) < share ? -0 : weight
-  }
+  learned.fill(1, 0, rows)
+  // The trees of scikit-learn leave out rows without weight, but its histograms count them.
+  if (data.weight) for (let i = 0; i < rows; i++) learned[i] = weightOf(i) || (isEven ? -0 : 0)
+  if (share > 0) holdOut(learned, share, kernels.wordsOfRows(site.seed, heldOutStream, firstRow, 0, memory.spare.subarray(0, rows)))
   function listRows(): { readonly used: I32; readonly leftOut: I32 } {
     const end = kernels.listBySign(learned, memory.rows.subarray(0, rows), memory.spare)
     return { used: memory.rows.subarray(0, end), leftOut: memory.rows.subarray(end, rows) }
   }
-  const [sumLearned, sumHeldOut] = (yield* exactSums(site, 2, (add) => {
-    for (let i = 0; i < rows; i++) {
-      add(0, learned[i])
-      add(1, heldOutWeight(i))
-    }
-  })) as unknown as [number, number]
+  /** Sums counts of rows, which are exact without the passes of `exactSums`. */
+  function* summed(counts: F64): Task<Float64Array> {
+    yield* site.sum(counts)
+    return counts
+  }
+  const { used, leftOut } = listRows()
+  const [sumLearned, sumHeldOut] = yield* data.weight
+    ? exactSums(site, 2, (add) => {
+        for (let i = 0; i < rows; i++) {
+          add(0, learned[i])
+          add(1, heldOutWeight(i))
+        }
+      })
+    : summed(Float64Array.of(used.length, leftOut.length))
   if (sumLearned === 0)
     throw new DataError(
       `boosting: no rows are left to learn from — expected fewer held-out rows, got a fraction of ${share} of ${n} rows (lower validationFraction)`,
@@ -196,8 +204,8 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const own = isEven && classes > 0
   // The scores of K classes have K − 1 degrees of freedom, so Friedman scales the steps by (K − 1)/K.
   const freedom = own && classes > 2 ? (classes - 1) / classes : 1
-  const newton: Loss['newton'] = ({ gradient, hessian }, l2) =>
-    gradient === 0 || hessian === 0 ? 0 : (-freedom * gradient) / units.gradient / (hessian / (own ? units.gradient : units.hessian) + l2)
+  const newton = ({ gradient, hessian }: Pair, l2: number): number =>
+    gradient === 0 || hessian === 0 ? 0 : (-freedom * gradient) / units.gradient / (hessian / units.gradient + l2)
   return {
     prior: start.prior,
     weightUnit,
@@ -207,10 +215,9 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
       return units.gradient
     },
     ...(own && {
-      *steps(leaves: readonly FinishedLeaf[], l2: number, k: number) {
-        const ofScore = pairs.subarray(2 * k * stride, 2 * (k + 1) * stride)
-        const hessians = Float64Array.from(leaves, (leaf) => kernels.hessianOfRows(leaf.rows, learned, units.gradient, ofScore))
-        yield* site.sum(hessians)
+      *steps(leaves: readonly FinishedLeaf[], l2: number, of: TreeRows) {
+        const hessians = Float64Array.from(leaves, (leaf) => kernels.hessianOfRows(leaf.rows, of.learned, units.gradient, of.pairs))
+        yield* of.sum(hessians)
         return hessians.map((hessian, leaf) => newton({ gradient: (leaves[leaf] as Pair).gradient, hessian }, l2))
       },
     }),
@@ -220,19 +227,21 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
         const squares = (yield* mean(run(ownRows), 1)) * sumLearned
         units = { ...units, gradient: finest(Math.sqrt(squares)) }
       }
-      const ofHeldOut = sumHeldOut > 0 ? yield* mean(runHeldOut(), sumHeldOut) : undefined
-      const ofLearned = yield* mean(run(ownRows), sumLearned)
+      const ofLearned = run(ownRows)
+      const loss = yield* sumHeldOut > 0 ? mean(runHeldOut(), sumHeldOut) : mean(ofLearned, sumLearned)
       for (let k = 0; own && k < start.prior.length; k++)
         kernels.evenHessians(learned.subarray(0, rows), units.gradient, pairs.subarray(2 * k * stride, 2 * (k + 1) * stride))
-      return ofHeldOut ?? ofLearned
+      return loss
     },
-    newton,
+    stepFactor: freedom,
   }
 
   function* startClasses(): Task<{ prior: F64; units: Units }> {
-    const sums = yield* exactSums(site, classes, (add) => {
-      for (let i = 0; i < rows; i++) add(targets[i], learned[i])
-    })
+    const sums = yield* !data.weight
+      ? summed(countClasses(used, targets, classes))
+      : exactSums(site, classes, (add) => {
+          for (let i = 0; i < rows; i++) add(targets[i], learned[i])
+        })
     // A class without rows needs a finite score too.
     const logs = Float64Array.from(sums, (sum) => Math.log(Math.max(sum / sumLearned, 1e-9)))
     const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - logs[0])
@@ -255,6 +264,16 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     const loss = 2 ** Math.floor(50 - Math.log2(squares || 1))
     return { prior: Float64Array.of(prior), units: { gradient: 1, hessian: finest(sumLearned), loss } }
   }
+}
+
+function holdOut(learned: F32, share: number, words: Uint32Array): void {
+  for (let i = 0; i < words.length; i++) if (words[i] + 0.5 < share * 2 ** 32 && learned[i] > 0) learned[i] = -0
+}
+
+function countClasses(rows: I32, targets: ArrayLike<number>, classes: number): F64 {
+  const counts = new Float64Array(classes)
+  for (let i = 0; i < rows.length; i++) counts[targets[rows[i]]]++
+  return counts
 }
 
 /** The factor that makes the largest weight about 1, and whether the rows of all workers have the same weight. */

@@ -188,8 +188,7 @@ export function* openRowLoss(
       fillPairs(bend)
       return totals[0] / (lossUnit || 1) / (sumHeldOut > 0 ? sumHeldOut : sumLearned)
     },
-    newton: ({ gradient, hessian }, l2) =>
-      gradient === 0 || hessian === 0 ? 0 : -gradient / units.gradient / (hessian / units.hessian + l2),
+    stepFactor: 1,
     ...(power
       ? isEven && {
           *steps(leaves, l2) {

@@ -1,8 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { plainTreeKernels } from '../../../base/kernels/plain-trees.ts'
-import { missingBin, numBins } from '../../../base/kernels/trees.ts'
-import { bestSplit, decodeSplits, encodeSplits, noSplit } from './best-split.ts'
+import { numBins } from '../../../base/kernels/trees.ts'
 import { cutsOf, mostBins } from './bins.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, TreeBuilder } from './tree.ts'
 
@@ -79,36 +77,4 @@ test('cuts separate all values if there are few, and make equal bins if there ar
   )
   // Half of the rows share a value; the other hundred bins share the other half.
   expect(many.filter((cut) => cut < Number.POSITIVE_INFINITY)).toHaveLength(100)
-})
-
-test('bestSplit agrees with an exhaustive search', () => {
-  const cell = fc.tuple(fc.nat(9), fc.integer({ min: -20, max: 20 }), fc.oneof(fc.integer({ min: 0, max: 6 }), fc.constant(missingBin)))
-  fc.assert(
-    fc.property(fc.array(cell, { minLength: 2, maxLength: 40 }), fc.nat(3), fc.nat(12), (rows, l2, leastHessian) => {
-      const histogram = new Int32Array(2 * numBins)
-      const all = { hessian: 0, gradient: 0 }
-      for (const [h, g, bin] of rows.map(([h, g, bin]) => [h + 1, g, bin] as const)) {
-        histogram[2 * bin] += h
-        histogram[2 * bin + 1] += g
-        all.hessian += h
-        all.gradient += g
-      }
-      const score = (g: number, h: number) => (g * g) / (h + l2)
-      let best = 0
-      for (let limit = 0; limit < 7; limit++)
-        for (const missingLeft of [false, true]) {
-          const left = rows.filter(([, , bin]) => (bin === missingBin ? missingLeft : bin <= limit))
-          const h = left.reduce((sum, [each]) => sum + each + 1, 0)
-          const g = left.reduce((sum, [, each]) => sum + each, 0)
-          const rest = all.hessian - h
-          if (h === 0 || rest === 0 || h < leastHessian || rest < leastHessian) continue
-          best = Math.max(best, score(g, h) + score(all.gradient - g, rest) - score(all.gradient, all.hessian))
-        }
-      const found = bestSplit(plainTreeKernels, histogram, Int32Array.of(missingBin), all, { l2, leastHessian })
-      expect(found.gain).toBeCloseTo(best, 6)
-      if (found !== noSplit) expect(found.feature).toBe(0)
-      expect(decodeSplits(encodeSplits([found, noSplit]))).toEqual([found, noSplit])
-    }),
-    { seed: 3, numRuns: 500 },
-  )
 })

@@ -1,0 +1,61 @@
+import type { U8 } from '../../../base/memory/dtype.ts'
+import type { Site, Task } from '../../../engine/roles/role.ts'
+
+const exchangeTag = 1
+
+/** Three blocks of this size fit into the staging buffer of `site.sumBlocks`. */
+const blockBytes = 5 * 2 ** 16
+
+/** Exchanges bytes between all workers, with one message for each pair and direction. */
+export class ByteExchange {
+  readonly #site: Site
+  /** The blocks of ranks 0 and 1, which meet in the middle, and the received block. The block of this worker stays 0. */
+  readonly #blocks = new Uint8Array(3 * blockBytes)
+
+  constructor(site: Site) {
+    this.#site = site
+  }
+
+  /**
+   * Copies the start of `sent[r]` to worker r, and fills the start of `received[r]` from it. The arrays of a worker's own rank are ignored.
+   * @param length - The number of bytes, which all workers must agree on. Arrays may be shorter.
+   */
+  allToAll(sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
+    const { rank, worldSize } = this.#site
+    return worldSize === 2 ? this.#swap(sent[1 - rank], received[1 - rank], length) : this.#post(sent, received, length)
+  }
+
+  /** Like `site.gather`, but with code that boosting runs anyway. Compiling another collective takes a large part of a short fit. */
+  *gather(bytes: Uint8Array): Task<readonly U8[]> {
+    const { rank, worldSize, sum } = this.#site
+    const lengths = new Float64Array(worldSize)
+    lengths[rank] = bytes.length
+    yield* sum(lengths)
+    const parts = Array.from(lengths, (length) => new Uint8Array(length))
+    parts[rank].set(bytes)
+    yield* this.allToAll(Array(worldSize).fill(bytes), parts, Math.max(...lengths))
+    return parts
+  }
+
+  /** Two workers use a reduce-scatter, which needs no queue of messages. */
+  *#swap(sent: Uint8Array, received: Uint8Array, length: number): Task {
+    const { buffer } = this.#blocks
+    for (let start = 0; start < length; start += blockBytes) {
+      const end = Math.min(length, start + blockBytes)
+      // V8 copies shared memory quickly only between multiples of 8 bytes.
+      const size = 8 * Math.ceil((end - start) / 8)
+      this.#blocks.set(sent.subarray(start, end), blockBytes - this.#site.rank * size)
+      yield* this.#site.sumBlocks(new Int32Array(buffer, blockBytes - size, size / 2), new Int32Array(buffer, 2 * blockBytes, size / 4))
+      const part = received.subarray(start, end)
+      part.set(new Uint8Array(buffer, 2 * blockBytes, part.length))
+    }
+  }
+
+  *#post(sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
+    const { rank, worldSize: p, send, receive } = this.#site
+    if (length === 0) return
+    for (let to = (rank + 1) % p; to !== rank; to = (to + 1) % p) yield* send(to, exchangeTag, sent[to].subarray(0, length))
+    for (let from = 0; from < p; from++)
+      if (from !== rank) received[from].set((yield* receive(exchangeTag, from)).bytes.subarray(0, received[from].length))
+  }
+}
