@@ -53,7 +53,7 @@ export function withChosenWorkers<Options extends SpreadOptions>(
   return job ? { ...options, workers: fastestWorkers(options, job) } : options
 }
 
-/** Starts a run with the chosen workers. If its plan refuses so many, for example for lack of memory, it tries half of them. */
+/** Starts a run with the chosen workers. If its plan refuses that number, for example for lack of memory, it tries half of them. */
 export async function onChosenWorkers<Options extends SpreadOptions, Result>(
   options: Options,
   sizeOf: (options: Options) => JobSize | undefined,
