@@ -82,7 +82,7 @@ export class Table {
     this.#features = roles
       .flatMap((role, column) => (role === 'numeric' || role === 'categorical' ? [column] : []))
       .map((column, at) => {
-        const given = options.categories?.[at]
+        const given = options.categories?.[at] ?? undefined
         return {
           column,
           codes: roles[column] === 'categorical' ? new Categories(given) : undefined,
