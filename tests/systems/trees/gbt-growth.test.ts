@@ -86,7 +86,7 @@ it.each([
 it.each([
   ['friedman', 30, 1],
   ['waveform-21', 5, 3],
-])('sends few messages for a tree of %s', async (id, most, treesPerRound) => {
+] as const)('sends few messages for a tree of %s', async (id, most, treesPerRound) => {
   const rows = await data.load(id, { rows: 2000, testRows: 0 })
   const sent = async (steps: number) => (await learn(rows, 2, {}, steps)).traffic.links.reduce((sum, link) => sum + link.messages, 0) / 2
   expect(((await sent(4)) - (await sent(1))) / 3 / treesPerRound).toBeLessThanOrEqual(most)

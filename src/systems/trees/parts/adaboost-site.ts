@@ -161,9 +161,10 @@ function stumpError({ feature, threshold, children, leaves, outputs }: Tree, row
   const f = feature[0] < 0 ? ~feature[0] : feature[0]
   const column = new Uint16Array(codes.buffer, codes.byteOffset + 2 * f * w.length, w.length)
   const values = highest.subarray((2 * f * highest.length) / numCodes.length)
+  const lastLeft = values.subarray(0, numCodes[f]).findLastIndex((value) => value <= threshold[0])
   let error = 0
   for (let i = 0; i < w.length; i++) {
-    off[i] = 1 - leaves[~children[Number(values[column[i]] > threshold[0])] * outputs + targets[i]]
+    off[i] = 1 - leaves[~children[(lastLeft - column[i]) >>> 31] * outputs + targets[i]]
     error += w[i] * off[i]
   }
   return error
