@@ -78,9 +78,11 @@ export function mixtureDistances(
   rows: usize, count: usize, d: usize, k: usize, means: usize, factors: usize, isDiagonal: bool, scratch: usize, into: usize, stride: usize,
 ): void {
   for (let first: usize = 0; first < count; first += 16) {
-    for (let lane: usize = 0; lane < 16; lane++) {
+    for (let lane: usize = 0; lane < 16; lane += 2) {
       const row = rows + ((min(first + lane, count - 1) * d) << 3)
-      for (let j: usize = 0; j < d; j++) store<f64>(scratch + j * TILE_BYTES + (lane << 3), load<f64>(row + (j << 3)))
+      const next = rows + ((min(first + lane + 1, count - 1) * d) << 3)
+      for (let at: usize = 0, to = scratch + (lane << 3); at < d << 3; at += 8, to += TILE_BYTES)
+        v128.store(to, v128.load64_lane(next + at, v128.load64_zero(row + at), 1))
     }
     for (let c: usize = 0; c < k; c++) {
       const mean = means + ((c * d) << 3)
@@ -132,17 +134,18 @@ export function mixtureShares(shares: usize, count: usize, k: usize, stride: usi
   for (let own = shares; own < end; own += stride << 3)
     for (let at: usize = 0; at < bytes; at += 16) {
       const below = f64x2.sub(v128.load(own + at), v128.load(scores + at))
-      const counts = f64x2.ge(below, least)
-      const needsExp = v128.any_true(v128.and(counts, below))
-      const share = v128.and(counts, needsExp ? expOfPair(f64x2.pmax(least, below)) : f64x2.splat(1))
+      const share = v128.and(f64x2.ge(below, least), negligible == 0 ? f64x2.splat(1) : expOfPair(f64x2.pmax(least, below)))
       v128.store(own + at, share)
       v128.store(scratch + at, f64x2.add(v128.load(scratch + at), share))
     }
+  let needsScaling = false
   for (let at: usize = 0; at < bytes; at += 8) {
     const sum = load<f64>(scratch + at)
+    needsScaling = needsScaling || sum != 1
     if (sum != 1) store<f64>(scores + at, load<f64>(scores + at) + Math.log(sum))
     store<f64>(scratch + at, 1 / sum)
   }
+  if (!needsScaling) return
   for (let own = shares; own < end; own += stride << 3)
     for (let at: usize = 0; at < bytes; at += 16) v128.store(own + at, f64x2.mul(v128.load(own + at), v128.load(scratch + at)))
 }
