@@ -7,10 +7,6 @@ import { canBeListed, listFloats, scoreAll, squaredDistance } from './lloyd'
 import { cutRuns, layOut, LENGTH, Pass, prepareLists, tabulate, UNIT } from './lloyd-pass'
 import { recordBytes } from './survey'
 
-export * from './point-tree'
-export * from './mixture'
-export { fpGrowth } from './fp-growth'
-
 // Builds the table from `count` rows. If `scores` is false, the search computes every distance exactly.
 export function neighbourTable(scratch: usize, rows: usize, count: usize, d: usize, mean: usize, scores: bool): void {
   const p = changetype<Pass>(scratch)

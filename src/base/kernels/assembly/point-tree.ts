@@ -6,8 +6,6 @@
 import { candidates, codedLimit, codePoint, gridScale, pairsOf } from './point-codes'
 import { addTerm, measureTile, TILE_BYTES } from './tiles'
 
-export * from './build-point-tree'
-
 enum Search { count, join, lowest, nearest }
 
 // For `join`, a witness is a member that is connected to all members below its node. For `lowest`, it is their lowest value. These two
