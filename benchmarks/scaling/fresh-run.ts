@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { RunSummary } from 'tutti'
+import type { RunRecord } from 'tutti'
 
 /** Runs `tutti run` in a new process. @param dir - The folder of the benchmark @throws with the last line of the command's errors */
-export async function freshRun(dir: string, flags: string): Promise<RunSummary> {
+export async function freshRun(dir: string, flags: string): Promise<RunRecord['summary']> {
   const out = mkdtempSync(join(tmpdir(), 'tutti-scaling-'))
   const args = [join(dir, '../../dist/cli/main.js'), 'run', ...flags.split(' '), '--json', '--out', out]
   try {

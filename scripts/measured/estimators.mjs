@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about estimators and tables.
-import { factor, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
+import { comparison, factor, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
 import { fromNote, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
 
 /** The title of a case, without the words that its baseline or its family already imply. */
@@ -77,6 +77,10 @@ export function autofit() {
     ]
   })
   return [sourceOf(results.autofit).caption, table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
+}
+
+export function fit() {
+  return [sourceOf(results.fit).caption, comparison(results.fit)]
 }
 
 export function mixed() {

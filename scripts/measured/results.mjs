@@ -32,6 +32,7 @@ export const results = {
   classical: newestOf('classical', 'epyc-avx512', 'skylake', 'epyc-avx2'),
   data: newestOf('data', 'epyc-avx512', 'epyc-avx2'),
   faults: read('faults', 'epyc-avx2'),
+  fit: read('fit', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
   kmeans: read('kmeans', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),

@@ -1,7 +1,6 @@
 // Fills, shifts and divides columns of float32 rows, in float64. Each column has a record of eight 8-byte fields:
 // its place in a row (uint32), the filler for missing values, the shift, the divisor, and the sums count, sum and squares.
 
-export * from './row-steps'
 
 const recordBytes: usize = 64
 
