@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { RunRecord } from 'tutti'
+import type { RunRow } from '../../dist/engine/records/summary.js'
 
 /** Runs `tutti run` in a new process. @param dir - The folder of the benchmark @throws with the last line of the command's errors */
-export async function freshRun(dir: string, flags: string): Promise<RunRecord['summary']> {
+export async function freshRun(dir: string, flags: string): Promise<RunRow> {
   const out = mkdtempSync(join(tmpdir(), 'tutti-scaling-'))
   const args = [join(dir, '../../dist/cli/main.js'), 'run', ...flags.split(' '), '--json', '--out', out]
   try {
