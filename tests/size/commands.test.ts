@@ -15,7 +15,7 @@ const tutti = (line: string) => runCommand(line.split(' '), folder)
 const modelIn = (dir: string): Buffer => readFileSync(join(folder, dir, 'model.safetensors'))
 
 it('fit trains in passes if the rows exceed --memory, reports it, and saves the same model', async () => {
-  const fit = 'fit --estimator logistic-regression --data twonorm --rows 300k'
+  const fit = 'fit --estimator logistic-regression --data twonorm --rows 300k --workers 1'
   const limited = await tutti(`${fit} --memory 6MB --out limited`)
   expect(limited.stderr).toContain('training in passes: the rows do not fit into memory')
   expect((await tutti(`${fit} --out whole`)).stderr).not.toContain('passes')
@@ -27,7 +27,7 @@ it('fit --resume continues after a lost worker', slow, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)
   const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=8 --workers 2 --fabric threads'
-  expect((await tutti(`${fit} --out cut --fault crash:1@200`)).exitCode).toBe(1)
+  expect((await tutti(`${fit} --out cut --fault crash:1@60`)).exitCode).toBe(1)
   expect((await tutti('fit --resume cut --test 0.5')).stderr).toContain('--test differs from the first part')
   expect((await tutti('fit --resume cut')).exitCode).toBe(0)
   await tutti(`${fit} --out uncut`)
