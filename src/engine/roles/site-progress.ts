@@ -120,7 +120,7 @@ export function siteProgress(
       if (work !== undefined) yield* work as Task
     },
     *startClock(): Task {
-      yield* clock.collective('start', () => rank.comm.start({ kind: 'barrier' }, { phase: 'start' }))
+      yield* clock.collective('start', () => rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
       clock.charge()
       clock.start()
     },
@@ -138,7 +138,8 @@ export function siteProgress(
       } else {
         requests[0] = rank.stopRequested() ? 2 : hasReachedMetric() ? 1 : 0
         requests[1] = saver.isDue ? 1 : 0
-        yield* clock.collective('agree', () => rank.comm.start({ kind: 'allReduce', data: requests, op: 'max' }, { phase: 'agree' }))
+        const how = { waitsAtOnce: true, phase: 'agree' }
+        yield* clock.collective('agree', () => rank.comm.start({ kind: 'allReduce', data: requests, op: 'max' }, how))
       }
       interrupted = requests[0] === 2
       const continues = requests[0] === 0 && steps < maxSteps

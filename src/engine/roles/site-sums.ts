@@ -15,12 +15,10 @@ export const stagingBytes = 2 ** 20
  * µs.
  */
 export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob>, staging: U8, clock: RoleClock): Sums {
-  // A blocking MPI call would stop this thread from receiving messages, so their senders might never reach the same call.
-  const waitsAtOnce = comm.transport === 'threads'
   const { reproducible = false } = job
   const algorithm = ownAllReduce(reproducible)
   const together = (operation: Operation, phase: string): Task =>
-    clock.collective(phase, () => comm.start(operation, { waitsAtOnce, phase }))
+    clock.collective(phase, () => comm.start(operation, { waitsAtOnce: true, phase }))
 
   function* sum(values: NumericArray): Task {
     if (worldSize === 1) return

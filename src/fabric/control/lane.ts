@@ -81,24 +81,33 @@ export class Lane implements Parker, Workspace {
    * A kernel polls them, because V8 would compile a hot loop again and again, on a core that a rank needs.
    */
   waitBriefly(first: number, stride: number, count: number, least: number): boolean {
-    this.#pollCounters ??= exportsFor(this.control.segment)['pollCounters'] as (...values: number[]) => number
-    const address = this.#words.byteOffset + 4 * first
-    let polls = -1
-    do {
-      if (this.#pollCounters(address, 4 * stride, count, least, this.#reads)) return true
-      polls += pollsPerOffer
-    } while (this.#polling.goesOn(polls))
+    if (this.#spin(first, stride, count, least)) return true
     // Only the wait of a task advances the background tasks.
     if (this.progress.stays) return false
     let isReached = false
     for (const ms of briefSleepsMs) {
       const ticket = this.ticket()
-      isReached = this.#pollCounters(address, 4 * stride, count, least, 0) !== 0
+      isReached = this.#read(first, stride, count, least, 0)
       if (isReached) break
       this.sleep(ticket, ms)
     }
     this.end()
     return isReached
+  }
+
+  watch(ticket: number): boolean {
+    return this.#spin(this.#at + word.doorbell, 1, 1, ticket + 1)
+  }
+
+  #spin(first: number, stride: number, count: number, least: number): boolean {
+    for (let polls = pollsPerOffer - 1; !this.#read(first, stride, count, least, this.#reads); polls += pollsPerOffer)
+      if (!this.#polling.goesOn(polls)) return false
+    return true
+  }
+
+  #read(first: number, stride: number, count: number, least: number, reads: number): boolean {
+    this.#pollCounters ??= exportsFor(this.control.segment)['pollCounters'] as (...values: number[]) => number
+    return this.#pollCounters(this.#words.byteOffset + 4 * first, 4 * stride, count, least, reads) !== 0
   }
 
   /** Announces a sleep. Threads that change something after this ring the doorbell, and the next poll sees all earlier changes. */

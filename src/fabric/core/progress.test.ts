@@ -8,6 +8,7 @@ function parker(onSleep: () => void = () => {}): Parker & { sleeps: number } {
     sleeps: 0,
     pollsAgain: (polls: number) => polls < 2,
     ticket: () => 0,
+    watch: () => false,
     sleep: () => {
       self.sleeps++
       onSleep()
