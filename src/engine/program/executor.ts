@@ -39,7 +39,9 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
   yield* run(program.drain)
 
   function* run(body: readonly Instruction[], pass = () => 0): RankTask {
-    for (const instruction of body) {
+    // In a generator, `for … of` calls an iterator for each element.
+    for (let index = 0; index < body.length; index++) {
+      const instruction = body[index] as Instruction
       if (!('loop' in instruction)) {
         // This is inlined, because a generator per instruction measurably slows down small networks.
         const from = clock.now()
