@@ -16,6 +16,7 @@ export const versions = () => found
 const python = process.env['TUTTI_PYTHON'] || 'python3'
 const install = 'pip install torch==2.13.0 transformers peft'
 const miniLm = 'sentence-transformers/all-MiniLM-L6-v2'
+const allParts = ['steps', 'start', 'traffic', 'generation', 'accuracy']
 
 /** The numbers that a script prints, by name. */
 type Numbers = Readonly<Record<string, number>>
@@ -31,14 +32,19 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     () => false,
   )
   const bench = { ...context, hasPeer }
-  yield* stepRows(bench, 'minilm', miniLm, 'MiniLM, 32 × 64 tokens')
-  if (context.quick) return
-  yield* stepRows(bench, 'resnet', 'timm/resnet18.a1_in1k', 'ResNet-18, 16 × 224² pixels')
-  yield* startRows(bench, miniLm, 'MiniLM (91 MB)')
-  yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
-  yield await trafficRow(bench)
-  yield* generationRows(bench, (script) => numbersOf(bench, script))
-  yield* accuracyRows(bench)
+  const parts = process.env['TUTTI_BENCH_CASES']?.split(';') ?? (context.quick ? ['steps'] : allParts)
+  if (parts.some((part) => !allParts.includes(part))) throw new Error(`bench: TUTTI_BENCH_CASES — expected some of ${allParts.join(';')}`)
+  if (parts.includes('steps')) {
+    yield* stepRows(bench, 'minilm', miniLm, 'MiniLM, 32 × 64 tokens')
+    if (!context.quick) yield* stepRows(bench, 'resnet', 'timm/resnet18.a1_in1k', 'ResNet-18, 16 × 224² pixels')
+  }
+  if (parts.includes('start')) {
+    yield* startRows(bench, miniLm, 'MiniLM (91 MB)')
+    yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
+  }
+  if (parts.includes('traffic')) yield await trafficRow(bench)
+  if (parts.includes('generation')) yield* generationRows(bench, (script) => numbersOf(bench, script))
+  if (parts.includes('accuracy')) yield* accuracyRows(bench)
 }
 
 const trained = { all: 'all parameters', adapters: 'adapters', head: 'frozen body' } as const

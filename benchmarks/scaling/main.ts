@@ -4,26 +4,32 @@ import { largerBatch } from './larger-batch.ts'
 import { manyWorkers } from './many-workers.ts'
 import { meanSpeedUps, secondWorker } from './second-worker.ts'
 
-export async function run(context: BenchContext): Promise<BenchRow[]> {
-  const only = process.env['TUTTI_BENCH_CASES'] ?? ''
+export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
+  const only = (process.env['TUTTI_BENCH_CASES'] ?? '').split(';')
   const parts = Object.entries({ times: secondWorker, counts: manyWorkers }).flatMap(([kind, measure]) =>
     jobs.map(([system, workload]) => ({
       title: `${kind} of ${system}, ${workload}`,
       measure: () => measure(context, `${system}, ${workload}`, `--system ${system} --workload ${workload}`),
     })),
   )
-  const chosen = [{ title: 'larger batch', measure: () => largerBatch(context) }, ...parts].filter(({ title }) => title.includes(only))
+  const chosen = [{ title: 'larger batch', measure: () => largerBatch(context) }, ...parts].filter(({ title }) =>
+    only.some((part) => title.includes(part)),
+  )
   if (chosen.length === 0) throw new Error(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
   const rows: BenchRow[] = []
   for (const { title, measure } of context.quick ? chosen.slice(0, 2) : chosen) {
+    context.signal.throwIfAborted()
     context.log(`scaling: ${title}`)
     try {
-      rows.push(...(await measure()))
+      const measured = await measure()
+      rows.push(...measured)
+      yield* measured
     } catch (error) {
+      context.signal.throwIfAborted()
       // A missing dataset must not end the other jobs.
       context.log(`scaling: left out, because ${(error as Error).message}`)
     }
   }
   if (rows.length === 0) throw new Error('bench: no job could run')
-  return [...rows, ...meanSpeedUps(rows)]
+  yield* meanSpeedUps(rows)
 }
