@@ -36,23 +36,25 @@ export async function fitOne(
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })
   const started = performance.now()
-  const fit = (options: FitOptions): Promise<Pipeline> =>
-    pipeline.fit(train, { ...options, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
+  let seconds = earlier?.seconds ?? 0
+  const fit = async (options: FitOptions): Promise<void> => {
+    await pipeline.fit(train, { ...options, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
       if (!(weights && error instanceof ConfigError && refusesWeights(error.message))) throw error
       throw new ConfigError(
         `weight: ${how.system === undefined ? id : 'this system'} takes no row weights (choose another one, or leave out the option)`,
       )
     })
+    seconds = (performance.now() - started) / 1000
+    folder?.saveFit(pipeline, seconds)
+  }
   // Only a fit on rows from the disk takes long enough to need checkpoints of its own.
   const isLarge = lazyOf(all.features) !== undefined
   const fitAll = (options: FitOptions): Promise<Pipeline> =>
     pipeline.clone().fit(all, { ...unrecorded(options), ...present({ sampleWeight: weights?.all }), ...(isLarge && folder?.refitRecord()) })
   let refit = () => fitAll(how)
-  if (earlier) pipeline.load(earlier.path)
+  if (earlier) folder!.saveFit(pipeline.load(earlier.path), seconds)
   else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)
   else await fit(how)
-  const seconds = earlier?.seconds ?? (performance.now() - started) / 1000
-  folder?.saveFit(pipeline, seconds)
   return { id, name: pipeline.estimator_.constructor.name, scored: pipeline, seconds, refit }
 }
 
