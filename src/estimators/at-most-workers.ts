@@ -4,13 +4,14 @@ import type { FitOptions } from './estimator.ts'
 
 /**
  * Limits the workers to the number of parts of a fit, because further ones would have no work. A number is not limited if the caller sets a
- * fabric, a system, a partition, faults, a network, hosts or threads per process.
+ * fabric, a system, a partition, faults, a network, hosts or threads per process. A number that is only an upper limit becomes `auto`.
  */
 export function atMostWorkers(most: number, how: FitOptions & AutoOptions): FitOptions & AutoOptions {
-  if (how.workers === 'auto') return { ...how, [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
   const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.threadsPerProcess].every(
     (each) => each === undefined,
   )
+  const isChosen = how.workers === 'auto' || (isOpen && workersOf(how) === how[mostWorkers])
+  if (isChosen) return { ...how, workers: 'auto', [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
   return isOpen && workersOf(how) > most ? { ...how, workers: most } : how
 }
 

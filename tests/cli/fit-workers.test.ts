@@ -2,15 +2,19 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, expectTypeOf, it } from 'vitest'
 import {
   crossValScore,
   data,
+  type FitOptions,
+  GaussianNB,
+  GridSearchCV,
   HoeffdingTreeClassifier,
   MLPClassifier,
   permutationImportance,
   RandomForestClassifier,
   readRun,
+  type TrainSpec,
 } from '../../dist/index.js'
 import { availableCores } from '../../src/base/memory/machine.ts'
 import { word } from '../../src/base/rng.ts'
@@ -48,6 +52,26 @@ it('keeps small jobs on one worker, and uses a number as it is', async () => {
   const forest = await new RandomForestClassifier({ nEstimators: 3 }).fit(rows)
   expect(await crossValScore(forest, rows, { workers: 'auto' })).toEqual(await crossValScore(forest, rows))
   expect(await permutationImportance(forest, rows, { workers: 'auto' })).toEqual(await permutationImportance(forest, rows))
+})
+
+it('lets programs compute with the option workers', () => {
+  expectTypeOf<(FitOptions | TrainSpec)['workers']>().toEqualTypeOf<number | undefined>()
+  expectTypeOf({ workers: 'auto' as const }).toExtend<FitOptions<number | 'auto'>>()
+})
+
+it('passes the number of a search on to the final fit, unless its workers would mostly wait', slow, async () => {
+  const rows = await data.readCsv(table(60, 3))
+  const bayes = new GridSearchCV({ estimator: new GaussianNB(), paramGrid: { varSmoothing: [1e-9] }, cv: 2 })
+  const network = new GridSearchCV({ estimator: new MLPClassifier(), paramGrid: { maxIter: [1] }, cv: 2 })
+  expect((await bayes.fit(rows, { workers: 2 })).bestEstimator_.run_.config.workers).toBe(2)
+  expect((await network.fit(rows, { workers: 2 })).bestEstimator_.run_.config.workers).toBe(1)
+})
+
+it('resumes the Hoeffding tree of one worker if two are set', async () => {
+  const [rows, out] = [await data.readCsv(table(60, 3)), join(folder, 'hoeffding')]
+  const first = await new HoeffdingTreeClassifier().fit(rows, { out })
+  const resumed = await new HoeffdingTreeClassifier().fit(rows, { resume: out, workers: 2 })
+  expect(resumed.predictProba(rows)).toEqual(first.predictProba(rows))
 })
 
 it('uses several cores for the same model, but one with --reproducible', slow, async () => {

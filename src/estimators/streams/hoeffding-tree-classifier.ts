@@ -1,4 +1,4 @@
-import { withChosenWorkers } from '../../run/launch/auto-workers.ts'
+import { savedWorkers, withChosenWorkers } from '../../run/launch/auto-workers.ts'
 import { fitSize } from '../../systems/job-sizes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -98,7 +98,8 @@ export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierO
 
   /** Several workers divide the columns, which gives the same tree. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    const parts = Math.min(widthOf(data), data.rows)
+    // One worker uses another system, whose checkpoint several workers cannot resume.
+    const parts = savedWorkers(how) ?? Math.min(widthOf(data), data.rows)
     const limited = withChosenWorkers(atMostWorkers(parts, how), () => fitSize({ system: how.system ?? 'st-vht', data }))
     const run = await super.learn(data, workersOf(limited) > 1 ? { ...plan, system: 'st-vht' } : plan, limited)
     if (run.summary.status !== 'done') return run

@@ -6,6 +6,7 @@ import { availableCores } from '../../base/memory/machine.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { namedSlots } from '../../fabric/mpi/named-hosts.ts'
 import type { JobSize } from '../../systems/job-sizes.ts'
+import { autoFolder } from '../options/auto-resume.ts'
 import { automatic, type SpreadOptions } from '../options/spec.ts'
 import { memoryOf } from './spread.ts'
 
@@ -37,6 +38,13 @@ export function fastestWorkers(options: AutoOptions, job: JobSize, cores = avail
   return Math.max(options.threadsPerProcess ?? 1, best - (best % threadsPerProcess))
 }
 
+/** The number of workers that wrote the checkpoint from which a run resumes. */
+export function savedWorkers(options: SpreadOptions): number | undefined {
+  const dir = autoFolder(options) ?? options.resume
+  const saved = typeof dir === 'string' && join(dir, 'checkpoint')
+  return saved && existsSync(join(saved, 'latest.json')) ? readManifest(saved).worldSize : undefined
+}
+
 /**
  * Replaces `auto` with a number. If it stays, the run treats it as a missing option.
  * @param sizeOf - Returns undefined if the result depends on the number of workers, or if the size is unknown
@@ -47,8 +55,8 @@ export function withChosenWorkers<Options extends SpreadOptions>(
 ): Options {
   if (options.workers !== automatic || options.hostsFrom !== undefined) return options
   // Some systems resume only with the same number, and the cores may have changed.
-  const saved = options.resume && join(options.resume, 'checkpoint')
-  if (saved && existsSync(join(saved, 'latest.json'))) return { ...options, workers: readManifest(saved).worldSize }
+  const saved = savedWorkers(options)
+  if (saved) return { ...options, workers: saved }
   const job = choosesWorkers(options) ? sizeOf(options) : undefined
   return job ? { ...options, workers: fastestWorkers(options, job) } : options
 }

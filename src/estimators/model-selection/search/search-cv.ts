@@ -1,4 +1,4 @@
-import { atMostWorkers } from '../../at-most-workers.ts'
+import { mostWorkers } from '../../../run/launch/auto-workers.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { type Dataset, isDataset } from '../../../data/dataset.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/inference/prediction.ts'
@@ -131,9 +131,8 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     this.#warnOfFailures(history)
     const found = this.#best(history)
     const { out, overwrite, resume, faults, onEvent, ...given } = job.how
-    // A number counts the trials that run at once. So many workers could slow down one fit, or change its result.
-    const { workers, fabric, reproducible } = given
-    const spread = typeof workers === 'number' && !fabric && !reproducible ? atMostWorkers(workers, { ...given, workers: 'auto' }) : given
+    // A number counts the trials that run at once. So many workers could slow down one small fit.
+    const spread = typeof given.workers === 'number' ? { ...given, [mostWorkers]: given.workers } : given
     const best = withOptions(job.model, found.results.params[found.index]) as Model
     // The results of a first search stay available even if the last fit fails.
     this.#found ??= found
