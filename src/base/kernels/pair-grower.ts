@@ -29,10 +29,12 @@ const wordsOf = <const Name extends string>(first: number, lines: readonly (read
 const growerWords = wordsOf(2 * numFloats, [
   ['bins', 'width', 'columnBins', 'columnStep', 'rowStep', 'numColumns', 'numFeatures', 'used', 'kinds', 'owners', 'places', 'ranking'],
   ['directions', 'misses', 'unseen', 'cuts', 'isFloat64', 'lowest', 'highest', 'hasAllEnds', 'codes', 'codeWidth', 'codeSums', 'links'],
-  ['numLinks', 'maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'maxFailures', 'sampled', 'rank', 'worldSize', 'blocks', 'firstColumn'],
-  ['endColumn', 'packedBytes', 'boxBytes', 'outbox', 'inbox', 'sampleBins', 'sampleRows', 'numSampleRows', 'pairs', 'rows', 'spare'],
+  ['numLinks', 'maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'maxFailures', 'numSampled', 'sampled', 'sampledSlot', 'seed', 'tree'],
+  ['rank', 'worldSize', 'blocks', 'firstColumn', 'endColumn', 'firstSummed', 'numSummed', 'stride'],
+  ['packedBytes', 'boxBytes', 'outbox', 'inbox', 'sampleBins', 'sampleRows', 'numSampleRows', 'pairs', 'rows', 'spare'],
   ['nodes', 'histograms', 'histogramBytes', 'rules', 'scratch', 'counts', 'work', 'leaves', 'jobs', 'searched', 'features', 'thresholds'],
   ['children', 'sets', 'gains', 'values', 'numLeaves', 'numSets', 'numJobs', 'numSearched', 'numNodes', 'numHistograms'],
+  ['meeting', 'polls', 'numMessages', 'numWords'],
 ])
 export const nodeWords = {
   finder: 17,
@@ -62,6 +64,10 @@ export interface GrowerShape {
   readonly blocks: number
 }
 
+/** A finished tree is a *record* `[bytes of the tree, 0 | a float64 gain for each possible leaf | the encoded tree]`. */
+export const treeOffset = (maxLeaves: number): number => 8 + 8 * maxLeaves
+export const recordBytes = (maxLeaves: number): number => treeOffset(maxLeaves) + 56 * maxLeaves
+
 export type GrowerMemory = ReturnType<typeof layOutGrower>
 
 export function layOutGrower({ width, maxLeaves, maxJobs, worldSize, blocks }: GrowerShape, allocate: Allocate) {
@@ -71,6 +77,7 @@ export function layOutGrower({ width, maxLeaves, maxJobs, worldSize, blocks }: G
   return {
     ...{ maxLeaves, maxJobs, worldSize, blocks, histogramBytes, boxBytes },
     state: allocate('float64', 64, 'state of a tree'),
+    meeting: allocate('float64', 1, 'arrivals of threads'),
     nodes: allocate('uint8', 2 * numHistograms * nodeBytes, 'nodes'),
     histograms: allocate('uint8', numHistograms * histogramBytes, 'histograms of leaves'),
     rules: allocate('uint8', (numHistograms + 1) * 32 * width, 'forbidden splits'),
@@ -93,10 +100,12 @@ export function layOutGrower({ width, maxLeaves, maxJobs, worldSize, blocks }: G
 
 type Address = number
 interface GrowerExports {
-  startPairTree(grower: Address, pairs: Address, numLearned: number, numRows: number): void
+  startPairTree(grower: Address, tree: number, pairs: Address, numLearned: number, numRows: number): void
   planPairJobs(grower: Address): number
   growPairsAlone(grower: Address): void
   finishPairTree(grower: Address, hasSteps: boolean, scores: Address): void
+  writePairTree(grower: Address, gainUnit: number, record: Address): number
+  growPairsInPlace(grower: Address): number
   writePairJobs(grower: Address): number
   readPairJobs(grower: Address): void
   writePairSplits(grower: Address): number

@@ -90,7 +90,7 @@ type BinRows = (
   clashes: Address,
 ) => void
 interface TreeExports {
-  histogramCounts(bins: Address, width: number, rows: Address, count: number, into: Address): void
+  histogramCounts(bins: Address, width: number, columns: number, rows: Address, count: number, into: Address): void
   listBySign(weights: Address, count: number, rows: Address, spare: Address): number
   evenHessians(weights: Address, count: number, unit: number, pairs: Address): void
   hessianOfRows(rows: Address, count: number, weights: Address, unit: number, pairs: Address): number
@@ -136,7 +136,7 @@ export function treeKernels(segment: Segment): TreeKernels {
     },
     histogramCounts({ values, width }, rows, into) {
       requireRoom('histogramCounts', 'into', into, width * numBins * 2)
-      wasm.histogramCounts(values.byteOffset, width, rows.byteOffset, rows.length, into.byteOffset)
+      wasm.histogramCounts(values.byteOffset, width, width, rows.byteOffset, rows.length, into.byteOffset)
     },
     listBySign(weights, rows, spare) {
       requireRoom('listBySign', 'spare', spare, rows.length)

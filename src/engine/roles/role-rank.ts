@@ -57,7 +57,7 @@ function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' |
 
 /** Runs the role of one rank. */
 export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles): RankTask<RankResult> {
-  const { job, worldSize, comm } = rank
+  const { job, worldSize, comm, meet } = rank
   const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown; [columns: `own ${number}`]: unknown }>
   const code = (yield findRoles(job)) as RoleCode
   const segment = rank.segments.data as Segment
@@ -88,6 +88,14 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     askDriver: (question) => clock.offClock('driver', waitFor(rank.ask(question))),
     memory: code.layOut?.(shape, (...of) => region.allocate(...of)),
     kernels: kernelsFor(segment),
+    inPlace: meet && {
+      stride: (info.staging[1] as Handle).byteOffset - (info.staging[0] as Handle).byteOffset,
+      meet(bytes, messages) {
+        const from = rank.now()
+        meet(bytes, messages).wait()
+        clock.bookWait(from)
+      },
+    },
     shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
   }
   yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))

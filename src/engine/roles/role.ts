@@ -228,6 +228,11 @@ export interface Site<Memory = unknown, O extends Options = Options, Input = obj
   /** The result of {@link RoleCode.layOut}, and the kernels that can access it and the rows. */
   readonly memory: Memory
   readonly kernels: Kernels
+  /**
+   * Present if the workers are threads that may read each other's `memory`. The arrays of the next rank lie `stride` bytes further.
+   * `meet` blocks until all workers have called it, and counts what each of the others reads from this worker as traffic.
+   */
+  readonly inPlace?: { readonly stride: number; meet(bytes: number, messages: number): void } | undefined
   /** The result of {@link RoleCode.layOutShared}, which all workers of this process share, and the kernels that can access it. */
   readonly shared: { readonly memory: unknown; readonly kernels: Kernels }
 }

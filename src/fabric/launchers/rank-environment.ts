@@ -11,7 +11,7 @@ import { answerFor } from './open-questions.ts'
 import { unpack } from './packed.ts'
 
 /** The parts of an environment that differ between fabrics. */
-type EnvironmentParts = Pick<RankEnvironment, 'comm' | 'mailbox' | 'until' | 'ring' | 'transfer' | 'now' | 'advance' | 'isVirtual'>
+type EnvironmentParts = Pick<RankEnvironment, 'comm' | 'mailbox' | 'until' | 'ring' | 'meet' | 'transfer' | 'now' | 'advance' | 'isVirtual'>
 
 /** The environment of local rank `localRank` on lane `lane`. */
 export function rankEnvironment(

@@ -83,6 +83,21 @@ it.each([
   expect((await learn(table, workers)).state).toEqual((await learn(table, 1)).state)
 })
 
+// Threads divide the columns, the classes or the rows, depending on these sizes.
+it.each([
+  { rows: 901, width: 9, classes: 3, workers: 2, options: {} },
+  { rows: 901, width: 4, classes: 2, workers: 5, options: { features: 0.5 } },
+  { rows: 901, width: 8, classes: 5, workers: 3, options: { splits: 'rows', drawn: 0.5 } },
+  { rows: 9001, width: 5, classes: 2, workers: 2, options: { leaves: 12, features: 0.5 } },
+  { rows: 9001, width: 5, classes: 2, workers: 3, options: { leaves: 12 } },
+])('grows the trees of one worker on threads that read in place: %j', slow, async ({ rows, width, classes, workers, options }) => {
+  const target = Int32Array.from(upTo(rows), (row) => Math.floor(classes * u(3, 1, row, 0)))
+  const table = datasetOf(tableOf(rows, width, 7), target)
+  const run = await fitted({ system: 'gbt-hist', data: table, fabric: 'threads', workers, maxSteps: 3, systemOptions: options })
+  expect(run.traffic.links.some(({ phase, bytes }) => phase === 'meet' && bytes > 0)).toBe(true)
+  expect(run.state).toEqual((await learn(table, 1, options)).state)
+})
+
 it.each([
   ['friedman', 30, 1],
   ['waveform-21', 5, 3],

@@ -8,7 +8,7 @@ import { partitionByTable, partitionRows } from './partition-rows'
 import { addToRows, clearSums, countColumn, histogramCounts, histogramPairs, subtractSums } from './trees'
 
 /** Starts a tree. The first `numLearned` of the listed rows are its training rows. */
-export function startPairTree(g: Grower, pairs: usize, numLearned: i32, numRows: i32): void {
+export function startPairTree(g: Grower, tree: u32, pairs: usize, numLearned: i32, numRows: i32): void {
   const root = nodeAt(g, 0)
   memory.fill(g.nodes, 0, offsetof<Node>())
   root.low = -Infinity
@@ -17,6 +17,8 @@ export function startPairTree(g: Grower, pairs: usize, numLearned: i32, numRows:
   root.otherEnd = numRows
   root.sampleEnd = g.numSampleRows
   root.slot = -1
+  g.tree = tree
+  g.sampledSlot = -2
   g.pairs = pairs
   g.numNodes = g.numLeaves = 1
   g.numHistograms = g.numSets = 0
@@ -58,6 +60,11 @@ function listJobs(g: Grower, best: Node): void {
   }
 }
 
+/** The sampled features of a node depend on its slot. If splits are tried before their turn, the search of the children must wait for it. */
+function searchesLate(g: Grower): bool {
+  return g.sampled != 0 && g.maxJobs > 1
+}
+
 /** Replaces leaf `at` by its children, and writes its split in the format of systems/trees/parts/tree.ts. */
 function addSplit(g: Grower, node: Node, at: i32): void {
   const inner = g.numLeaves - 1
@@ -76,6 +83,11 @@ function addSplit(g: Grower, node: Node, at: i32): void {
   if (node.slot >= 0) setInt(g.children, node.slot, inner)
   node.left.slot = 2 * inner
   node.right.slot = 2 * inner + 1
+  if (searchesLate(g) && needsHistograms(g, node)) {
+    search(g, node.left, 0)
+    search(g, node.right, 0)
+    g.numSearched = 0
+  }
   for (let i = g.numLeaves++; i > at + 1; i--) setInt(g.leaves, i, intAt(g.leaves, i - 1))
   setInt(g.leaves, at, changetype<i32>(isLeftLarger ? node.right : node.left))
   setInt(g.leaves, at + 1, changetype<i32>(isLeftLarger ? node.left : node.right))
@@ -111,19 +123,22 @@ export function partNode(g: Grower, node: Node): void {
 export function sumRows(g: Grower, start: i32, end: i32, into: usize): void {
   const rows = g.rows + (start << 2)
   const count = (end - start) as usize
-  clearSums(into, g.used, g.numColumns)
+  into += g.firstSummed * columnBytes
+  clearSums(into, g.used + (g.firstSummed << 2), g.numSummed)
   // A link of joined bins costs about twice as much as a bin of a row.
   const isJoint = g.numLinks > 0 && count * (g.width - g.codeWidth) >= 2 * g.numLinks
   if (isJoint) memory.fill(g.codeSums, 0, g.codeWidth * columnBytes)
   // The result is stored, so that the compiler keeps the prefetch.
-  store<i32>(g.work, histogramPairs(isJoint ? g.codes : g.bins, isJoint ? g.codeWidth : g.width, rows, count, g.pairs, isJoint ? g.codeSums : into))
+  if (isJoint) store<i32>(g.work, histogramPairs(g.codes, g.codeWidth, g.codeWidth, rows, count, g.pairs, g.codeSums))
+  else store<i32>(g.work, histogramPairs(g.bins + g.firstSummed, g.width, (g.numSummed + 3) & ~3, rows, count, g.pairs, into))
   if (isJoint) spreadSums(g.codeSums, g.links, g.numLinks, into)
 }
 
 /** Counts this worker's rows of a node by bin. */
 export function countRows(g: Grower, node: Node, into: usize): void {
-  clearSums(into, g.used, g.numColumns)
-  histogramCounts(g.bins, g.width, g.rows + (node.start << 2), node.end - node.start, into)
+  into += g.firstSummed * columnBytes
+  clearSums(into, g.used + (g.firstSummed << 2), g.numSummed)
+  histogramCounts(g.bins + g.firstSummed, g.width, g.numSummed, g.rows + (node.start << 2), node.end - node.start, into)
 }
 
 /** Like `countRows`, for the column of the node's split. */
@@ -198,6 +213,7 @@ export function addChildren(g: Grower, node: Node, numLeft: i32, fillsLeft: bool
 /** Subtracts the columns [first, end) of the filled child from the parent, whose histogram the other child has. Then searches both. */
 export function searchChildren(g: Grower, node: Node, filled: Node, first: i32, end: i32): void {
   subtractSums(node.histogram + first * columnBytes, filled.histogram + first * columnBytes, g.used + (first << 2), end - first)
+  if (searchesLate(g)) return
   search(g, node.left, 0)
   search(g, node.right, 0)
 }
@@ -217,18 +233,22 @@ export function settleOwnJob(g: Grower, node: Node, numLeft: i32): void {
     const smaller = addChildren(g, node, numLeft, numLeft <= node.count - numLeft)
     if (!needsHistograms(g, node) || (node.count - smaller.count) / 2 < g.minRows) return
     sumRows(g, smaller.start, smaller.end, smaller.histogram)
-    searchChildren(g, node, smaller, 0, g.numColumns)
+    searchChildren(g, node, smaller, g.firstSummed, g.firstSummed + g.numSummed)
   }
 }
 
-/** Does the planned job on a worker that has the whole table. It continues to the end of the tree, unless the caller must sample features. */
-export function growPairsAlone(g: Grower): void {
-  do {
-    const node = listed(g.jobs, 0)
+/** Does the planned jobs on a worker that has the whole table. */
+export function doPairJobs(g: Grower): void {
+  for (let job = 0; job < g.numJobs; job++) {
+    const node = listed(g.jobs, job)
     if (node.task == Task.split) partNode(g, node)
     settleOwnJob(g, node, node.middle - node.start)
     if (node.task == Task.sum) search(g, node, 0)
-  } while (g.sampled == 0 && planPairJobs(g) > 0)
+  }
+}
+
+export function growPairsAlone(g: Grower): void {
+  while (planPairJobs(g) > 0) doPairJobs(g)
 }
 
 /** Writes the values of the leaves, and adds them to the scores of their rows. With `hasSteps`, `values` has the steps of the leaves. */
@@ -242,4 +262,33 @@ export function finishPairTree(g: Grower, hasSteps: bool, scores: usize): void {
     addToRows(g.rows + (leaf.start << 2), leaf.end - leaf.start, value as f32, scores)
     addToRows(g.rows + (leaf.otherStart << 2), leaf.otherEnd - leaf.otherStart, value as f32, scores)
   }
+}
+
+function append(to: usize, from: usize, bytes: usize): usize {
+  memory.copy(to, from, bytes)
+  return to + bytes
+}
+
+function appendAsFloat32(to: usize, from: usize, count: i32): usize {
+  for (let i = 0; i < count; i++, to += 4) store<f32>(to, load<f64>(from + (i << 3)) as f32)
+  return to
+}
+
+/** Writes the record of the finished tree (pair-grower.ts, and `encodeTree`). Returns its smallest gain, or 0 if it has room for more leaves. */
+export function writePairTree(g: Grower, gainUnit: f64, record: usize): f64 {
+  const inner = g.numLeaves - 1
+  const tree = record + 8 + 8 * g.maxLeaves
+  v128.store(tree, i32x4(inner, g.isFloat64 ? ~g.numLeaves : g.numLeaves, 1 + (g.numSets << 16), 0))
+  let end = append(tree + 12, g.features, 4 * inner)
+  end = g.isFloat64 ? append(end, g.thresholds, 8 * inner) : appendAsFloat32(end, g.thresholds, inner)
+  end = append(end, g.children, 8 * inner)
+  end = appendAsFloat32(end, g.values, g.numLeaves)
+  store<u32>(record, append(end, g.sets, 32 * g.numSets) - tree)
+  let least: f64 = g.numLeaves < g.maxLeaves ? 0 : Infinity
+  for (let i = 0; i < inner; i++) {
+    const gain = load<f64>(g.gains + (i << 3)) * gainUnit
+    store<f64>(record + (i << 3), gain, 8)
+    least = min(least, gain)
+  }
+  return least
 }

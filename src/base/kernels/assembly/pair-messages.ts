@@ -8,6 +8,19 @@ import { columnBytes, Grower, intAt, listed, Node, setTotals, Split, Task } from
 
 const headBytes: usize = 16 + columnBytes
 
+/** Threads read the outboxes of the others in place, `stride` bytes apart. Two outboxes take turns, because a thread may be one message ahead. */
+function openOutbox(g: Grower): void {
+  if (g.stride == 0) return
+  const last = g.outbox
+  g.outbox = g.inbox
+  g.inbox = last
+}
+
+@inline
+function messageFrom(g: Grower, rank: i32, block: i32): usize {
+  return g.stride == 0 ? g.inbox + rank * g.boxBytes : g.outbox + block * g.boxBytes + (rank - g.rank) * g.stride
+}
+
 function hasHistogram(g: Grower, node: Node): bool {
   return node.task != Task.split || needsHistograms(g, node)
 }
@@ -20,6 +33,7 @@ function fillsLeft(node: Node): bool {
 
 /** Does this worker's part of the planned jobs, and returns the length of its messages. */
 export function writePairJobs(g: Grower): usize {
+  openOutbox(g)
   let length: usize = 0
   for (let job = 0; job < g.numJobs; job++) {
     const node = listed(g.jobs, job)
@@ -70,7 +84,7 @@ function sumMessages(g: Grower, offset: usize, bytes: usize, into: usize): void 
   let sum = g.outbox + (g.rank % g.blocks) * g.boxBytes + offset
   for (let rank = 0; rank < g.worldSize; rank++) {
     if (rank == g.rank) continue
-    const other = g.inbox + rank * g.boxBytes + offset
+    const other = messageFrom(g, rank, g.rank % g.blocks) + offset
     for (let at: usize = 0; at < bytes; at += 16) v128.store(into + at, i32x4.add(v128.load(sum + at), v128.load(other + at)))
     sum = into
   }
@@ -117,6 +131,7 @@ export function readPairJobs(g: Grower): void {
 
 /** Writes the splits that this worker has found in this pass as one message for all, and returns its length. */
 export function writePairSplits(g: Grower): usize {
+  if (g.numSearched > 0) openOutbox(g)
   for (let i = 0; i < g.numSearched; i++) {
     listed(g.searched, i).finder = g.rank
     memory.copy(g.outbox + i * offsetof<Split>(), intAt(g.searched, i), offsetof<Split>())
@@ -129,7 +144,7 @@ export function readPairSplits(g: Grower): void {
   for (let rank = 0; rank < g.worldSize; rank++)
     for (let i = 0; i < g.numSearched && rank != g.rank; i++) {
       const own = listed(g.searched, i)
-      const other = changetype<Split>(g.inbox + rank * g.boxBytes + i * offsetof<Split>())
+      const other = changetype<Split>(messageFrom(g, rank, 0) + i * offsetof<Split>())
       if (other.gain > own.gain || (other.gain == own.gain && intAt(g.ranking, other.feature) < intAt(g.ranking, own.feature)))
         memory.copy(changetype<usize>(own), changetype<usize>(other), offsetof<Split>())
     }

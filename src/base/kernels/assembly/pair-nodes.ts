@@ -10,6 +10,8 @@ export const enum Kind { ordered, categories, shared }
 /** The next task of a node: to sum the rows of the root, to try its split, or to count its rows by bin. */
 export const enum Task { sum, split, count, none }
 
+export const enum Message { none, sums, splits }
+
 /** The best split of a node. A gain of 0 stands for none. */
 @unmanaged
 export class Split {
@@ -105,13 +107,21 @@ export class Grower {
   minRows: i32
   maxJobs: i32
   maxFailures: i32
+  // The features that may split a node: how many, and a byte for each that is valid for the node with `sampledSlot`.
+  numSampled: i32
   sampled: usize
+  sampledSlot: i32
+  seed: u32
+  tree: u32
   // The workers.
   rank: i32
   worldSize: i32
   blocks: i32
   firstColumn: i32
   endColumn: i32
+  firstSummed: i32
+  numSummed: i32
+  stride: i32
   packedBytes: usize
   boxBytes: i32
   outbox: usize
@@ -146,6 +156,14 @@ export class Grower {
   numSearched: i32
   numNodes: i32
   numHistograms: i32
+  // The meetings of threads, and what this one has sent for the tree.
+  meeting: usize
+  polls: i32
+  numMessages: i32
+  numWords: i32
+  numArrivals: i32
+  numFailures: i32
+  awaited: Message
 }
 
 @inline
@@ -191,8 +209,9 @@ export function stepOf(g: Grower, node: Node, gradient: i32, hessian: i32): f64 
 
 /** Sets the sums of a node from a histogram of its rows. Each row is in exactly one bin of the first column. */
 export function setTotals(g: Grower, node: Node, histogram: usize): void {
+  histogram += g.firstSummed * columnBytes
   let sum = load<i64>(histogram, 2040)
-  for (let bin = 0; bin < intAt(g.used, 0); bin++) sum += load<i64>(histogram + (bin << 3))
+  for (let bin = 0; bin < intAt(g.used, g.firstSummed); bin++) sum += load<i64>(histogram + (bin << 3))
   node.hessian = sum as i32
   node.gradient = (sum >> 32) as i32
   node.count = node.end - node.start

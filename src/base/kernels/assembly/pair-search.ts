@@ -4,6 +4,7 @@
 // such splits, and searches again. This costs less than counting the rows of every node by bin.
 
 import { columnBytes, Grower, hasBit, intAt, Kind, Node, nodeAt, ruleBytes, setBit, setInt, setOf, setTotals, stepOf } from './pair-nodes'
+import { philox } from './philox'
 
 /** G^2 / (H + l2) of the whole node. */
 let ofAll: f64 = 0
@@ -124,7 +125,7 @@ function searchShared(g: Grower, node: Node, sums: usize, column: i32): void {
     if (min(hessian, node.hessian - hessian) < least || hasBit(node.rules + column * ruleBytes, bin)) continue
     const gradient = node.gradient - intAt(sums, 2 * bin + 1)
     const feature = intAt(g.owners, (column << 8) + bin)
-    if (isSampled(g, node, feature)) offer(node, gainOf(g, node, gradient, hessian), feature, 0, 0, gradient, hessian)
+    if (isSampled(g, feature)) offer(node, gainOf(g, node, gradient, hessian), feature, 0, 0, gradient, hessian)
   }
 }
 
@@ -183,8 +184,22 @@ function searchCategories(g: Grower, node: Node, sums: usize, counts: usize, fea
 }
 
 @inline
-function isSampled(g: Grower, node: Node, feature: i32): bool {
-  return g.sampled == 0 || load<u8>(g.sampled + (node.slot + 1) * g.numFeatures + feature) != 0
+function isSampled(g: Grower, feature: i32): bool {
+  return g.sampled == 0 || load<u8>(g.sampled + feature) != 0
+}
+
+/** The random stream that chooses the features of a node. */
+const featureStream = 41
+
+/** Marks the features that may split a node. All workers get the same sample. */
+function sampleFeatures(g: Grower, slot: i32): void {
+  g.sampledSlot = slot
+  for (let f = 0, needed = g.numSampled; f < g.numFeatures; f++) {
+    philox(g.seed, featureStream, (slot + 1) * g.numFeatures + f, 0, g.tree, g.work, 1)
+    const isChosen = ((((load<u32>(g.work) as f64) + 0.5) / 4294967296.0) * (g.numFeatures - f) <= needed) as i32
+    store<u8>(g.sampled + f, isChosen)
+    needed -= isChosen
+  }
 }
 
 /**
@@ -214,6 +229,7 @@ export function forbid(g: Grower, node: Node, column: i32, counts: usize): void 
 /** Improves the split of a node with the columns [first, end) of a histogram. `counts` is a histogram of row counts, or 0. */
 export function searchPairs(g: Grower, node: Node, histogram: usize, counts: usize, first: i32, end: i32): void {
   const before = node.gain
+  if (g.sampled != 0 && g.sampledSlot != node.slot) sampleFeatures(g, node.slot)
   ofAll = ((node.gradient as f64) * node.gradient) / (g.l2 + node.hessian)
   least = min<f64>(max<f64>(ceil(g.leastHessian), 1), 0x7fffffff) as i32
   for (let column = first; column < end; column++) {
@@ -223,7 +239,7 @@ export function searchPairs(g: Grower, node: Node, histogram: usize, counts: usi
     const used = intAt(g.used, column)
     if (counts != 0) forbid(g, node, column, ownCounts)
     if (intAt(g.kinds, column) == Kind.shared) searchShared(g, node, sums, column)
-    else if (!isSampled(g, node, feature)) continue
+    else if (!isSampled(g, feature)) continue
     else if (intAt(g.kinds, column) == Kind.categories) searchCategories(g, node, sums, ownCounts, feature, used)
     else
       for (let side = 0; side < (load<i64>(sums, 2040) == 0 ? 1 : 2); side++) {

@@ -3,9 +3,10 @@
 
 import { philox } from './philox'
 
-export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree } from './pair-growth'
+export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree, writePairTree } from './pair-growth'
 export { readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'
+export { growPairsInPlace } from './pair-threads'
 
 /** Adds to a bin of each of four columns. The bins are the bytes of `bins`. */
 @inline
@@ -55,7 +56,7 @@ function addBlock(columns: i32, bins: usize, width: usize, rows: usize, end: usi
  * speculatively read the sum of a frequent bin before it is written, and have to start again. Scattered rows are prefetched, because
  * overlapping cache misses cost half as much. The return value only keeps the compiler from removing the prefetch.
  */
-export function histogramPairs(bins: usize, width: usize, rows: usize, count: usize, pairs: usize, into: usize): i32 {
+export function histogramPairs(bins: usize, width: usize, columns: usize, rows: usize, count: usize, pairs: usize, into: usize): i32 {
   let seen: i32 = 0
   for (const end = rows + (count << 2); rows < end; ) {
     const stop = min<usize>(end, rows + blockBytes)
@@ -64,12 +65,12 @@ export function histogramPairs(bins: usize, width: usize, rows: usize, count: us
       for (let at = rows; at < stop; at += 4) {
         const row = load<u32>(at) as usize
         const from = bins + row * width
-        seen += load<i32>(from) ^ load<i32>(from + width - 4) ^ load<i32>(pairs + (row << 3))
+        seen += load<i32>(from) ^ load<i32>(from + columns - 4) ^ load<i32>(pairs + (row << 3))
       }
     }
     let first: usize = 0
-    for (; first + 16 <= width; first += 16) addBlock(16, bins + first, width, rows, stop, pairs, into + (first << 11))
-    const left = width - first
+    for (; first + 16 <= columns; first += 16) addBlock(16, bins + first, width, rows, stop, pairs, into + (first << 11))
+    const left = columns - first
     if (left == 12) addBlock(12, bins + first, width, rows, stop, pairs, into + (first << 11))
     else if (left == 8) addBlock(8, bins + first, width, rows, stop, pairs, into + (first << 11))
     else if (left == 4) addBlock(4, bins + first, width, rows, stop, pairs, into + (first << 11))
@@ -79,10 +80,10 @@ export function histogramPairs(bins: usize, width: usize, rows: usize, count: us
 }
 
 /** Counts the listed rows in a histogram, in the place of the hessians. */
-export function histogramCounts(bins: usize, width: usize, rows: usize, count: usize, into: usize): void {
+export function histogramCounts(bins: usize, width: usize, columns: usize, rows: usize, count: usize, into: usize): void {
   for (const end = rows + (count << 2); rows < end; rows += 4) {
     const from = bins + (load<u32>(rows) as usize) * width
-    for (let first: usize = 0; first < width; first += 4) four(load<u32>(from + first), into + (first << 11), 1)
+    for (let first: usize = 0; first < columns; first += 4) four(load<u32>(from + first), into + (first << 11), 1)
   }
 }
 
@@ -144,6 +145,10 @@ export function subtractSums(x: usize, y: usize, used: usize, columns: i32): voi
       store<i32>(x, load<i32>(x, 2044) - load<i32>(y, 2044), 2044)
     }
   }
+}
+
+export function copyBytes(from: usize, to: usize, length: usize): void {
+  memory.copy(to, from, length)
 }
 
 /** x[row] += value for the listed rows. */

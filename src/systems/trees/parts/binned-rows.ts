@@ -5,13 +5,14 @@
 import { blockRange } from '../../../base/block-range.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import { type Bins, numBins, type TreeKernels } from '../../../base/kernels/trees.ts'
+import { upTo } from '../../../base/up-to.ts'
 import { defineRecord } from '../../../engine/roles/records.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
+import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
-import { rowsAs } from '../../shared/float-rows.ts'
 import { type BinEnds, type BinMemory, cutsOf, narrowed, sampleRows, valueBlocks } from './bins.ts'
 import { flagsOf, type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
-import { valueKindOf, type Values, valuesIn } from './value-kind.ts'
+import { type ValueKind, valueKindOf, type Values, valuesIn } from './value-kind.ts'
 
 /** The options of {@link binRows}. Features have their numbers in the whole dataset. */
 export interface Binning {
@@ -53,21 +54,25 @@ export function* binRows(
 ): Task<BinnedRows> {
   const { data, width: d, memory } = site
   const { start, end } = site.columns
-  const ofOwn = (table: Values): Values => table.subarray(start * numBins, end * numBins)
-  const stored = yield* sampleOf(site, kernels)
-  const isWide = Number(valueKindOf({ features: stored, width: data.width, scale: 1, shift: 0 }) === Float64Array)
-  const Kind = (overColumns ? yield* overColumns.sumOf(isWide) : isWide) > 0 ? Float64Array : Float32Array
-  const sample = stored instanceof Kind ? stored : Float32Array.from(stored)
+  // Each worker computes the cuts and flags of some features.
+  const all = overColumns ?? site
+  const own = overColumns ? site.columns : blockRange(d, site.worldSize, site.rank)
+  const width = own.end - own.start
+  const ofOwn = (table: Values): Values => table.subarray(own.start * numBins, own.end * numBins)
+  const stored = yield* sampleOf(site, kernels, own.start - start, width)
+  const isWide = width > 0 && valueKindOf({ features: stored, width, scale: 1, shift: 0 }) === Float64Array
+  const Kind = (yield* all.sumOf(Number(isWide))) > 0 ? Float64Array : Float32Array
+  const sample = stored instanceof Kind ? stored : new Float32Array(stored)
   const [cuts, block] = [valuesIn(Kind, memory.cuts), valuesIn(Kind, memory.block)]
   const bothEnds = memory.ends && valuesIn(Kind, memory.ends)
   const isWhole = site.rows <= sampleRows
   const ends = bothEnds && { lowest: bothEnds.subarray(0, cuts.length), highest: bothEnds.subarray(cuts.length), isWhole }
   const ownEnds = ends && { isWhole, lowest: ofOwn(ends.lowest), highest: ofOwn(ends.highest) }
-  cutsOf(sample, data.width, maxBins, ofOwn(cuts), ownEnds, overColumns ? undefined : blockRange(d, site.worldSize, site.rank))
+  if (width > 0) cutsOf(sample, width, maxBins, ofOwn(cuts), ownEnds)
   // Each worker has filled some features, and the others are 0. A sum of the bits keeps every value as it is.
   for (const table of [cuts, bothEnds]) if (table) yield* site.sum(new Int32Array(table.buffer, table.byteOffset, table.byteLength / 4))
   for (const f of categorical) for (let c = 0; c < 255; c++) cuts[f * 256 + c] = c < 254 ? c + 0.5 : Number.POSITIVE_INFINITY
-  const flags = flagsOf(sample, data.width, ofOwn(cuts), (f) => isApart(start + f))
+  const flags = flagsOf(sample, width, ofOwn(cuts), (f) => isApart(own.start + f))
   const { of, clashes } = memory.places
   const isOwn = (f: number): boolean => f >= start && f < end
 
@@ -86,7 +91,7 @@ export function* binRows(
     })
   }
 
-  for (let groups = groupsOf(overColumns ? (yield* gatherSets(overColumns.gather, flags)).flat() : flags); ; ) {
+  for (let groups = groupsOf(site.worldSize > 1 ? (yield* gatherSets(all.gather, flags)).flat() : flags); ; ) {
     const columns = placeColumns(
       groups.filter((features) => features.some(isOwn)),
       cuts,
@@ -94,7 +99,7 @@ export function* binRows(
     )
     const bins = narrowed(memory.bins, columns.count)
     for (const some of valueBlocks(site, block)) {
-      kernels.bin(some.values, { of: of.subarray(start, end), clashes }, ofOwn(cuts), bins, some.first)
+      kernels.bin(some.values, { of: of.subarray(start, end), clashes }, cuts.subarray(start * numBins, end * numBins), bins, some.first)
       if (data.window) targets.set(some.targets, some.first)
     }
     if (columns.alone < columns.count) yield* site.sum(clashes)
@@ -111,28 +116,41 @@ function rowsWithFlag({ values, width }: Bins, column: number): Int32Array {
   return rows
 }
 
-/** A sample `[rows, d]` that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0. */
-function* sampleOf({ data, range, rows: n, seed, gather, memory }: Site<BinMemory>, kernels: TreeKernels): Task<Values> {
-  const d = data.width
-  const { firstRow = 0 } = data
-  const words = kernels.wordsOfRows(seed, sampleStream, 0, 0, memory.draws)
-  const own: number[] = []
-  // Callbacks are small, so V8 optimises them in a fraction of the time that this generator would take.
-  words.forEach((word, i) => {
-    const start = Math.floor((i * n) / words.length)
-    const row = start - firstRow + Math.floor(((word + 0.5) / 2 ** 32) * (Math.floor(((i + 1) * n) / words.length) - start))
-    if (row >= range.start && row < range.end && data.weight?.[row] !== 0) own.push(row)
-  })
-  // Rows stored as float32 or bytes need only float32. For other types, the whole sample decides.
-  const Stored = data.features instanceof Float32Array || data.features instanceof Uint8Array ? Float32Array : Float64Array
-  const rows = new Stored(own.length * d)
-  own.forEach((row, i) => {
-    const place = placeOf(data, row)
-    rows.set(rowsAs<Values>(Stored, visibleRows(data), place, place + 1), i * d)
-  })
-  const parts = yield* gather(new Uint8Array(rows.buffer))
-  const samples = parts.map(({ buffer }) => new Stored(buffer))
-  return concatenate<Values>(Stored, samples)
+/**
+ * A sample that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0. It has `width`
+ * columns of `data`, from `first` on.
+ */
+function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, first: number, width: number): Task<Values> {
+  const { data, rows: n, seed, gather, memory } = site
+  const seesAll = site.worldSize === 1 || (site.inPlace !== undefined && !data.window)
+  const rows = drawRows(kernels.wordsOfRows(seed, sampleStream, 0, 0, memory.draws), n, data, seesAll ? { start: 0, end: n } : site.range)
+  if (seesAll) return pick(data, rows, first, width)
+  const own = pick(data, rows, 0, data.width)
+  const Stored = own.constructor as ValueKind
+  const parts = (yield* gather(new Uint8Array(own.buffer))).map(({ buffer }) => new Stored(buffer))
+  const features = concatenate<Values>(Stored, parts)
+  return pick({ ...data, features, window: undefined, scale: 1, shift: 0 }, upTo(features.length / data.width), first, width)
+}
+
+function drawRows(words: Uint32Array, n: number, { firstRow = 0, weight }: PlacedRows, range: Site['range']): number[] {
+  const rows: number[] = []
+  for (let i = 0, count = words.length; i < count; i++) {
+    const start = Math.floor((i * n) / count)
+    const row = start - firstRow + Math.floor(((words[i] + 0.5) / 2 ** 32) * (Math.floor(((i + 1) * n) / count) - start))
+    if (row >= range.start && row < range.end && weight?.[row] !== 0) rows.push(row)
+  }
+  return rows
+}
+
+/** The normalised values of some rows and columns. Floats and bytes need only float32. For other types, the whole sample decides later. */
+function pick(data: PlacedRows, rows: readonly number[], first: number, width: number): Values {
+  const { features, width: d, scale, shift } = visibleRows(data)
+  const values = new (features instanceof Float32Array || features instanceof Uint8Array ? Float32Array : Float64Array)(rows.length * width)
+  // Adding −0 keeps every value, also −0.
+  const offset = features.constructor === values.constructor && scale === 1 && shift === 0 ? -0 : shift
+  for (let i = 0, to = 0; i < rows.length; i++)
+    for (let at = placeOf(data, rows[i]) * d + first, end = at + width; at < end; at++) values[to++] = features[at] * scale + offset
+  return values
 }
 
 /** The random stream that chooses the sample. */

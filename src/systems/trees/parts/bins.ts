@@ -5,6 +5,7 @@ import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows, windowStep } from '../../../engine/rows/row-window.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
+import { placeIn } from './coded-rows.ts'
 import { type ValueKind, type Values, widestKind } from './value-kind.ts'
 
 /** Maximum number of bins for values. One more bin is for missing values. */
@@ -76,20 +77,12 @@ export function between(below: number, above: number, cuts: Values): number {
  * @param maxBins - 2 to 255
  * @param cuts - Receives the cuts, `[d, 256]`
  * @param ends - If given, receives the smallest and largest value of each bin
- * @param features - The range of features to compute (default: all)
  */
-export function cutsOf(
-  sample: Values,
-  d: number,
-  maxBins: number,
-  cuts: Values,
-  ends?: BinEnds,
-  { start, end } = { start: 0, end: d },
-): void {
+export function cutsOf(sample: Values, d: number, maxBins: number, cuts: Values, ends?: BinEnds): void {
   const n = sample.length / d
   const column = new (sample.constructor as ValueKind)(n)
-  cuts.fill(Number.POSITIVE_INFINITY, start * numBins, end * numBins)
-  for (let f = start; f < end; f++) {
+  cuts.fill(Number.POSITIVE_INFINITY)
+  for (let f = 0; f < d; f++) {
     const values = column.subarray(0, copyPresent(sample, f, d, column))
     sort(values)
     const isFew = hasFew(values, maxBins)
@@ -125,9 +118,7 @@ function endOfEqual(column: Values, at: number): number {
 function sort(values: Values): void {
   if (values instanceof Float64Array) return void values.sort()
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length).sort()
-  let negative = 0
-  while (negative < bits.length && bits[negative] < 0) negative++
-  bits.subarray(0, negative).reverse()
+  bits.subarray(0, bits[bits.length - 1] < 0 ? bits.length : placeIn(bits, 0)).reverse()
 }
 
 /** Whether a sorted column has at most this many distinct values. */

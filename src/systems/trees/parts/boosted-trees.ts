@@ -1,6 +1,6 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { NamedTensor } from '../../../base/files/safetensors.ts'
-import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
+import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 
 /** A gradient-boosted model. Each score is a prior plus a sum of trees, and tree i adds to score i mod outputs. */
@@ -79,17 +79,18 @@ export class GrowingTrees {
   }
 
   /**
-   * Adds a round: a tree for each score, and the loss after it. @param drawsRows - The next round samples other rows, so it may find new
+   * Adds a round: an encoded tree for each score, and the loss after it. @param drawsRows - The next round samples other rows, so it may find new
    * splits
    */
-  add(round: readonly Tree[], loss: number, drawsRows = false): void {
-    for (const tree of round) this.#trees.add(encodeTree(tree))
+  add(round: readonly Uint8Array[], loss: number, drawsRows = false): void {
+    for (const tree of round) this.#trees.add(tree)
     const before = this.#losses.at(-1)
     this.#losses.push(loss)
     // A tree with a single leaf may still help. With the loss huber, for example, the limit changes in each round, so the loss may also
     // rise.
     const changes = before === undefined || Math.abs(loss - before) > 1e-6 * Math.abs(before)
-    this.#canLearn = drawsRows || round.some(({ feature, leaves }) => feature.length > 0 || (changes && leaves[0] !== 0))
+    const helps = ({ feature, leaves }: Tree): boolean => feature.length > 0 || (changes && leaves[0] !== 0)
+    this.#canLearn = drawsRows || round.some((tree) => treesIn(tree).some(helps))
   }
 
   /**

@@ -1,3 +1,5 @@
+import { exportsFor } from '../../../base/kernels/load.ts'
+import { Segment } from '../../../base/memory/segment.ts'
 import type { U8 } from '../../../base/memory/dtype.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
@@ -5,6 +7,13 @@ const exchangeTag = 1
 
 /** Three blocks of this size fit into the staging buffer of `site.sumBlocks`. */
 const blockBytes = 5 * 2 ** 16
+
+/** The arguments of an all-to-all. */
+export interface Parcel {
+  readonly sent: readonly Uint8Array[]
+  readonly received: readonly Uint8Array[]
+  readonly length: number
+}
 
 /** Exchanges bytes between all workers, with one message for each pair and direction. */
 export class ByteExchange {
@@ -23,6 +32,27 @@ export class ByteExchange {
   allToAll(sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
     const { rank, worldSize } = this.#site
     return worldSize === 2 ? this.#swap(sent[1 - rank], received[1 - rank], length) : this.#post(sent, received, length)
+  }
+
+  /**
+   * Several all-to-alls of arrays in `site.memory`, which also copy a worker's own part. Threads read in place, so `sent[r]` must start at the
+   * same place on all workers, and stay unchanged until their next exchange. An array at address 0 stands for none.
+   */
+  *deliver(parcels: readonly Parcel[]): Task {
+    const { rank, inPlace, data } = this.#site
+    const copy = exportsFor(Segment.of(data.features) as Segment)['copyBytes'] as (from: number, to: number, length: number) => void
+    inPlace?.meet(
+      parcels.reduce((sum, { length }) => sum + length, 0),
+      1,
+    )
+    for (const { sent, received, length } of parcels) {
+      const own = sent[rank].byteOffset
+      received.forEach((into, from) => {
+        if (own > 0 && (inPlace || from === rank))
+          copy(own + (from - rank) * (inPlace?.stride ?? 0), into.byteOffset, Math.min(length, into.length))
+      })
+      if (!inPlace) yield* this.allToAll(sent, received, length)
+    }
   }
 
   /** Like `site.gather`, but with code that boosting runs anyway. Compiling another collective takes a large part of a short fit. */

@@ -1,6 +1,7 @@
 /** The messages with which the workers of `gbt-hist` grow a tree, for each value of its option `parallel`. */
 import { nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
 import type { Bins } from '../../../base/kernels/trees.ts'
+import { availableCores } from '../../../base/memory/machine.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { Task } from '../../../engine/roles/role.ts'
 import { ballotOf } from './ballot.ts'
@@ -18,10 +19,38 @@ export function* togetherOf(site: GbtSite, grower: PairGrower, bins: Bins): Task
 export function alone(grower: PairGrower): Together {
   grower.set({ maxFailures: grower.get('numColumns') })
   return {
-    *pass() {
+    *split() {
       grower.wasm.growPairsAlone(grower.at)
     },
     *sum() {},
+  }
+}
+
+/** Threads that all have the whole table sum and search different columns, and exchange only their best splits. */
+export function byOwnColumns(site: GbtSite, grower: PairGrower): Together {
+  const { rank, worldSize } = site
+  const [first, end] = [rank, rank + 1].map((each) => Math.floor((each * grower.get('numColumns')) / worldSize))
+  // A thread without a column still needs the totals of the root.
+  grower.set({ firstColumn: first, endColumn: end, firstSummed: first, numSummed: Math.max(1, end - first), maxFailures: 1 })
+  return { split: onThreads(site, grower), *sum() {} }
+}
+
+/** The kernel polls this often for the other threads, which takes about 0.1 ms. The fabric does longer waits, and measures them. */
+const polls = 100_000
+
+function onThreads({ inPlace, worldSize }: GbtSite, grower: PairGrower): Together['split'] {
+  const { stride, meet } = inPlace as NonNullable<typeof inPlace>
+  grower.set({ stride, polls: worldSize > availableCores() ? 0 : polls })
+  return function* () {
+    while (!grower.wasm.growPairsInPlace(grower.at)) meet(0, 0)
+    meet(4 * grower.get('numWords'), grower.get('numMessages'))
+  }
+}
+
+/** Repeats a pass, which does the planned jobs, until the tree is finished. */
+function inPasses({ wasm, at }: PairGrower, pass: () => Task): Together['split'] {
+  return function* () {
+    while (wasm.planPairJobs(at) > 0) yield* pass()
   }
 }
 
@@ -43,16 +72,17 @@ function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> 
   const own = site.rank % blocks
   grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1), packedBytes: Math.max(...upTo(blocks).map(packedBytesOf)) })
   grower.set({ ...site.memory.sample, numSampleRows: yield* shareSample(site, bins), maxFailures: 1 })
+  if (site.inPlace) return { sum: site.sum, split: onThreads(site, grower) }
   const [exchangeSums, exchangeSplits] = [exchangeOf(site, grower, blocks), exchangeOf(site, grower, 1)]
   return {
     sum: site.sum,
-    *pass() {
+    split: inPasses(grower, function* () {
       yield* exchangeSums(wasm.writePairJobs(at))
       wasm.readPairJobs(at)
       if (blocks === 1) return
       yield* exchangeSplits(wasm.writePairSplits(at))
       wasm.readPairSplits(at)
-    },
+    }),
   }
 }
 
@@ -90,7 +120,7 @@ function byColumns(site: GbtSite, grower: PairGrower): Together {
   return {
     // Every worker has all rows, so its sums are complete.
     *sum() {},
-    *pass() {
+    split: inPasses(grower, function* () {
       const node = grower.view(memory.jobs[0])
       if (node[task] === tasks.split) {
         node[middle] = yield* part(node, node[start], node[end])
@@ -100,7 +130,7 @@ function byColumns(site: GbtSite, grower: PairGrower): Together {
       if (node[task] === tasks.sum) wasm.searchPairNode(at, node.byteOffset, 0)
       yield* exchangeSplits(wasm.writePairSplits(at))
       wasm.readPairSplits(at)
-    },
+    }),
   }
 }
 
@@ -112,7 +142,7 @@ function byVoting(site: GbtSite, grower: PairGrower): Together {
   grower.set({ endColumn: 0 })
   return {
     sum: site.sum,
-    *pass() {
+    split: inPasses(grower, function* () {
       const node = grower.view(memory.jobs[0])
       const job = node[task]
       if (job === tasks.split) {
@@ -127,7 +157,7 @@ function byVoting(site: GbtSite, grower: PairGrower): Together {
       for (const searched of memory.searched.subarray(0, grower.get('numSearched'))) yield* elect(searched, job === tasks.count)
       yield* exchangeSplits(wasm.writePairSplits(at))
       wasm.readPairSplits(at)
-    },
+    }),
   }
 }
 

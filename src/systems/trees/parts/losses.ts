@@ -31,7 +31,7 @@ export interface LossMemory {
 const blockRows = 512
 
 /** The number of scores per row: one for two classes or a regression, and otherwise one per class. */
-function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
+export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
   return classes > 2 ? classes : 1
 }
 

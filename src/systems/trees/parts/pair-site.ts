@@ -1,10 +1,11 @@
 import { CheckpointError } from '../../../base/errors.ts'
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
-import { type GrowerShape, layOutGrower } from '../../../base/kernels/pair-grower.ts'
+import { type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
 import { treeKernels } from '../../../base/kernels/trees.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
+import { upTo } from '../../../base/up-to.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { binRows } from './binned-rows.ts'
 import { layOutBins, valueBlocks } from './bins.ts'
@@ -12,10 +13,11 @@ import { addTrees } from './boosted-trees.ts'
 import { layOutClasses, openClassTrees } from './class-trees.ts'
 import { togetherOf } from './gbt-together.ts'
 import { ByteExchange } from './byte-exchange.ts'
-import { type GainfulTree, PairTrees } from './grow-pairs.ts'
-import { type Loss, type LossOptions, layOutLoss, openLoss, targetsOf } from './losses.ts'
+import { PairTrees } from './grow-pairs.ts'
+import { type Loss, type LossOptions, layOutLoss, openLoss, outputsOf, targetsOf } from './losses.ts'
 import { describeColumns, layOutColumns } from './pair-columns.ts'
-import { ofCategories, type Tree } from './tree.ts'
+import type { Tree } from './tree.ts'
+import { TreeRecords } from './tree-records.ts'
 
 /** Options of a tree, as a system declares them. */
 export interface PairTreeOptions extends LossOptions {
@@ -45,8 +47,8 @@ function growerShape({ worldSize, rows, options }: GbtShape, width: number): Gro
   const hasRoom = maxLeaves * width * 2048 <= 2 ** 27
   // If both of two workers search all columns, a pass needs one message instead of two. That pays unless the search takes long.
   const blocks = hasRoom && worldSize === 2 && width <= Math.max(32, Math.min(256, rows / 2000)) ? 1 : worldSize
-  // The sampled features of a node depend on its number, which is known only when it is the best leaf.
-  const maxJobs = options.features < 1 || !hasRoom ? 1 : Math.min(maxLeaves, Math.max(4, Math.floor(2048 / width)))
+  // With sampled features, a node is searched only when it joins the tree. If the workers divide that search, each leaf needs a message anyway.
+  const maxJobs = (options.features < 1 && blocks > 1) || !hasRoom ? 1 : Math.min(maxLeaves, Math.max(4, Math.floor(2048 / width)))
   return { width, maxLeaves, worldSize, maxJobs, blocks }
 }
 
@@ -56,6 +58,7 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
   const bins = layOutBins(shape, options.parallel === 'columns' ? Math.ceil(d / worldSize) : d, options.splits === 'rows', allocate)
   const { width } = bins.bins
   const growing = growerShape(shape, width)
+  const outputs = outputsOf(shape)
   const sampled = growing.blocks > 0 ? Math.min(sampleRows, shape.rows) : 0
   return {
     ...bins,
@@ -65,8 +68,11 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
     grower: layOutGrower(growing, allocate),
     classes: layOutClasses(shape, growing, allocate),
     sample: { sampleBins: allocate('uint8', sampled * width, 'sampled bins'), sampleRows: allocate('int32', sampled, 'sampled rows') },
-    /** For each node, 1 for the features that may split it. */
-    sampled: allocate('uint8', options.features < 1 ? 2 * growing.maxLeaves * d : 0, 'sampled features'),
+    records: upTo(worldSize).map((rank) =>
+      allocate('uint8', rank < outputs ? Math.ceil(outputs / worldSize) * recordBytes(growing.maxLeaves) : 0, 'trees of a round'),
+    ),
+    /** 1 for the features that may split a node. */
+    sampled: allocate('uint8', options.features < 1 ? d : 0, 'sampled features'),
   }
 }
 
@@ -77,8 +83,8 @@ export interface PairSite extends Pick<Loss, 'prior' | 'gradients'> {
   readonly gains: F64
   /** The arrays that a checkpoint needs besides the trees. */
   readonly saved: State
-  /** Grows a tree for each score from the latest gradients, and adds it to that score. */
-  grow(): Task<Tree[]>
+  /** Grows a tree for each score from the latest gradients, and adds it to that score. The next call overwrites the encoded trees. */
+  grow(): Task<Uint8Array[]>
 }
 
 /** Collectives for workers that all have the same rows, so that there is nothing to add. */
@@ -113,10 +119,11 @@ export function* openPairs(site: GbtSite, before: readonly Tree[] = []): Task<Pa
   const saved: State = options.parallel === 'columns' ? { scores: { shape: [memory.scores.length], values: memory.scores } } : {}
   if (site.resumed?.['scores']) restoreScores(site.resumed['scores'].values, memory.scores)
   else if (before.length > 0) for (const { first, values } of valueBlocks(site, block)) addTrees(before, values, d, scores, first)
-  const boosting = { site, kernels, loss, columns: yield* describeColumns(site, kernels, binned) }
-  const growClasses = memory.classes && (yield* openClassTrees(boosting, bins, memory.classes))
+  const records = new TreeRecords(memory.records, outputs, memory.grower.maxLeaves)
+  const boosting = { site, kernels, loss, records, columns: yield* describeColumns(site, kernels, binned) }
+  const whole = memory.classes && (yield* openClassTrees(boosting, bins, memory.classes))
   const { start, end } = site.blocks[site.rank]
-  const trees = memory.classes?.numClasses === outputs ? undefined : new PairTrees(boosting, { ...memory, bins }, start, end)
+  const trees = whole?.numTrees === outputs ? undefined : new PairTrees(boosting, { ...memory, bins }, start, end)
   const together = trees && (yield* togetherOf(site, trees.grower, bins))
   const gains = new Float64Array(d)
   let round = before.length / outputs
@@ -127,18 +134,13 @@ export function* openPairs(site: GbtSite, before: readonly Tree[] = []): Task<Pa
     gains,
     saved,
     *grow() {
-      const grown = growClasses ? yield* growClasses(round) : []
-      for (let k = grown.length; together && k < outputs; k++)
-        grown.push(yield* trees.grow(round, k, memory.pairs.subarray(2 * k * stride, 2 * (k + 1) * stride), scores[k], together))
+      if (whole) yield* whole.grow(round)
+      for (let k = whole?.numTrees ?? 0; together && k < outputs; k++)
+        yield* trees.grow(round, k, memory.pairs.subarray(2 * k * stride, 2 * (k + 1) * stride), scores[k], together)
       round++
-      for (const each of grown) addGains(each, gains)
-      return grown.map(({ tree }) => tree)
+      return records.read(gains)
     },
   }
-}
-
-function addGains({ tree: { feature }, gains }: GainfulTree, into: F64): void {
-  for (let i = 0; i < gains.length; i++) into[(feature[i] < 0 ? ~feature[i] : feature[i]) % ofCategories] += gains[i]
 }
 
 function restoreScores(saved: ArrayLike<number>, into: Float32Array): void {
