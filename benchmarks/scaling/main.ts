@@ -18,18 +18,24 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   if (chosen.length === 0) throw new Error(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
   const rows: BenchRow[] = []
   for (const { title, measure } of context.quick ? chosen.slice(0, 2) : chosen) {
-    context.signal.throwIfAborted()
     context.log(`scaling: ${title}`)
     try {
-      const measured = await measure()
+      const kept = context.kept.filter((row) => partOf(row) === title)
+      const measured = kept.length > 0 ? kept : await measure()
       rows.push(...measured)
       yield* measured
     } catch (error) {
-      context.signal.throwIfAborted()
       // A missing dataset must not end the other jobs.
       context.log(`scaling: left out, because ${(error as Error).message}`)
     }
   }
   if (rows.length === 0) throw new Error('bench: no job could run')
   yield* meanSpeedUps(rows)
+}
+
+/** The title of the part that measured a row. */
+function partOf(row: BenchRow): string {
+  const [job, detail] = row.case.split(': ')
+  if (detail === undefined) return 'larger batch'
+  return `${detail.endsWith('workers') ? 'counts' : 'times'} of ${job}`
 }
