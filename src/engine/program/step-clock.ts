@@ -24,6 +24,7 @@ export class StepClock {
   #runs = { count: 0, seconds: 0 }
   #start = 0
   #step = 0
+  #isStopped = false
 
   /** @param steps - The planned number of steps. It determines which are sampled, and five steps near a tenth of the run are traced. */
   constructor(now: () => number, rank: number, steps: number) {
@@ -40,6 +41,11 @@ export class StepClock {
     for (const times of [this.#total, this.#sinceReport]) times.compute = times.exchange = times.other = 0
   }
 
+  /** Books all later times as `other`. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
   now(): number {
     return this.#now()
   }
@@ -48,7 +54,7 @@ export class StepClock {
   book(activity: Activity, name: string, from: number, batch?: number): void {
     const to = this.#now()
     const seconds = to - from
-    this.#total[activity] += seconds
+    this.#total[this.#isStopped ? 'other' : activity] += seconds
     this.#sinceReport[activity] += seconds
     if (batch !== undefined) this.#runs = { count: this.#runs.count + 1, seconds: this.#runs.seconds + seconds }
     if (this.#step >= this.#traceFrom && this.#step < this.#traceTo && this.trace.length < maxTraced) {

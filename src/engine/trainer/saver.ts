@@ -85,6 +85,8 @@ export class Saver {
     this.wanted = false
     this.#clock.saved(rank.now())
     yield* this.#write(job.checkpoint, at)
+    // Recurrent state is saved often. Without a barrier, the other ranks would count their wait for rank 0 as a part of the next step.
+    if (job.model.carried && this.#goTogether) yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' }))
     this.#clock.finished(rank.now())
   }
 

@@ -345,6 +345,8 @@ export class Trainer implements Machine, WorkingRank {
     // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it together once they have agreed to
     // stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
+    // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
+    if (always && (this.stopping || this.step === this.job.steps) && !this.#rank.isVirtual) this.clock.stop()
     return this.saver.save(this)
   }
 
