@@ -21,8 +21,7 @@ import type { Run } from '../program/instructions/batches.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tail, viewsByName } from '../parameters/layout.ts'
 import type { MaskBuffer } from './masks.ts'
-import { appliesOwnGradient, touchedRows, withRowSums } from './row-gradients.ts'
-import type { TouchedRows } from '../parameters/update-rule.ts'
+import { appliesOwnGradient, type ReadRows, touchedRows, withRowSums } from './row-gradients.ts'
 
 type Named = Record<string, NumericArray>
 type Rank = Pick<RankEnvironment, 'rank' | 'worldSize'>
@@ -49,7 +48,7 @@ export class Pieces {
   /** The floating-point operations of each run, for the clock of `virtual`. */
   readonly #flops = new Map<PieceRun, number>()
   /** The table rows that have a gradient from the last run. The update or the `GradientSum` visits only these. */
-  readonly touched: TouchedRows[] = []
+  readonly touched: ReadRows[] = []
   readonly #appliesOwn: boolean
 
   private constructor(job: TrainJob, { rank, worldSize }: Rank, memory: PieceMemory) {
@@ -121,7 +120,8 @@ export class Pieces {
     this.touched.push(...touchedRows(uses, named, { ranges: exchanged }))
     const { values } = this.#memory.frames[frame] as FrameMemory
     const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as F32]))
-    return withRowSums(() => bound.run(), uses, named, kernels, this.touched, parts || undefined)
+    const local = uses.filter(({ parameter }) => !exchanged.some(({ name }) => name === parameter))
+    return withRowSums(() => bound.run(), local, named, kernels, this.touched, parts || undefined)
   }
 
   #weights({ weights }: Run, frame: number): Named {

@@ -1,7 +1,7 @@
 /**
  * Graphs return the gradients of embedding tables as rows (see `sparseRows`). A rank adds them into the flat gradient, so that all-reduce,
- * compression and the optimiser see a dense gradient. If no other rank contributes, or if the ranks exchange rows (`GradientSum`), only
- * these rows of the table are read and written.
+ * compression and the optimiser see a dense gradient. If no other rank contributes, only these rows of the table are read and written.
+ * If the ranks exchange rows, `GradientSum` adds them instead.
  */
 import { gradientPrefix } from '../../nn/graph/graph.ts'
 import type { RowUse } from '../../nn/graph/transforms/sparse-rows.ts'
@@ -11,6 +11,11 @@ import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { type Program, walk } from '../program/program.ts'
 import { passesOverZeros, type TouchedRows } from '../parameters/update-rule.ts'
+
+export interface ReadRows extends TouchedRows {
+  /** One row for each element of `numbers`. */
+  readonly gradients: readonly F32[]
+}
 
 /**
  * The rows of each table that a run reads.
@@ -22,12 +27,13 @@ export function touchedRows(
   named: Readonly<Record<string, NumericArray>>,
   { ranges }: Pick<ParameterLayout, 'ranges'>,
   optimizer?: OptimizerSpec,
-): TouchedRows[] {
+): ReadRows[] {
   return ranges
     .filter((range) => optimizer === undefined || passesOverZeros(optimizer, range))
     .map((range) => ({
       range,
       numbers: uses.filter(({ parameter }) => parameter === range.name).map(({ rows }) => named[rows] as Int32Array),
+      gradients: uses.filter(({ parameter }) => parameter === range.name).map(({ gradient }) => named[gradient] as F32),
     }))
     .filter(({ numbers }) => numbers.length > 0)
 }

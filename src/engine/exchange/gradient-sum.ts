@@ -1,23 +1,25 @@
 /**
  * Sums the gradients of all ranks, but gives each rank only what its update reads.
  *
- *   sparse tables      move the rows of the batch into a message ─▶ all-gather ─▶ add the rows that this rank updates, in rank order
+ *   sparse tables      sum the rows of the batch into a message ─▶ all-gather ─▶ add the rows that this rank updates, in rank order
  *   other parameters   all-reduce; with a shared replica, each rank gets only its slice
  *
  * The all-reduce comes last. So when one rank begins its update, all ranks have their sums, which `saveFromMemory` relies on.
  */
+import { refuseRow } from '../../base/kernels/checks.ts'
 import { exportsFor } from '../../base/kernels/load.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Operation } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import type { ReadRows } from '../buffers/row-gradients.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterRange } from '../parameters/layout.ts'
 import { passesOverZeros, type TouchedRows } from '../parameters/update-rule.ts'
 import { denseStart, messageLength, packedLength, type SparseTable, type SumPlan, sumsSlices, updatedLayout } from './sum-plan.ts'
 
 /** The kernels of assembly/rows.ts. They take addresses, so that a step creates no views. */
-type RowKernels = Record<'takeRows' | 'addRowsToSlice' | 'clearRows', (...values: number[]) => number>
+type RowKernels = Record<'largestRow' | 'mergeRows' | 'addRowsToSlice' | 'clearRows', (...values: number[]) => number>
 
 /** Allocates the messages of all ranks. Threads that share a replica share these too, so their all-gather copies nothing. */
 export function rowMessages({ sumPlan }: TrainJob, worldSize: number, allocate: Allocate): I32 | undefined {
@@ -34,13 +36,13 @@ interface SumMemory {
   readonly messages: I32
   readonly lists: readonly I32[]
   /** The rows of each table that this rank's batch has read. */
-  readonly read: readonly TouchedRows[]
+  readonly read: readonly ReadRows[]
 }
 
 interface Table extends SparseTable {
   /** The position of the table in a message. */
   readonly at: number
-  readonly read: TouchedRows
+  readonly read: ReadRows
   readonly list: I32
   /** The part of the table that this rank sums, and the filled part of `list`. */
   readonly summed: { readonly range: ParameterRange; readonly numbers: [I32] }
@@ -98,15 +100,21 @@ export class GradientSum {
       if (!this.touched.includes(summed)) this.#kernels.clearRows(list.byteOffset, summed.numbers[0].length, width, this.#addressOf(summed))
   }
 
-  #pack({ at, read, lookups, width }: Table): void {
+  #pack({ at, read, rows: numRows, lookups, width }: Table): void {
     const { messages } = this.#memory
     const start = this.#rank.rank * this.#messageLength + at
     const numbers = messages.byteOffset + 4 * (start + 1)
+    const sums = numbers + 4 * lookups
+    // The table's gradient is zero until `#add`, so it can serve as scratch memory.
+    const places = this.#addressOf(read)
     let count = 0
-    for (const rows of read.numbers) {
-      const values = numbers + 4 * (lookups + count * width)
-      count += this.#kernels.takeRows(this.#addressOf(read), rows.byteOffset, rows.length, width, numbers + 4 * count, values)
+    for (let use = 0; use < read.numbers.length; use++) {
+      const rows = read.numbers[use]!
+      const largest = this.#kernels.largestRow(rows.byteOffset, rows.length)
+      if (largest < 0 || largest >= numRows) refuseRow(largest, numRows)
+      count = this.#kernels.mergeRows(read.gradients[use]!.byteOffset, rows.byteOffset, rows.length, width, places, numbers, sums, count)
     }
+    this.#kernels.clearRows(numbers, count, 1, places)
     messages[start] = count
   }
 

@@ -64,29 +64,28 @@ export function adagradRows(w: usize, g: usize, a: usize, rows: usize, n: usize,
   }
 }
 
-// Moves the listed rows out of a table, and leaves zeros. It skips rows of zeros, and so all repetitions. Returns the number of rows.
-export function takeRows(table: usize, rows: usize, n: usize, width: usize, numbers: usize, values: usize): usize {
+// Negative row numbers count as the largest.
+export function largestRow(rows: usize, n: usize): u32 {
+  let largest: u32 = 0
+  for (const last = rows + (n << 2); rows < last; rows += 4) largest = max(largest, load<u32>(rows))
+  return largest
+}
+
+// Adds rows into a list in which each row number appears once, and which has `count` entries so far. Returns their new number.
+// `places` has a word for each row of the table: 0, or the position of the row in the list, from 1.
+export function mergeRows(values: usize, rows: usize, n: usize, width: usize, places: usize, numbers: usize, sums: usize, count: u32): u32 {
   const bytes = width << 2
-  let count: usize = 0
-  for (const last = rows + (n << 2); rows < last; rows += 4) {
+  prefetch(places, rows, n, 4)
+  memory.fill(sums + (count as usize) * bytes, 0, n * bytes)
+  for (const last = rows + (n << 2); rows < last; rows += 4, values += bytes) {
     const row = load<u32>(rows)
-    const from = table + (row as usize) * bytes
-    const to = values + count * bytes
-    let bits = 0
-    let at: usize = 0
-    for (; at + 16 <= bytes; at += 16) {
-      const four = v128.load(from + at)
-      bits |= v128.any_true(four) as i32
-      v128.store(to + at, four)
-    }
-    for (; at < bytes; at += 4) {
-      const one = load<i32>(from + at)
-      bits |= one
-      store<i32>(to + at, one)
-    }
-    clear(from, bytes)
-    store<u32>(numbers + (count << 2), row)
-    count += (bits != 0) as usize
+    const place = places + ((row as usize) << 2)
+    const known = load<u32>(place)
+    const isNew = (known == 0) as u32
+    store<u32>(numbers + ((count as usize) << 2), row)
+    count += isNew
+    store<u32>(place, known + isNew * count)
+    inline.always(addRows(values, place, 1, width, sums - bytes, count + 1))
   }
   return count
 }
