@@ -13,6 +13,7 @@ import { countBytes } from '../../base/memory/allocate.ts'
 import { execute, wait } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
+import { compileLater } from '../job/compile-later.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart, viewsByName } from '../parameters/layout.ts'
 import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
@@ -81,6 +82,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   try {
     // Every wait of every step passes through this generator, so V8 compiles it during the run. It is small, because that delays all ranks.
     const { trainer, finish } = yield* setUp(rank, shard)
+    using _ = compileLater(rank)
     yield* execute(rank.job.program, rank, trainer)
     return yield* finish()
   } finally {
