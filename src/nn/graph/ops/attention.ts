@@ -27,9 +27,9 @@ export const attention: OpRule<Attributes> = {
     return ends.map((end, i) => add('slice', [all], { dim, start: ends[i - 1] ?? 0, end }))
   },
   lower(context) {
-    const [q, , v, bias] = context.inputs
-    const { blocks, slice, product, weights } = lowering(context, bias)
-    const parts = blocks.map(({ start, end, seen }) => product(weights(slice(q, start, end), start, end, seen), slice(v, 0, seen)))
+    const [, , v, bias] = context.inputs
+    const { left, blocks, slice, product, weights } = lowering(context, bias)
+    const parts = blocks.map(({ start, end, seen }) => product(weights(slice(left, start, end), start, end, seen), slice(v, 0, seen)))
     return context.emit('Concat', parts, { axis: -2 })
   },
   evaluate(context) {
@@ -49,18 +49,24 @@ export const attentionGradient: OpRule<Attributes> = {
   lower(context) {
     const { emit, inputs } = context
     const [q, k, v, upstream, sums, bias] = inputs
-    const { queries, keys, blocks, slice, pad, product, weights } = lowering(context, bias)
-    let total = pad(emit('Sub', [upstream, upstream]), 0, 2 * keys)
+    const { left, keys, blocks, slice, pad, widen, product, weights } = lowering(context, bias)
+    const [wideDy, wideV] = [emit('Concat', [upstream, sums], { axis: -1 }), widen(v, -1)]
+    const ofQueries: string[] = []
+    let ofKeys: string[] = []
+    let zero = context.constant([0], [], 'float32')
     for (const { start, end, seen } of blocks.toReversed()) {
-      // These rows of `total` are still 0. Reading them makes ONNX Runtime finish and free one block before it begins the next.
-      const own = emit('Add', [slice(q, start, end), slice(total, start, end)])
-      const [p, dy] = [weights(own, start, end, seen), emit('Add', [slice(upstream, start, end), slice(total, start, end)])]
-      const ds = emit('Mul', [p, emit('Sub', [product(dy, slice(v, 0, seen), { transB: 1 }), slice(sums, start, end)])])
-      const dq = pad(product(ds, slice(k, 0, seen)), start, queries - end)
-      const ofKeys = [product(ds, own, { transA: 1 }), product(p, dy, { transA: 1 })].map((part) => pad(part, 0, keys - seen))
-      total = emit('Add', [total, emit('Concat', [dq, ...ofKeys], { axis: -2 })])
+      const [own, dy] = [left, wideDy].map((x) => emit('Add', [slice(x, start, end), zero]))
+      const p = weights(own, start, end, seen)
+      const ds = emit('Mul', [p, product(dy, slice(wideV, 0, seen), { transB: 1 })])
+      ofQueries.unshift(product(ds, slice(k, 0, seen)))
+      const parts = [product(ds, slice(q, start, end), { transA: 1 }), product(p, slice(upstream, start, end), { transA: 1 })]
+      ofKeys = parts.map((part) => pad(part, keys - seen)).map((part, i) => (i in ofKeys ? emit('Add', [ofKeys[i], part]) : part))
+      // Because `zero` depends on this block, ONNX Runtime finishes and frees the block before it begins the next.
+      const corners = [ofQueries[0], ...ofKeys].map((x) => slice(slice(x, 0, 1), 0, 1, -1))
+      const sum = emit('Sum', corners)
+      zero = emit('Sub', [sum, sum])
     }
-    return total
+    return emit('Concat', [...ofQueries, ...ofKeys], { axis: -2 })
   },
   evaluate(context) {
     const [q, k, v, upstream, sums, bias] = context.inputs.map(({ data }) => data)
@@ -88,11 +94,14 @@ function lowering({ emit, constant, inputs, inputTypes, type, attrs }: LowerCont
   const integers = (...values: number[]): string => constant(values, [values.length], 'int64')
   const slice = (x: string, start: number, end: number, dim = -2) => emit('Slice', [x, integers(start), integers(end), integers(dim)])
   const zeros = type.shape.map(() => 0)
-  const pad = (x: string, before: number, after: number) => emit('Pad', [x, integers(...zeros.with(-2, before), ...zeros.with(-2, after))])
+  const pad = (x: string, rows: number) => (rows === 0 ? x : emit('Pad', [x, integers(...zeros, ...zeros.with(-2, rows))]))
+  // With one more column in its operands, a product also adds the bias or subtracts the sums. This saves a pass over the scores.
+  const widen = (x: string, value: number) => emit('Pad', [x, integers(...zeros, ...zeros.with(-1, 1)), constant([value], [], 'float32')])
+  const column = bias && emit('Reshape', [bias, integers(...zeros.slice(2), keys, 1)])
+  const [left, right] = column ? [widen(inputs[0], 1), emit('Concat', [inputs[1], column], { axis: -1 })] : inputs
   const product = (a: string, b: string, flags = {}) => emit('FusedMatMul', [a, b], flags, { domain: 'com.microsoft' })
   const weights = (block: string, start: number, end: number, seen: number): string => {
-    let scores = product(block, slice(inputs[1], 0, seen), { transB: 1 })
-    if (bias !== undefined) scores = emit('Add', [scores, slice(bias, 0, seen, -1)])
+    let scores = product(block, slice(right, 0, seen), { transB: 1 })
     if (attrs.causal) {
       const first = start - (start % keysAtOnce)
       const hidden = emit('Expand', [constant([-1e30], [], 'float32'), integers(end - start, seen - first)])
@@ -101,7 +110,7 @@ function lowering({ emit, constant, inputs, inputTypes, type, attrs }: LowerCont
     }
     return emit('Softmax', [scores], { axis: -1 })
   }
-  return { queries, keys, blocks: queryBlocks(queries, keys, 128, keysAtOnce), slice, pad, product, weights }
+  return { left, keys, blocks: queryBlocks(queries, keys, 128, keysAtOnce), slice, pad, widen, product, weights }
 }
 
 function dot(a: Float64Array, rowOfA: number, b: Float64Array, rowOfB: number, width: number): number {
