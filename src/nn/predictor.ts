@@ -55,6 +55,8 @@ export interface RowForm {
   readonly padding?: number
   /** Whether the model is pretrained, and thus large. It then runs on the faster backend, and its parameters are not copied. */
   readonly isPretrained?: boolean
+  /** The user has never had access to the parameter values. */
+  readonly isUnseen?: boolean
   /** The default of the option `batchSize`, if the rows need another one. */
   readonly batchSize?: number
 }
@@ -116,16 +118,18 @@ export class Predictor implements AsyncDisposable {
     const graph = inferenceGraph(model)
     const batchSize = Math.min(asked, largestBatch(graph))
     const parameters: Record<string, F32> = {}
+    const packed = !isPretrained && isPacked(model) ? weightsOf(graph) : undefined
     for (const { name, shape } of graph.inputs) {
       if (!name.startsWith(parameterPrefix)) continue
       const given = requireValues(values, name.slice(parameterPrefix.length), elementsPerSample(shape)) as F32
-      parameters[name] = isPretrained ? given : new Float32Array(given)
+      // The backend has its own copy of packed weights, so only `holds` needs another.
+      parameters[name] = isPretrained || (form.isUnseen && packed?.has(name)) ? given : new Float32Array(given)
     }
     const executable = await compileByLength(model, inferenceGraph, padding, {
       batchSize,
       intraOpThreads,
       ...((isPretrained || isLong(model)) && { driver: 'auto' }),
-      weights: !isPretrained && isPacked(model) ? weightsOf(graph, parameters) : undefined,
+      weights: packed && Object.fromEntries(Object.entries(parameters).filter(([name]) => packed.has(name))),
     })
     try {
       const inputs: Record<string, NumericArray> = {}
@@ -187,7 +191,7 @@ export class Predictor implements AsyncDisposable {
     const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer => Buffer.from(buffer, byteOffset, byteLength)
     return Object.entries(this.#parameters).every(([name, own]) => {
       const given = values[name.slice(parameterPrefix.length)]!
-      return this.#form.isPretrained ? own === given : bytesOf(own).equals(bytesOf(given))
+      return this.#form.isPretrained ? own === given : own !== given && bytesOf(own).equals(bytesOf(given))
     })
   }
 
@@ -274,9 +278,8 @@ function wrongRows(rows: unknown): ConfigError {
   )
 }
 
-function weightsOf({ nodes }: Graph, parameters: Readonly<Record<string, F32>>): Record<string, F32> {
-  const names = new Set(nodes.flatMap(({ op, inputs }) => (op === 'matmul' ? [inputs[1]] : [])))
-  return Object.fromEntries(Object.entries(parameters).filter(([name]) => names.has(name)))
+function weightsOf({ nodes }: Graph): Set<string> {
+  return new Set(nodes.flatMap(({ op, inputs }) => (op === 'matmul' ? [inputs[1]!] : [])))
 }
 
 function requireValues(values: Readonly<Record<string, Float32Array>>, name: string, length: number): Float32Array {

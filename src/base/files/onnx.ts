@@ -143,6 +143,13 @@ export class OnnxBuilder {
     this.#initializers.set(name, onnx.TensorProto.create({ name, dims: [...shape], dataType: elementTypes.float32, rawData }))
   }
 
+  /** Leaves the values of an initialiser out of the file. The runtime must get them from memory. */
+  leaveOut(name: string): void {
+    const { dims, dataType } = this.#initializers.get(name)!
+    const place = { dataLocation: onnx.TensorProto.DataLocation.EXTERNAL, externalData: [{ key: 'location', value: 'memory' }] }
+    this.#initializers.set(name, onnx.TensorProto.create({ name, dims, dataType, ...place }))
+  }
+
   /** Adds a metadata entry. */
   describe(key: string, value: string): void {
     this.#metadata.set(key, value)
@@ -215,7 +222,9 @@ const leastExternalBytes = 1024
 function encodeTensors(tensors: readonly InstanceType<typeof onnx.TensorProto>[], location: string | undefined): EncodedOnnx {
   const external: Uint8Array[] = []
   let offset = 0
-  const parts = tensors.flatMap(({ name, dims, dataType, rawData }) => {
+  const parts = tensors.flatMap((tensor) => {
+    const { name, dims, dataType, rawData } = tensor
+    if (tensor.externalData.length > 0) return field(5, [onnx.TensorProto.encode(tensor).finish()])
     if (location === undefined || rawData.length < leastExternalBytes)
       return field(5, [onnx.TensorProto.encode({ name, dims, dataType }).finish(), ...field(9, [rawData])])
     const externalData = Object.entries({ location, offset, length: rawData.length }).map(([key, value]) => ({ key, value: String(value) }))

@@ -73,11 +73,13 @@ test('a loaded model with packed weights follows every change of its values', as
   await using loaded = networkFromBytes(exportOnnx(wide, zeros))
   const predict = async () => (await loaded.predict(new Float32Array(300).fill(1))).values[0]
   expect(await predict()).toBe(0)
+  await using separate = await loaded.predictor()
   const weight = { ...loaded }.values[wide.parameters[0]!.name]!
   for (const value of [7, 8]) {
     weight[299] = value
     expect(await predict()).toBe(value)
   }
+  expect((await separate.predict(new Float32Array(300).fill(1))).values[0]).toBe(0)
 })
 
 test('predictions stay correct with more models than can stay open', async () => {

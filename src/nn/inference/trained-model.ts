@@ -117,7 +117,8 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Compiles a separate predictor for any number of calls, independently of {@link predict}. Close it after use. */
   predictor(options: PredictorOptions = {}): Promise<Predictor> {
-    return Predictor.open(this.model, unseen.get(this) ?? this.values, options, rowForm(this.model, this.table))
+    const form = { ...rowForm(this.model, this.table), isUnseen: unseen.has(this) }
+    return Predictor.open(this.model, unseen.get(this) ?? this.values, options, form)
   }
 
   /** The layers as a table: {@link Model.summary}. */

@@ -2,6 +2,7 @@
  * Runs graphs on ONNX Runtime's CPU provider, with one session per executable. `bind` wraps the caller's arrays in tensors once, so a run
  * reads and writes them in place and allocates nothing.
  */
+import type { F32 } from '../../base/memory/dtype.ts'
 import type { Graph } from '../graph/graph.ts'
 import { planLayouts, storedShape } from '../graph/layouts.ts'
 import { bufferFor, interfaceOf } from './bind-buffers.ts'
@@ -23,7 +24,11 @@ export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): 
   const intraOpThreads = threadsForSession(graph, options.intraOpThreads)
   const { weights } = options
   const lowered = lowerGraph(weights ? withoutTransposes(graph) : graph, { target: 'native', initializers: weights ?? {} })
-  const session = OrtSession.create(lowered.finish('graph'), { ...options, intraOpThreads })
+  // Weights inside the encoded model would be copied several times.
+  const packed = inputs.filter(({ name }) => Object.hasOwn(weights ?? {}, name))
+  const external = new Map(packed.map(({ name, shape, dtype }) => [name, { shape, type: dtype, data: weights![name] as F32 }]))
+  for (const name of external.keys()) lowered.leaveOut(name)
+  const session = OrtSession.create(lowered.finish('graph'), { ...options, intraOpThreads, external })
   const close = async (): Promise<void> => session.close()
   const bind = (buffers: Buffers): Bound => {
     const tensors = (infos: readonly TensorInfo[]): Map<string, OrtTensor> =>
@@ -33,7 +38,7 @@ export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): 
           return [info.name, { shape, type: info.dtype, data: bufferFor(info, buffers) }]
         }),
       )
-    const call = session.bind(tensors(inputs.filter(({ name }) => !Object.hasOwn(weights ?? {}, name))), tensors(outputs))
+    const call = session.bind(tensors(inputs.filter(({ name }) => !external.has(name))), tensors(outputs))
     return {
       async run() {
         call()

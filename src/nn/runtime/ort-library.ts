@@ -47,6 +47,7 @@ const entries = {
   createArenaCfg: [156, 'void *(size_t maxBytes, int strategy, int initialBytes, int maxDeadBytes, void *out)'],
   releaseArenaCfg: [157, 'void (void *arena)'],
   addRunConfigEntry: [165, 'void *(void *options, const char *key, const char *value)'],
+  addExternalInitializers: [210, 'void *(void *options, const char **names, void *values, size_t count)'],
 } as const satisfies Record<string, readonly [number, string]>
 
 /** A function of the library. */

@@ -46,6 +46,8 @@ function shareArena(ort: OrtLibrary): void {
 export interface OrtSessionOptions {
   readonly intraOpThreads: number
   readonly arena: ArenaKind
+  /** The tensors that the model declares as external data, by name. The session copies them. */
+  readonly external?: ReadonlyMap<string, OrtTensor>
 }
 
 /** Memory that ONNX Runtime reads or writes in place. */
@@ -75,11 +77,12 @@ export class OrtSession {
   }
 
   /** @throws {BackendError} BACKEND if ONNX Runtime rejects the model */
-  static create(model: Uint8Array, { intraOpThreads, arena: wanted }: OrtSessionOptions): OrtSession {
+  static create(model: Uint8Array, { intraOpThreads, arena: wanted, external = new Map() }: OrtSessionOptions): OrtSession {
     const ort = ortLibrary()
     // A session would crash if it read the list of shared pools while another thread changed it.
     const arena = wanted === 'shared' && !onceAProcess(() => shareArena(ort)) ? 'own' : wanted
     const options = created((out) => check(ort, ort.call('createSessionOptions', out)))
+    const values = BigUint64Array.from(external.values(), (tensor) => wrap(ort, tensor))
     try {
       const set = (entry: Entry, ...args: unknown[]): void => check(ort, ort.call(entry, options, ...args))
       set('setSessionLogSeverityLevel', fatalOnly)
@@ -94,10 +97,12 @@ export class OrtSession {
         // A single block for all values of a run would not fit into the gaps that other sessions leave.
         set('disableMemPattern')
       }
+      if (values.length > 0) set('addExternalInitializers', [...external.keys()], values, values.length)
       const pointer = created((out) => check(ort, ort.call('createSessionFromArray', ort.env, model, model.byteLength, options, out)))
       return new OrtSession(pointer, arena)
     } finally {
       ort.call('releaseSessionOptions', options)
+      for (const value of values) ort.call('releaseValue', value)
     }
   }
 
@@ -105,8 +110,9 @@ export class OrtSession {
   bind(inputs: ReadonlyMap<string, OrtTensor>, outputs: ReadonlyMap<string, OrtTensor>): () => void {
     const ort = ortLibrary()
     const [inputNames, outputNames] = [new Names([...inputs.keys()]), new Names([...outputs.keys()])]
-    const values = (tensors: Iterable<OrtTensor>): BigUint64Array => BigUint64Array.from(tensors, (tensor) => this.#value(ort, tensor))
+    const values = (tensors: Iterable<OrtTensor>): BigUint64Array => BigUint64Array.from(tensors, (tensor) => wrap(ort, tensor))
     const [inputValues, outputValues] = [values(inputs.values()), values(outputs.values())]
+    this.#values.push(...inputValues, ...outputValues)
     const [numInputs, numOutputs] = [inputs.size, outputs.size]
     // The native code has only addresses, so this list keeps the memory from being garbage-collected.
     const kept = [inputNames, outputNames, inputValues, outputValues, ...inputs.values(), ...outputs.values()]
@@ -146,15 +152,14 @@ export class OrtSession {
     session.bind(new Map([['x', tensor()]]), new Map([['y', tensor()]]))()
     session.close()
   }
+}
 
-  #value(ort: OrtLibrary, { data, shape, type }: OrtTensor): Pointer {
-    const dims = BigInt64Array.from(shape, BigInt)
-    const value = created((out) =>
-      check(ort, ort.call('createTensorWithData', ort.memory, data, data.byteLength, dims, shape.length, elementTypes[type], out)),
-    )
-    this.#values.push(value)
-    return value
-  }
+/** Wraps a tensor without copying it. The caller releases the result. */
+function wrap(ort: OrtLibrary, { data, shape, type }: OrtTensor): Pointer {
+  const dims = BigInt64Array.from(shape, BigInt)
+  return created((out) =>
+    check(ort, ort.call('createTensorWithData', ort.memory, data, data.byteLength, dims, shape.length, elementTypes[type], out)),
+  )
 }
 
 /** A C array of C strings. */
