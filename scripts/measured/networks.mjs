@@ -12,7 +12,17 @@ export function models() {
     sourceOf(rows).caption,
     threadComparison(rows, { more: { Share: (row) => fromNote(row, /^(\d+ %)/)[0] } }),
     `The medians are ${one.median} on one thread and ${two.median} on two. The geometric means are ${one.mean} and ${two.mean}.`,
+    ...compiledModels(),
   ]
+}
+
+/** A table for each result file that has times of torch.compile. It includes those of PyTorch, unless the main table shows them. */
+function compiledModels() {
+  const files = Object.values(results).filter((rows) => rows.some((row) => row.peerName === 'torch.compile'))
+  return files.flatMap((all) => {
+    const rows = select(all, all === results.models ? /; torch\.compile/ : /with oneDNN; ms\/step; (PyTorch|torch\.compile)/)
+    return [sourceOf(rows).caption, threadComparison(rows, { label: (row) => `${titleOf(row)}, against ${row.peerName}` })]
+  })
 }
 
 export function otherModels() {
@@ -23,7 +33,7 @@ export function otherModels() {
     'steps, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => usual.has(titleOf(row))),
     'full-size image networks, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => !usual.has(titleOf(row))),
     'both without oneDNN': select(steps, /1 thr, without/),
-    'steps, 2 threads': select(epyc, /2 thr, with oneDNN/),
+    'steps, 2 threads': select(epyc, /2 thr, with oneDNN; ms\/step; PyTorch/),
     'peak memory': select(xeon, /^[\w-]+, peak memory, with oneDNN/),
     'steps against TensorFlow.js (Wasm)': select(xeon, /tfjs/),
     'eight stages against the whole model': select(xeon, /with oneDNN.*uncut/),

@@ -10,7 +10,7 @@ const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
 export function summary() {
   const { allreduce, busy, classical, data, models, modelsOnAvx2, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } =
     results
-  const steps = select(models, /2 thr.*ms\/step/)
+  const steps = select(models, /2 thr.*ms\/step; PyTorch/)
   const withoutOneDnn = select(modelsOnXeon, /^[\w-]+, 1 thr, without; ms\/step/)
   const twoThreads = select(systems, /2 threads; .*; solo/)
   const estimators = select(classical, /1 thread/)
@@ -20,7 +20,7 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}; two threads on a crowded host: down to ${lowest(select(modelsOnAvx2, /2 thr, with oneDNN/))}`,
+      `without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}; two threads on a crowded host: down to ${lowest(select(modelsOnAvx2, /2 thr, with oneDNN; ms\/step; PyTorch/))}`,
     ],
     [
       '[Fine-tuning](#pretrained-models-pretrained), against PyTorch',
