@@ -13,6 +13,8 @@ export interface RowPlan {
   readonly gaps: readonly number[]
 }
 
+type Kernels = Record<'rowsOfCells' | 'resolvePooled' | 'copyNumbers', (...addressesAndCounts: number[]) => number>
+
 /** Fields of `RowPass` in assembly/rows-of-cells.ts, in their order. */
 const fieldNames = [
   ...(['cells', 'step', 'numRecords', 'places', 'width', 'limits', 'meanings', 'numMeanings'] as const),
@@ -23,7 +25,9 @@ const field = Object.fromEntries(fieldNames.map((name, i) => [name, i])) as Reco
 /** Size of the cache of text values, by text id × features. Texts beyond it need a call of `judge` each time. */
 const mostMeanings = 2 ** 20
 const mostGaps = 64
-/** Records to convert at a time from columns, so that the rows stay in the processor's cache. */
+/** Cells to convert at a time from columns. Large writes to a scratch file cost less for each byte. */
+const cellsAtOnce = 2 ** 18
+/** The least number of records to convert at a time. */
 export const recordsAtOnce = 1024
 /** The largest float32. */
 const largestFloat = (2 - 2 ** -23) * 2 ** 127
@@ -54,6 +58,8 @@ export class CellBlock {
   readonly segment: KernelMemory
   /** Cells from one column to the next. */
   readonly columnStep: number
+  /** The columns whose texts are in a `TextPool`. */
+  pooled: ReadonlySet<number> | undefined
   readonly #pass: Uint32Array
   readonly #places: Int32Array
   /** For each feature, the magnitude up to which rounding to float32 is not checked. */
@@ -61,7 +67,8 @@ export class CellBlock {
   readonly #gaps: Float64Array
   readonly #meanings: Float64Array
   readonly #meaningWords: Uint32Array
-  readonly #run: () => boolean
+  readonly #numbers: Float64Array
+  readonly #kernels: Kernels
   #plan: RowPlan | undefined
   #rows: Float32Array | Float64Array = new Float32Array(0)
   /** The ends of the used parts of `#meanings`, for ordinary and for pooled texts. */
@@ -74,14 +81,14 @@ export class CellBlock {
       8 * numCells +
       8 * roomForRows(numCells, numColumns, numRecords) +
       12 * numColumns +
-      4 * numRecords +
+      12 * numRecords +
       8 * (roomForMeanings(numTexts, numColumns) + mostGaps) +
       1024
     )
   }
 
   /**
-   * A block that stores `numRecords` records by column. `start` accepts up to `recordsAtOnce` records.
+   * A block that stores `numRecords` records by column. `start` accepts as many records as `missing` has.
    * @param reserve - Returns memory with room for the bytes of the block
    * @param numPooled - Maximum number of texts in a `TextPool`
    */
@@ -89,7 +96,7 @@ export class CellBlock {
     // Avoid a power of two, because the cells of one record would evict each other from the processor's cache.
     const columnStep = numRecords + 24
     const numCells = numColumns * columnStep
-    const atOnce = Math.min(numRecords, recordsAtOnce)
+    const atOnce = Math.min(numRecords, Math.max(recordsAtOnce, 2 ** Math.floor(Math.log2(cellsAtOnce / numColumns))))
     const segment = reserve(CellBlock.sizeBytes(numCells, numColumns, atOnce) + 8 * numPooled)
     return new CellBlock(segment, numCells, numColumns, atOnce, columnStep, mostMeanings, numPooled)
   }
@@ -119,9 +126,8 @@ export class CellBlock {
     for (const [name, array] of Object.entries(addresses)) this.#pass[field[name as keyof typeof field]] = array.byteOffset
     this.#pass[field.rows] = segment.allocate('float64', roomForRows(numCells, numColumns, numRecords), 'rows').byteOffset
     this.#pass[field.numMeanings] = this.#meanings.length - numPooled
-    const { rowsOfCells } = kernelsIn(segment) as { rowsOfCells(pass: number): number }
-    const at = this.#pass.byteOffset
-    this.#run = () => rowsOfCells(at) === 0
+    this.#numbers = segment.allocate('float64', numRecords, 'numbers')
+    this.#kernels = kernelsIn(segment) as Kernels
   }
 
   /** The rows converted so far. The next records overwrite them. */
@@ -160,6 +166,11 @@ export class CellBlock {
     return count
   }
 
+  /** The finite numbers at the start of `count` cells that are `step` apart. The next call overwrites them. */
+  numbersFrom(cell: number, step: number, count: number): Float64Array {
+    return this.#numbers.subarray(0, this.#kernels.copyNumbers(this.cells.byteOffset + 8 * cell, step, count, this.#numbers.byteOffset))
+  }
+
   /** Starts on the records at cell `at`, with `step` cells each. The values of texts stay cached while `plan` is the same. */
   start(plan: RowPlan, at: number, step: number, numRecords: number): void {
     const pass = this.#pass
@@ -195,7 +206,30 @@ export class CellBlock {
 
   /** Continues converting. Returns false at a cell that needs {@link judge}: a new text, or a number that float32 would round. */
   run(): boolean {
-    return this.#run()
+    return this.#kernels.rowsOfCells(this.#pass.byteOffset) === 0
+  }
+
+  /** Before `run`, replaces the pooled texts of a feature by their values. @param codeOf - Judges new texts, faster than `judge` */
+  resolve(feature: number, codeOf?: (id: number) => number): void {
+    const [pass, { cells, words }] = [this.#pass, this]
+    if (pass[field.numGaps] > 0) return
+    const known = this.#kernels.resolvePooled(pass.byteOffset, feature)
+    if (!codeOf || known === pass[field.numRecords]) return
+    const first = (pass[field.cells] - cells.byteOffset) / 8 + this.#places[feature]
+    const [meanings, offset] = [this.#meaningWords, pass[field.numMeanings] - firstPooled]
+    for (let cell = first + known, end = first + pass[field.numRecords]; cell < end; cell++) {
+      const id = words[2 * cell]
+      if (id >= firstPooled && meanings[2 * (id + offset) + 1] === 0) this.#remember(id + offset, codeOf(id))
+    }
+    this.#kernels.resolvePooled(pass.byteOffset, feature)
+  }
+
+  #remember(meaning: number, value: number): void {
+    this.#meanings[meaning] = value
+    this.#meaningWords[2 * meaning] = ~this.#meaningWords[2 * meaning]
+    this.#meaningWords[2 * meaning + 1] = ~this.#meaningWords[2 * meaning + 1]
+    if (meaning < this.#pass[field.numMeanings]) this.#knownEnd = Math.max(this.#knownEnd, meaning + 1)
+    else this.#pooledEnd = Math.max(this.#pooledEnd, meaning + 1)
   }
 
   /** Sets the value of the current cell, or NaN if it is missing. For a text, this also applies to equal texts of the same feature. */
@@ -207,13 +241,7 @@ export class CellBlock {
     const isPooled = id >= firstPooled
     const meaning = isPooled ? pass[field.numMeanings] + id - firstPooled : id * width + feature
     if (!Number.isNaN(this.cells[cell])) this.#limits[feature] = largestFloat
-    else if (isPooled || meaning < pass[field.numMeanings]) {
-      this.#meanings[meaning] = value
-      this.#meaningWords[2 * meaning] = ~this.#meaningWords[2 * meaning]
-      this.#meaningWords[2 * meaning + 1] = ~this.#meaningWords[2 * meaning + 1]
-      if (isPooled) this.#pooledEnd = Math.max(this.#pooledEnd, meaning + 1)
-      else this.#knownEnd = Math.max(this.#knownEnd, meaning + 1)
-    }
+    else if (isPooled || meaning < pass[field.numMeanings]) this.#remember(meaning, value)
     if (Number.isNaN(value)) this.missing[record]++
     this.#rows[record * width + feature] = value
     pass[field.feature] = feature + 1

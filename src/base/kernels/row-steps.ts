@@ -1,9 +1,11 @@
-/** Passes float32 rows on the heap through assembly/row-steps.ts, in pieces that fit into the processor's cache. */
+/** Passes rows on the heap through assembly/row-steps.ts, in pieces that fit into the processor's cache. */
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
 type Floats = Float32Array | Float64Array
-type Exports = Record<'sumFloat32' | 'normalizeRows' | 'correlateColumns' | 'expandRows', (...addressesAndCounts: number[]) => number>
+type Kernel = 'sumFloat32' | 'normalizeRows' | 'normalizeSparse' | 'correlateColumns' | 'expandRows' | 'expandSparse'
+type Exports = Record<Kernel, (...addressesAndCounts: number[]) => number>
+type Sparse = { readonly starts: Int32Array; readonly columns: Int32Array; readonly values: Floats }
 
 const [pieceValues, mostColumns, mostValues] = [2 ** 12, 2 ** 12, 2 ** 19]
 
@@ -32,15 +34,21 @@ export function areFinite(values: Float32Array): boolean {
   return true
 }
 
-/** Scales rows to the Euclidean length 1. Returns false if a value is missing or infinite. */
-export function normalizeRows(from: Float32Array, width: number, into: Floats): boolean {
+/** Scales rows, which are sparse if they have `starts`, to the Euclidean length 1. Returns false if the kernel cannot do that. */
+export function normalizeRows(from: Float32Array, width: number, starts: Int32Array | undefined, into: Floats): boolean {
   memory ??= layOut()
-  const { wasm, rows } = memory
-  for (let at = 0, step = 2 * width * Math.ceil(pieceValues / 2 / width); at < from.length; at += step) {
-    const some = from.subarray(at, at + step)
-    rows.fill(0, some.length, step).set(some)
-    if (!wasm.normalizeRows(rows.byteOffset, step / width, width)) return false
+  const { wasm, rows, integers } = memory
+  const n = starts ? 128 : 2 * Math.ceil(pieceValues / 2 / width)
+  for (let row = 0, at = 0; at < from.length; row += n) {
+    const some = from.subarray(at, starts ? starts[row + n] : at + n * width)
+    if (some.length > mostValues) return false
+    rows.fill(0, some.length, starts ? 0 : n * width).set(some)
+    if (starts) {
+      integers.set(starts.subarray(row, row + n + 1))
+      if (!wasm.normalizeSparse(rows.byteOffset, integers.byteOffset, Math.min(n, starts.length - 1 - row))) return false
+    } else if (!wasm.normalizeRows(rows.byteOffset, n, width)) return false
     into.set(rows.subarray(0, some.length), at)
+    at += some.length
   }
   return true
 }
@@ -68,5 +76,26 @@ export function expandRows(from: Float32Array, width: number, runs: readonly num
     rows.set(from.subarray(at, at + step))
     wasm.expandRows(rows.byteOffset, n, width, integers.byteOffset, integers.byteOffset + 4 * runs.length, results.byteOffset)
     for (let row = 1; row <= n; row++) into.set(results.subarray(row * count - kept, row * count), (at / width + row - 1) * kept)
+  }
+}
+
+/** Fills the rows of `into` with up to 100,000 products each. @param plan - As the kernel describes it */
+export function expandSparse(from: Sparse, plan: Int32Array, into: Sparse): void {
+  memory ??= layOut()
+  const { wasm, rows, results, integers, doubles } = memory
+  const Kind = from.values instanceof Float64Array ? Float64Array : Float32Array
+  const [values, products] = [rows, results].map(({ buffer, byteOffset }) => new Kind(buffer, byteOffset, mostValues / 2))
+  const [starts, columns, places] = [0, 1, 2].map((part) => integers.subarray((part * mostValues) / 4))
+  const addresses = [doubles, starts, columns, values, places, products].map(({ byteOffset }) => byteOffset)
+  const work = (row: number): number => row + from.starts[row] + into.starts[row]
+  new Int32Array(doubles.buffer, doubles.byteOffset, plan.length).set(plan)
+  for (let row = 0, end = 0; row + 1 < from.starts.length; row = end) {
+    while (end + 1 < from.starts.length && work(end) - work(row) < 4 * pieceValues) end++
+    starts.set(from.starts.subarray(row, end + 1))
+    columns.set(from.columns.subarray(from.starts[row], from.starts[end]))
+    values.set(from.values.subarray(from.starts[row], from.starts[end]))
+    const count = wasm.expandSparse(...addresses, end - row, Kind.BYTES_PER_ELEMENT)
+    into.columns.set(places.subarray(0, count), into.starts[row])
+    into.values.set(products.subarray(0, count), into.starts[row])
   }
 }

@@ -26,10 +26,11 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
   const content = isPacked ? await readAll(path, { mend: 'unpack the file first' }, context) : undefined
   const file = content ? undefined : await open(path, 'r')
   const byteLength = content?.length ?? fileBytes
+  let numReads = 0
   const read = async (into: Uint8Array, byte: number): Promise<void> => {
     if (byte + into.length > byteLength) throw new Error(`the end of the file at byte ${byteLength}`)
     // Short reads do not wait, so signals and timers get their turn here.
-    await setImmediate()
+    if (numReads++ % 16 === 0) await setImmediate()
     if (content) into.set(content.subarray(byte, byte + into.length))
     for (let done = 0; file && done < into.length; ) {
       const rest = into.subarray(done)

@@ -33,9 +33,12 @@ function fastestZstd(): Unpack {
     const unpack = koffi.load('libzstd.so.1').func('intptr_t ZSTD_decompress(void *into, size_t room, const void *packed, size_t size)')
     return (packed, into) => unpack(into, into.length, packed, packed.length) as number
   } catch {
-    return (packed, into) => decompress(packed, into.fill(0)).length
+    return portableZstd
   }
 }
+
+/** The decoder for systems without native Zstandard. */
+export const portableZstd: Unpack = (packed, into) => decompress(packed, into.fill(0)).length
 
 /** Hadoop writes both sizes before each LZ4 block. Returns undefined if they do not fit, because other writers store one bare block. */
 function decompressHadoop(packed: Buffer, length: number): Uint8Array | undefined {

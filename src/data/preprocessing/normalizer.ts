@@ -52,7 +52,7 @@ const normalizing: RowRule<NormalizerOptions> = {
   transform(block, _, { norm = 'l2' }) {
     const [from, { starts, width }] = [valuesOf(block), block]
     const values = floatsLike(from, from.length)
-    const isDone = norm === 'l2' && !starts && suitsKernel(from, width) && normalizeRows(from, width, values)
+    const isDone = norm === 'l2' && suitsKernel(from, starts ? 1 : width) && normalizeRows(from, width, starts, values)
     if (!isDone) scaleRows(from, starts, width, lengths[norm], values)
     return block.starts ? { ...block, values } : { width: block.width, matrix: values }
   },

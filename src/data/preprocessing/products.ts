@@ -3,9 +3,10 @@ import { requireLoadable } from '../disk/lazy-tensor.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { SparseRows } from '../sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { expandRows, suitsKernel } from '../../base/kernels/row-steps.ts'
+import { expandRows, expandSparse, suitsKernel } from '../../base/kernels/row-steps.ts'
 import { withHugePages } from '../../base/memory/pages.ts'
 import type { PolynomialFeaturesOptions } from './polynomial-features.ts'
+import { remembered } from './remembered.ts'
 import { type DenseBlock, floatsLike, type RowBlock, zerosLike } from './row-block.ts'
 
 const mostProducts = 100_000
@@ -80,8 +81,8 @@ function multiply(values: DenseBlock['matrix'], start: number, end: number, fact
   for (let at = start, into = to; at < end; at++) values[into++] = factor * values[at]
 }
 
-/** The number of non-zero values in the output. */
-function countFilled(starts: Int32Array, { runs, firsts, firstKept, bias, gap }: Products): number {
+/** Returns the number of non-zero values in the output, and writes the starts of its rows to `into`. */
+function countFilled(starts: Int32Array, { runs, firsts, firstKept, bias, gap }: Products, into: Int32Array): number {
   let total = 0
   for (let row = 1; row < starts.length; row++) {
     total += bias
@@ -89,64 +90,27 @@ function countFilled(starts: Int32Array, { runs, firsts, firstKept, bias, gap }:
       count = (count * (gap > 0 ? filled - degree + 1 : filled + degree - 1)) / degree
       if (firsts[degree] >= firstKept) total += count
     }
+    into[row] = total
   }
   return total
 }
 
 /** Multiplies only the non-zero values. @throws {MemoryError} if the result does not fit into memory */
 export function sparseProducts(rows: SparseRows, products: Products): RowBlock {
-  const total = countFilled(rows.starts, products)
+  const starts = new Int32Array(rows.starts.length)
+  const total = countFilled(rows.starts, products, starts)
   requireLoadable({ dtype: 'float64', shape: [rows.starts.length - 1, Math.ceil(total / (rows.starts.length - 1))] })
-  const [starts, columns, values] = [
-    new Int32Array(rows.starts.length),
-    withHugePages(new Int32Array(total)),
-    floatsLike(rows.values, total),
-  ]
-  const result = { width: widthOf(products), starts, columns, values }
-  // The products of degrees that are left out need room, too.
-  const isDirect = products.firstKept === 1
-  const spare = { columns: new Int32Array(products.factors.length), values: floatsLike(values, products.factors.length) }
-  for (let row = 1; row < starts.length; row++) {
-    let to = starts[row - 1]
-    if (products.bias > 0) values[to++] = 1
-    if (isDirect) to = expandRow(rows, row, products, result, to)
-    for (let at = 0, end = isDirect ? 0 : expandRow(rows, row, products, spare, 0); at < end; at++) {
-      if (spare.columns[at] < products.bias) continue
-      columns[to] = spare.columns[at]
-      values[to++] = spare.values[at]
-    }
-    starts[row] = to
-  }
+  const result = { width: widthOf(products), starts, columns: withHugePages(new Int32Array(total)), values: floatsLike(rows.values, total) }
+  if (products.runs.length === 0) result.values.fill(1)
+  else expandSparse({ starts: rows.starts, columns: rows.columns, values: rows.values }, planOf(products), result)
   return result
 }
 
-/** Writes the non-zero products of the row before `next` with their output columns, from `to` on. Returns their end. */
-function expandRow(
-  rows: SparseRows,
-  next: number,
-  products: Products,
-  { columns, values }: Omit<SparseRows, 'starts'>,
-  to: number,
-): number {
-  const { factors, runs, gap } = products
-  const offset = products.firstKept - products.bias
-  for (let last = 0, first = to; last < runs.length; last++) {
-    const end = to
-    for (let at = rows.starts[next - 1]; at < rows.starts[next]; at++) {
-      const column = rows.columns[at]
-      const value = rows.values[at]
-      const shift = runs[last].starts[column] - runs[last].parents[column]
-      if (last === 0) {
-        columns[to] = shift - offset
-        values[to++] = value
-      }
-      while (first < end && factors[columns[first] + offset] < column + gap) first++
-      for (let parent = first; parent < end; parent++) {
-        columns[to] = columns[parent] + shift
-        values[to++] = value * values[parent]
-      }
-    }
-    first = end
-  }
-  return to
-}
+/** The plan for the kernel, in which the constant is always column 0. */
+const planOf = remembered(({ runs, firstKept, bias }: Products): Int32Array => {
+  const columnOf = (product: number): number => (product === 0 ? 0 : product - firstKept + bias)
+  const pairs = runs.flatMap(({ starts, parents }) =>
+    [...parents].flatMap((parent, column) => [columnOf(parent), columnOf(starts[column]) - columnOf(parent)]),
+  )
+  return Int32Array.from([bias, runs.length, runs[0].starts.length, ...pairs])
+})

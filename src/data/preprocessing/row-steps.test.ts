@@ -136,6 +136,13 @@ describe('steps that combine columns', () => {
     },
   )
 
+  it.each([new Normalizer(), new PolynomialFeatures({ degree: [2, 3] })])('give the same for many sparse and dense rows: %#', (step) => {
+    const features = new Float32Array(4 * 25_001).map((_, at) => (at % 23 < 6 ? 0 : 1 + Math.sin(at)))
+    const rows = fromArrays({ features, rowShape: [4] })
+    const [expected, got] = [rows, sparse(rows)].map((form) => step.fitTransform(form).features.values)
+    expect(expected.findIndex((value, at) => value !== got[at])).toBe(-1)
+  })
+
   it('match columns by name', () => {
     const expander = new PolynomialFeatures({ includeBias: false }).fit([{ a: 1, b: 2 }])
     const swapped = fromArrays({ features: [[3, 2]], featureNames: ['b', 'a'] })

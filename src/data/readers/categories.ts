@@ -24,35 +24,39 @@ export class Categories {
 
 /** Returns the distinct texts in the order of `Array.sort`, and the position of each original text among them. */
 export function sorted(texts: readonly string[]): { readonly words: readonly string[]; readonly numbers: Float64Array } {
-  const words: string[] = []
-  const numbers = new Float64Array(texts.length)
-  /** Appends the texts at these places in sorted order. Numeric keys sort several times as fast as strings, so they are tried first. */
-  const append = (places: number[], tries: number): void => {
-    if (places.length < 32 || tries === 0) {
-      for (const place of places.sort((a, b) => (texts[a] < texts[b] ? -1 : 1))) {
-        if (texts[place] !== words.at(-1)) words.push(texts[place])
-        numbers[place] = words.length - 1
-      }
-      return
-    }
-    const keys = sortedKeys(texts, places)
-    for (let start = 0, end = 0; start < keys.length; start = end) {
-      const tied: number[] = []
-      for (; end < keys.length && keys[end + 1] === keys[start + 1] && (keys[end] ^ keys[start]) >>> 24 === 0; end += 2)
-        tied.push(keys[end] & 0xffffff)
-      if (tied.length === 1) numbers[tied[0]] = words.push(texts[tied[0]]) - 1
-      else append(tied, tied.length < places.length ? tries - 1 : 0)
-    }
-  }
-  append([...texts.keys()], 8)
+  const order = new Int32Array(texts.length)
+  for (let i = 0; i < order.length; i++) order[i] = i
+  const repeats = new Uint8Array(texts.length)
+  sortPlaces(texts, order, repeats, 8)
+  const [words, numbers] = [new Array<string>(texts.length), new Float64Array(texts.length)]
+  let count = 0
+  for (let i = 0; i < order.length; i++) numbers[order[i]] = repeats[order[i]] ? count - 1 : count++
+  for (let i = 0; i < order.length; i++) words[numbers[i]] = texts[i]
+  words.length = count
   return { words, numbers }
 }
 
+/** Sorts places by their texts, and marks those that repeat a text. Numeric keys sort several times as fast, so they are tried first. */
+function sortPlaces(texts: readonly string[], places: Int32Array, repeats: Uint8Array, tries: number): void {
+  if (places.length < 32 || tries === 0) {
+    places.sort((a, b) => (texts[a] < texts[b] ? -1 : 1))
+    for (let i = 1; i < places.length; i++) if (texts[places[i]] === texts[places[i - 1]]) repeats[places[i]] = 1
+    return
+  }
+  const keys = sortedKeys(texts, places)
+  for (let start = 0, end = 0; start < places.length; start = end) {
+    for (; end < places.length && keys[2 * end + 1] === keys[2 * start + 1] && (keys[2 * end] ^ keys[2 * start]) >>> 24 === 0; end++)
+      places[end] = keys[2 * end] & 0xffffff
+    if (end > start + 1) sortPlaces(texts, places.subarray(start, end), repeats, end - start < places.length ? tries - 1 : 0)
+  }
+}
+
 /** A key has two words. Its high 40 bits are the six characters after the common prefix, in base 97, and its low 24 bits are the place. */
-function sortedKeys(texts: readonly string[], places: readonly number[]): Uint32Array {
+function sortedKeys(texts: readonly string[], places: Int32Array): Int32Array {
   let prefix = texts[places[0]]
-  for (const place of places) while (!texts[place].startsWith(prefix)) prefix = prefix.slice(0, Math.min(256, prefix.length - 1))
-  const keys = new Uint32Array(2 * places.length)
+  for (let i = 1; i < places.length && prefix; i++)
+    while (texts[places[i]].indexOf(prefix) !== 0) prefix = prefix.slice(0, Math.min(256, prefix.length - 1))
+  const keys = new Int32Array(2 * places.length)
   for (let i = 0; i < places.length; i++) {
     const text = texts[places[i]]
     let key = 0

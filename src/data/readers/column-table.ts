@@ -18,8 +18,8 @@ export interface ColumnBlock {
   readonly columns: readonly (ArrayLike<unknown> | undefined)[]
   /** The numbers of the columns that are undefined in `columns`, with NaN for missing values. The next block may overwrite them. */
   readonly cells?: CellBlock
-  /** The texts whose ids are in `cells`, and the columns that have them. */
-  readonly texts?: { readonly pool: TextPool; readonly columns: ReadonlySet<number> } | undefined
+  /** The texts whose ids are in `cells`. */
+  readonly texts?: TextPool | undefined
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
   readonly line: number
@@ -89,7 +89,7 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<
 /** The first values of column `c`, whether they are cells or not. */
 export function firstValues({ columns, cells, texts, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
   const valueAt = (cell: number): unknown =>
-    texts?.columns.has(c) && cells!.words[2 * cell] > 0 ? texts.pool.at(cells!.words[2 * cell]) : cells!.cells[cell]
+    cells!.pooled?.has(c) && cells!.words[2 * cell] > 0 ? texts!.at(cells!.words[2 * cell]) : cells!.cells[cell]
   return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : valueAt(c * cells!.columnStep + r)))
 }
 
@@ -137,9 +137,11 @@ export class ColumnReader {
     for (const block of blocks) {
       const [before, skipped] = [table.rows, Math.min(this.wanted.skip, block.rows)]
       table.enter(block.path)
-      if (cells.follow(block.texts?.pool)) table.forgetTexts()
-      for (let from = skipped; from < block.rows && table.rows < limit; from += recordsAtOnce) {
-        const count = Math.min(recordsAtOnce, block.rows - from)
+      if (cells.follow(block.texts)) table.forgetTexts()
+      for (let from = skipped, count = 0; from < block.rows && table.rows < limit; from += count) {
+        // The first pieces are short, because their rows decide how the target and the categories are stored.
+        const most = Math.min(Math.max(recordsAtOnce, table.rows), block.cells?.missing.length ?? recordsAtOnce)
+        count = Math.min(most, block.rows - from)
         const at = block.cells ? from : 0
         if (cells.forgetIfMany()) table.forgetTexts()
         table.add(cells.fill(block, at, from, count, table.label.wantsText), at, 1, count, (r) => block.line + from + r, limit)
@@ -240,10 +242,10 @@ class ValueCells {
     const { cells, words, columnStep } = filled
     for (const [c, column] of block.columns.entries()) {
       const role = this.#table.roles[c]
-      if (role === 'ignored' || block.texts?.columns.has(c)) continue
+      if (role === 'ignored' || filled.pooled?.has(c)) continue
       const isText =
         role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.has(c) && refusesNumbers(this.#table, c))
-      if (!column && !isText && role !== 'label') continue
+      if (!column && !isText && (role !== 'label' || filled.numbersFrom(at + c * columnStep, 1, count).length === count)) continue
       const order = isText ? this.#days?.get(c) : undefined
       for (let r = 0, cell = at + c * columnStep; r < count; r++, cell++) {
         const value = column ? column[from + r] : cells[cell]

@@ -10,7 +10,6 @@ export class KnownTargets {
   /** For each slot: the number of a text plus 1, and its code. */
   #known = new Int32Array(0)
   #codes = new Int32Array(0)
-  #numbers = new Float64Array(0)
 
   constructor(label: LabelColumn) {
     this.#label = label
@@ -52,12 +51,9 @@ export class KnownTargets {
   }
 
   /** Like `addTexts`, for the values of a regression. */
-  addNumbers({ cells }: CellBlock, first: number, step: number, count: number): number {
-    if (this.#numbers.length < count) this.#numbers = new Float64Array(2 * count)
-    const numbers = this.#numbers
-    let record = 0
-    for (let cell = first; record < count && !Number.isNaN(cells[cell]); record++, cell += step) numbers[record] = cells[cell]
-    if (record > 0) this.#label.addNumbers(numbers.subarray(0, record))
-    return record
+  addNumbers(block: CellBlock, first: number, step: number, count: number): number {
+    const numbers = block.numbersFrom(first, step, count)
+    if (numbers.length > 0) this.#label.addNumbers(numbers)
+    return numbers.length
   }
 }

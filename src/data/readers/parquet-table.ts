@@ -76,11 +76,12 @@ export class ParquetBuffers implements Disposable {
     if (pooled.size > 0) textBytes += keptTextBytes
     const { sizeBytes, numTexts } = TextPool.sizes(textBytes)
     const cells = CellBlock.ofColumns(columns.length, blockRows, (own) => new ReservedMemory(own + bytes + sizeBytes), numTexts)
+    cells.pooled = pooled
     const pool = new TextPool(cells.segment, textBytes)
     const numbers = columns.map(
       ({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks, (page) => pool.intern(page, c)),
     )
-    const decoders = { cells, numbers, texts: pooled.size > 0 ? { pool, columns: pooled } : undefined }
+    const decoders = { cells, numbers, texts: pooled.size > 0 ? pool : undefined }
     this.#byTypes.set(key, decoders)
     return decoders
   }
@@ -166,7 +167,7 @@ export class ParquetTable {
     for (const [g, group] of this.#metadata.row_groups.entries()) {
       const rows = Number(group.num_rows)
       for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g])
-      texts?.pool.makeRoom([...texts.columns].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
+      texts?.makeRoom([...cells.pooled!].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
       for (let start = 0, end = 0; start < rows; start = end) {
         check()
         if (wanted.skip >= rows - start) {

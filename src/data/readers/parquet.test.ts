@@ -70,6 +70,25 @@ it('reads columns that are longer than the read buffer', async () => {
   expect(wrong).toBe(-1)
 })
 
+it('reads a long table of ids and rare gaps, and takes no category from beyond the last row', async () => {
+  const path = join(folder, 'ids.parquet')
+  const ids = Array.from({ length: 45_000 }, (_, k) => `${k % 999 === 0 ? 'é' : 'customer'}-${(k * 7919) % 45_000}`)
+  const numbers = ids.map((_, k) => (k % 1500 === 700 ? null : k / 2))
+  const columnData = [
+    { name: 'id', data: ids, type: 'STRING' as const },
+    { name: 'x', data: numbers, type: 'DOUBLE' as const },
+  ]
+  await writeFile(path, new Uint8Array(parquetWriteBuffer({ columnData })))
+  for (const rows of [3001, ids.length]) {
+    const { features, categories, assumed } = await parquet.read(path, { target: 'none', rows })
+    const [{ values }, words] = [features, categories![0]!]
+    expect(words.join() === ids.slice(0, rows).sort().join()).toBe(true)
+    const isWrong = (id: string, k: number) => words[values[2 * k]] !== id || !Object.is(values[2 * k + 1], numbers[k] ?? Number.NaN)
+    expect(ids.slice(0, rows).findIndex(isWrong)).toBe(-1)
+    expect(assumed).toMatchObject([{ kind: 'id', column: 0 }])
+  }
+})
+
 it('reads a gzipped file', async () => {
   const path = join(folder, 'x.parquet.gz')
   await writeFile(path, gzipSync(contentOf(files[0][0])))

@@ -110,6 +110,18 @@ export function factsOf(
   return { ...sorted(withOneSpelling(texts)), date: undefined, notes }
 }
 
+/** A note for each feature that has lost digits. */
+export function roundingNotes(features: readonly Feature[], { names }: TableColumns): Assumption[] {
+  const text = (column: number): string => `${nameOfColumn(names, column)} has integers that float32 rounds: dtype: 'float64' keeps them`
+  return features.filter(({ isRounded }) => isRounded).map(({ column }) => ({ kind: 'precision', column, text: text(column) }))
+}
+
+/** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */
+export function unusedOrder({ dates }: TableOptions, found: readonly (DateOrder | undefined)[]): Assumption[] {
+  if (typeof dates !== 'string' || found.includes('day') || found.includes('month')) return []
+  return [{ kind: 'dates', text: `the option dates changed nothing: no column has only dates such as 03/04/2024` }]
+}
+
 /** Renumbers the categories so far in sorted order. Returns the function that does the same in the rows; see {@link codeReplacer}. */
 export function sortCodes(features: readonly Feature[], { perhapsDates }: TableColumns): ReturnType<typeof codeReplacer> {
   return codeReplacer(

@@ -2,14 +2,13 @@ import { basename } from 'node:path'
 import type { CellBlock, RowPlan } from '../../base/kernels/cell-block.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
-import type { DateOrder } from '../dates/date-text.ts'
 import { valueReader } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
-import { isRowId } from '../row-id.ts'
+import { fewRows, isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { alikeClasses } from './alike-classes.ts'
 import { Categories } from './categories.ts'
@@ -27,7 +26,7 @@ import {
   valueIn,
 } from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
-import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
+import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, roundingNotes, sortCodes, unusedOrder } from './table-feature.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
 import { unreadableField } from './unreadable-field.ts'
 
@@ -132,6 +131,7 @@ export class Table {
     const { width, rows: before } = this
     const label = at + this.labelColumn * block.columnStep
     block.start(this.#plan, at, step, count)
+    if (block.pooled?.size) this.#resolve(block, before + count <= limit)
     const isStrict = this.#options.missing === 'error' || this.#options.missing === 'drop'
     let record = 0
     // The records from `first` up to the next dropped record are appended in one copy.
@@ -176,9 +176,12 @@ export class Table {
     const valueAt = valueReader(features)
     const types = declaredTypes({ ...this.#columns, width: this.#columns.roles.length }, options)
     const declared = this.#features.map(({ column }) => types.get(column) ?? null)
-    const ids = this.#features.filter(
-      ({ column }, i) => !declared[i] && isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
-    )
+    const isWhole = options.missing !== 'drop' && this.#unlabelledCount === 0
+    const ids = this.#features.filter(({ column, isClosed }, i) => {
+      // If every category comes from a row, their number shows whether the rows differ.
+      if (facts[i].words && isWhole && !isClosed) return !declared[i] && this.rows >= fewRows && facts[i].words.length === this.rows
+      return !declared[i] && isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i))
+    })
     const textColumns = this.#features.flatMap(({ column }, i) => (facts[i].words ? column : []))
     const markers = this.#strays.texts
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
@@ -189,9 +192,9 @@ export class Table {
       ...alikeClasses(labelled?.classes).map((text): Assumption => ({ kind: 'numbers', column: this.labelColumn, text })),
       ...this.#strays.notes(this.#columns, textColumns),
       ...facts.flatMap((each) => each.notes),
-      ...this.#unusedOrder([...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
+      ...unusedOrder(options, [...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
       ...ids.map(({ column }) => idNote(names, column)),
-      ...this.#precision(),
+      ...roundingNotes(this.#features, this.#columns),
     ]
     const dataset = makeDataset({
       name: options.name ?? basename(path),
@@ -245,6 +248,15 @@ export class Table {
       this.forgetTexts()
     }
     this.#limit.forecast(this.rows, this.expectedRows)
+  }
+
+  /** Resolves pooled texts by column. A new text that may cause a note or an error waits for its row. */
+  #resolve(block: CellBlock, areAllRead: boolean): void {
+    for (const [at, feature] of this.#features.entries()) {
+      if (!block.pooled!.has(feature.column)) continue
+      const isOpen = areAllRead && feature.codes && !feature.isClosed && !this.#columns.strays.has(feature.column)
+      block.resolve(at, isOpen ? (id) => this.#meaning(feature, this.#textAt(id), 0, id) : undefined)
+    }
   }
 
   /** The fast path: adds the records from `start` until `end`, or until one needs a separate decision. Returns their number. */
@@ -368,23 +380,6 @@ export class Table {
     const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
     const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
     return [{ kind: 'unlabelled', column: this.labelColumn, text }]
-  }
-
-  /** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */
-  #unusedOrder(found: readonly (DateOrder | undefined)[]): Assumption[] {
-    const { dates } = this.#options
-    if (typeof dates !== 'string' || found.includes('day') || found.includes('month')) return []
-    return [{ kind: 'dates', text: `the option dates changed nothing: no column has only dates such as 03/04/2024` }]
-  }
-
-  #precision(): Assumption[] {
-    return this.#features
-      .filter(({ isRounded }) => isRounded)
-      .map(({ column }) => ({
-        kind: 'precision',
-        column,
-        text: `${this.#nameOf(column)} has integers that float32 rounds: dtype: 'float64' keeps them`,
-      }))
   }
 
   #nameOf(column: number): string {

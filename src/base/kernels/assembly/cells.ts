@@ -220,11 +220,7 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
 export function textNumber(pass: TextTable, length: u32, salt: u32): u32 {
   const words = (length + 7) >> 3
   const from = (pass.texts + pass.textBytes) as usize
-  let high: u64 = words > 1 ? load<u64>(from, 8) : 0
-  for (let at = from + 16, end = from + (words << 3); at < end; at += 8) {
-    high = (high ^ (high >> 32)) * 0x9e3779b97f4a7c15 + load<u64>(at)
-  }
-  const hash = shortHash(load<u64>(from), high) + salt
+  const hash = textHash(from, length) + salt
   let place = hash & pass.mask
   while (true) {
     const id = load<u32>(pass.table + (place << 2))
@@ -244,6 +240,19 @@ export function textNumber(pass: TextTable, length: u32, salt: u32): u32 {
   pass.textBytes += words << 3
   if (id * 2 > pass.mask) widen(pass)
   return id
+}
+
+/** The hash of a text, whatever bytes follow it. */
+@inline
+export function textHash(from: usize, length: u32): u32 {
+  let high: u64 = 0
+  for (let i: u32 = 8; i < length; i += 8) high = (high ^ (high >> 32)) * 0x9e3779b97f4a7c15 + firstBytes(from + i, length - i)
+  return shortHash(firstBytes(from, length), high)
+}
+
+@inline
+function firstBytes(at: usize, count: u32): u64 {
+  return count >= 8 ? load<u64>(at) : load<u64>(at) & (((1 as u64) << (count << 3)) - 1)
 }
 
 @inline

@@ -1,7 +1,7 @@
 // Decodes pages of a Parquet file into cells. A page has plain values, or indices into a dictionary.
 
 import { firstPooled, nanBits, TextTable } from './cell-pass'
-import { textNumber } from './cells'
+import { textHash, textNumber } from './cells'
 
 /** Run-length or bit-packed integers. Like NumberPage, it is mirrored by NumberPages in base/kernels/number-pages.ts. */
 @unmanaged
@@ -53,20 +53,31 @@ class TextId {}
 
 /** Replaces plain texts, each of which follows its length, by their ids. Returns their number. It stops at damage, or if `pool` is full. */
 export function internTexts(pool: TextTable, start: u32, end: u32, column: u32): u32 {
+  const salt = column * 0x9e3779b1
   let count: u32 = 0
   for (let at = start; at + 4 <= end; count++) {
+    if (pool.mask > 0xffff && count % 128 == 0) fetchSlots(pool, at, end, salt)
     const length = load<u32>(at)
     at += 4
     if (length > end - at || pool.textBytes + length + 16 > pool.maxTextBytes) break
     const copy = pool.texts + pool.textBytes
     for (let i: u32 = 0; i < length; i += 16) v128.store(copy + i, v128.load(at + i))
     store<u64>(copy + length, 0)
-    const id = textNumber(pool, length, column * 0x9e3779b1)
+    const id = textNumber(pool, length, salt)
     if (id == 0) break
     store<u32>(start + (count << 2), firstPooled + id)
     at += length
   }
   return count
+}
+
+/** Prefetches the slots and entries of the next 128 texts. These loads overlap, unlike those of a search. */
+function fetchSlots(pool: TextTable, at: u32, end: u32, salt: u32): void {
+  let last = places
+  for (; last < places + 512 && at + 4 <= end && load<u32>(at) <= end - at - 4; at += 4 + load<u32>(at), last += 4)
+    store<u32>(last, pool.table + (((textHash(at + 4, load<u32>(at)) + salt) & pool.mask) << 2))
+  for (let slot = places; slot < last; slot += 4)
+    fetched += load<u32>(pool.entries + 12 * load<u32>(load<u32>(slot)), 8) + load<u32>(pool.entries + 12 * load<u32>(load<u32>(slot), 4), 8)
 }
 
 function readValues<T>(page: NumberPage, into: usize, count: u32): bool {
@@ -183,11 +194,15 @@ function unpackFours(bits: usize, bit: usize, width: u32, groups: u32, into: usi
   const factors = v128.and(i8x16.swizzle(i64x2(0x0102040810204080, 0), v128.and(offsets, i32x4.splat(7))), i32x4.splat(255))
   const mask = i32x4.splat((1 << width) - 1)
   let largest = i32x4.splat(0)
-  for (let at = bits + (bit >> 3); groups > 0; groups--, at += width, into += 32) {
+  let at = bits + (bit >> 3)
+  // If the test came first, V8 would compute the vectors above in every iteration.
+  do {
     const four = v128.and(i32x4.shr_u(i32x4.mul(i8x16.swizzle(v128.load(at), bytes), factors), 7), mask)
     largest = i32x4.max_u(largest, four)
     v128.store(into, four)
-  }
+    at += width
+    into += 32
+  } while (--groups > 0)
   largest = i32x4.max_u(largest, v128.shuffle<i64>(largest, largest, 1, 0))
   return max(i32x4.extract_lane(largest, 0), i32x4.extract_lane(largest, 1))
 }

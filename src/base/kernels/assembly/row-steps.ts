@@ -1,4 +1,4 @@
-// Preprocessing steps on float32 rows. Each gives the same bits as the plain loop of its caller.
+// Preprocessing steps on rows. Each gives the same bits as a plain loop.
 
 /** Scales an even number of rows to the Euclidean length 1, in place. Returns false at a value that is missing or infinite. */
 export function normalizeRows(rows: usize, n: usize, width: usize): bool {
@@ -12,6 +12,21 @@ export function normalizeRows(rows: usize, n: usize, width: usize): bool {
     if (!isFinite(f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1))) return false
     normalizeRow(rows, rows + step, f64x2.extract_lane(sums, 0))
     normalizeRow(rows + step, rows + (step << 1), f64x2.extract_lane(sums, 1))
+  }
+  return true
+}
+
+/** Like `normalizeRows`, for sparse rows with these int32 starts. The values begin with the first of these rows. */
+export function normalizeSparse(at: usize, starts: usize, n: usize): bool {
+  for (; n > 0; n--, starts += 4) {
+    const first = at
+    let sums = f64x2.splat(0)
+    for (const end = at + ((load<u32>(starts, 4) - load<u32>(starts)) << 2); at < end; at += 4) {
+      const value = f64x2.promote_low_f32x4(v128.load32_zero(at))
+      sums = f64x2.add(sums, f64x2.mul(value, value))
+    }
+    if (!isFinite(f64x2.extract_lane(sums, 0))) return false
+    normalizeRow(first, at, f64x2.extract_lane(sums, 0))
   }
   return true
 }
@@ -56,4 +71,43 @@ export function expandRows(rows: usize, n: usize, width: usize, runs: usize, run
       into += bytes
     }
   }
+}
+
+/**
+ * Writes the non-zero products of sparse rows and their output columns, and returns their number. A value has `size` bytes.
+ * `plan` has int32: the bias, the number of degrees, and the width. For each degree and column follow the first output column that it
+ * multiplies, and the distance from there to the product. Columns below the bias are left out.
+ */
+export function expandSparse(plan: i32, starts: i32, columns: i32, values: i32, places: i32, products: i32, n: i32, size: i32): i32 {
+  const bias = load<i32>(plan)
+  let to = 0
+  for (const origin = load<i32>(starts); n > 0; n--, starts += 4) {
+    const kept = to + bias
+    let first = to++
+    store<i32>(places + 4 * first, 0)
+    store<u64>(products + size * first, size == 4 ? reinterpret<u32>(1 as f32) : reinterpret<u64>(1.0))
+    let leftOut = to
+    for (let degree = 0; degree < load<i32>(plan, 4); degree++) {
+      const end = to
+      for (let at = load<i32>(starts) - origin; at < load<i32>(starts, 4) - origin; at++) {
+        const run = plan + 12 + 8 * (degree * load<i32>(plan, 8) + load<i32>(columns + 4 * at))
+        while (first < end && load<i32>(places + 4 * first) < load<i32>(run)) first++
+        const shift = v128.load32_splat(run, 4)
+        const factor = size == 4 ? v128.load32_splat(values + 4 * at) : v128.load64_splat(values + 8 * at)
+        for (let i = 0; i < end - first; i += size == 4 ? 4 : 2) {
+          const parents = v128.load(products + size * (first + i))
+          v128.store(places + 4 * (to + i), i32x4.add(shift, v128.load(places + 4 * (first + i))))
+          v128.store(products + size * (to + i), size == 4 ? f32x4.mul(factor, parents) : f64x2.mul(factor, parents))
+        }
+        to += end - first
+      }
+      if (to > end && load<i32>(places + 4 * end) < bias) leftOut = to
+      first = end
+    }
+    if (leftOut == kept) continue
+    for (let i = 0; i < 4 * (to - leftOut); i += 16) v128.store(places + 4 * kept + i, v128.load(places + 4 * leftOut + i))
+    for (let i = 0; i < size * (to - leftOut); i += 16) v128.store(products + size * kept + i, v128.load(products + size * leftOut + i))
+    to -= leftOut - kept
+  }
+  return to
 }

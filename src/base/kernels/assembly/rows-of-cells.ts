@@ -34,12 +34,12 @@ class RowPass {
 /** float32 represents all integers up to this. It is loaded from memory, because V8 would build a constant vector anew at each use. */
 const exactLimit = memory.data<f64>([16777216])
 
+/** Columns are converted in tiles of this many records, so that the rows stay in the processor's cache. */
+const tileRecords: u32 = 256
+
 /** Converts records until their end, and returns 0. Returns 1 at a cell that the caller must handle. */
 export function rowsOfCells(pass: RowPass): i32 {
-  if (pass.step == 1 && (pass.isDouble | pass.numGaps | pass.record | pass.feature) == 0 && areSmallNumbers(pass)) {
-    stop(pass, pass.numRecords, 0)
-    return 0
-  }
+  const hasTiles = pass.step == 1 && (pass.isDouble | pass.numGaps) == 0
   const width = pass.width
   const places = pass.places
   const isDouble = pass.isDouble != 0
@@ -48,6 +48,10 @@ export function rowsOfCells(pass: RowPass): i32 {
   const limit = v128.load64_splat(exactLimit)
   let i = pass.feature
   for (let r = pass.record; r < pass.numRecords; r++, i = 0) {
+    if (hasTiles && i == 0 && r % tileRecords == 0 && areSmallNumbers(pass, r)) {
+      r += tileRecords - 1
+      continue
+    }
     const record = pass.cells + ((r * pass.step) << 3)
     let into = pass.rows + (r * width + i) * size
     while (i < width) {
@@ -102,22 +106,22 @@ export function rowsOfCells(pass: RowPass): i32 {
   return 0
 }
 
-/** Converts the columns to float32 rows, four columns of two records at a time. Returns false unless all cells are small numbers. */
-function areSmallNumbers(pass: RowPass): bool {
-  const numRecords = pass.numRecords
+/** Converts a tile to float32 rows, four columns of two records at a time. Returns false unless all cells are small numbers. */
+function areSmallNumbers(pass: RowPass, first: u32): bool {
+  const numRecords = min(tileRecords, pass.numRecords - first)
   const rowBytes = pass.width << 2
   const limit = v128.load64_splat(exactLimit)
   let areSmall = i64x2.splat(-1)
-  for (let feature: u32 = 0; feature < pass.width; feature++) resolvePooled(pass, columnAt(pass, feature))
+  const rows = pass.rows + first * rowBytes
   let i: u32 = 0
   for (; i < pass.width && pass.width >= 4; i += 4) {
     // The last four columns may overlap those before them.
     i = min(i, pass.width - 4)
-    let into = pass.rows + (i << 2)
-    let a = columnAt(pass, i)
-    let b = columnAt(pass, i + 1)
-    let c = columnAt(pass, i + 2)
-    let d = columnAt(pass, i + 3)
+    let into = rows + (i << 2)
+    let a = columnAt(pass, first, i)
+    let b = columnAt(pass, first, i + 1)
+    let c = columnAt(pass, first, i + 2)
+    let d = columnAt(pass, first, i + 3)
     // There is room for one more record after the last.
     for (let r: u32 = 0; r < numRecords; r += 2) {
       const ofA = v128.load(a)
@@ -140,8 +144,8 @@ function areSmallNumbers(pass: RowPass): bool {
     if (!i64x2.all_true(areSmall)) return false
   }
   for (; i < pass.width; i++) {
-    let into = pass.rows + (i << 2)
-    let cell = columnAt(pass, i)
+    let into = rows + (i << 2)
+    let cell = columnAt(pass, first, i)
     for (let r: u32 = 0; r < numRecords; r++, cell += 8, into += rowBytes) {
       const value = load<f64>(cell)
       if (!(abs(value) <= 16777216)) return false
@@ -151,19 +155,29 @@ function areSmallNumbers(pass: RowPass): bool {
   return true
 }
 
-/** Replaces the pooled texts of a column by their meanings, if those are known small numbers. It stops at a cell with a number. */
-function resolvePooled(pass: RowPass, cell: u32): void {
+/** Replaces the pooled texts of a feature by their meanings, if those are small numbers. Returns the first record with a new text. */
+export function resolvePooled(pass: RowPass, feature: u32): u32 {
   const meanings = pass.meanings + (pass.numMeanings << 3)
-  for (const end = cell + (pass.numRecords << 3); cell < end && isNaN(load<f64>(cell)); cell += 8) {
-    if (load<u32>(cell) < firstPooled) continue
-    const value = reinterpret<f64>(~load<u64>(meanings + ((load<u32>(cell) - firstPooled) << 3)))
-    if (abs(value) <= 16777216) store<f64>(cell, value)
+  const numRecords = pass.numRecords
+  for (let r: u32 = 0, cell = columnAt(pass, 0, feature); r < numRecords; r++, cell += 8) {
+    if (!isNaN(load<f64>(cell)) || load<u32>(cell) < firstPooled) continue
+    const bits = load<u64>(meanings + ((load<u32>(cell) - firstPooled) << 3))
+    if (bits == 0) return r
+    if (abs(reinterpret<f64>(~bits)) <= 16777216) store<u64>(cell, ~bits)
   }
+  return numRecords
+}
+
+/** Copies up to `count` cells that are `step` apart, and stops at one that is not a finite number. Returns the number copied. */
+export function copyNumbers(cell: usize, step: u32, count: u32, into: usize): u32 {
+  let r: u32 = 0
+  for (; r < count && isFinite(load<f64>(cell)); r++, cell += step << 3) store<f64>(into + (r << 3), load<f64>(cell))
+  return r
 }
 
 @inline
-function columnAt(pass: RowPass, feature: u32): u32 {
-  return pass.cells + (load<u32>(pass.places + (feature << 2)) << 3)
+function columnAt(pass: RowPass, record: u32, feature: u32): u32 {
+  return pass.cells + ((record + load<u32>(pass.places + (feature << 2))) << 3)
 }
 
 function stop(pass: RowPass, record: u32, feature: u32): i32 {
