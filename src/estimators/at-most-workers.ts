@@ -1,4 +1,4 @@
-import { type AutoOptions, choosesWorkers, fastestWorkers, mostWorkers } from '../run/launch/auto-workers.ts'
+import { type AutoOptions, choosesWorkers, fastestWorkers, mayBeFewer, mostWorkers } from '../run/launch/auto-workers.ts'
 import { workersFor, workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
 
@@ -12,7 +12,7 @@ export function atMostWorkers(most: number, how: FitOptions & AutoOptions): FitO
   )
   const isChosen = how.workers === 'auto' || (isOpen && workersOf(how) === how[mostWorkers])
   if (isChosen) return { ...how, workers: 'auto', [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
-  return isOpen && workersOf(how) > most ? { ...how, workers: most } : how
+  return isOpen && workersOf(how) > 1 ? { ...how, workers: Math.min(most, workersOf(how)), [mayBeFewer]: true } : how
 }
 
 /** The options for one of several fits that run at the same time. */

@@ -82,6 +82,21 @@ it('uses several cores for the same model, but one with --reproducible', slow, a
   expect(auto.learned).toEqual(fixed.learned)
 })
 
+it('boosts on fewer workers if their number does not fit into memory', slow, async () => {
+  const { out, stderr } = await fitFile(
+    table(60, 3),
+    'gradient-boosting',
+    '--workers',
+    '32',
+    '--memory',
+    '250MB',
+    '--set',
+    'n-estimators=1',
+  )
+  expect(readRun(out).config.workers).toBeLessThan(32)
+  expect(stderr).toContain('32 workers do not fit into memory')
+})
+
 it('saves the same network if both fits may run at once', slow, async () => {
   const args = [table(3000, 4), 'mlp', '--set', 'tol=0'] as const
   expect((await fitFile(...args)).learned).toEqual((await fitFile(...args, '--workers', '1')).learned)

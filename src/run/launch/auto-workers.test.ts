@@ -12,6 +12,7 @@ it('gives longer jobs more workers, within the cores, the parts and the memory',
   expect([0.1, 1, 1000].map((seconds) => fastestWorkers({}, { seconds }, 32))).toEqual([1, 7, 32])
   expect(fastestWorkers({}, { ...long, syncSeconds: 600 }, 32)).toBe(1)
   expect(fastestWorkers({}, { ...long, parts: 3 }, 32)).toBe(3)
+  expect(fastestWorkers({ fabric: 'mpi', minWorkers: 2 }, { seconds: 0 }, 32)).toBe(2)
   expect(fastestWorkers({ memory: 2 ** 30 }, long, 32)).toBe(2)
   expect(fastestWorkers({ fabric: 'hybrid', threadsPerProcess: 4 }, long, 10)).toBe(8)
 })

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { warn } from '../../data/metrics/warn.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { namedSlots } from '../../fabric/mpi/named-hosts.ts'
 import type { JobSize } from '../../systems/job-sizes.ts'
@@ -12,7 +13,9 @@ import { memoryOf } from './spread.ts'
 
 /** The key of an upper limit for `auto` in the options of a run. */
 export const mostWorkers = Symbol('mostWorkers')
-export type AutoOptions = SpreadOptions & { readonly [mostWorkers]?: number }
+/** Marks a number of workers that is lowered, with a warning, if they do not fit into memory. */
+export const mayBeFewer = Symbol('mayBeFewer')
+export type AutoOptions = SpreadOptions & { readonly [mostWorkers]?: number; readonly [mayBeFewer]?: true }
 
 /** The time to start and warm up a further worker, in seconds, and the cost of communication relative to threads. */
 const costs = { threads: { start: 0.1, sync: 1 }, processes: { start: 0.2, sync: 2 }, hosts: { start: 0.5, sync: 20 } } as const
@@ -33,7 +36,7 @@ export function fastestWorkers(options: AutoOptions, job: JobSize, cores = avail
   const { seconds, syncSeconds = 0, parts = Infinity } = job
   const most = Math.min(slots || cores, parts, options[mostWorkers] ?? Infinity, (memoryOf(options) ?? Infinity) / bytesPerWorker)
   const timeOf = (workers: number): number => seconds / workers + Math.log2(workers) * (start + sync * syncSeconds)
-  let best = slots > 0 ? minWorkers : 1
+  let best = fabric === 'threads' ? 1 : minWorkers
   for (let workers = best + 1; workers <= most; workers++) if (timeOf(workers) < timeOf(best)) best = workers
   return Math.max(options.threadsPerProcess ?? 1, best - (best % threadsPerProcess))
 }
@@ -72,6 +75,8 @@ export async function onChosenWorkers<Options extends SpreadOptions, Result>(
       return await run(chosen)
     } catch (error) {
       const isRefusal = (error instanceof MemoryError || error instanceof ConfigError) && !('record' in error)
-      if (!isRefusal || chosen === options || chosen.workers === 1) throw error
+      const mayLower = options.workers === automatic || (error instanceof MemoryError && mayBeFewer in options)
+      if (!(isRefusal && mayLower && Number(chosen.workers) > 1)) throw error
+      if (options.workers !== automatic) warn(`workers: ${options.workers} workers do not fit into memory, so fewer are tried`)
     }
 }
