@@ -36,6 +36,9 @@ import { DiskTable } from '../disk/disk-table.ts'
 /** From this many parameters on, huge pages speed up the lookups in tables, and the copies between MPI processes. */
 const hugeLength = 2 ** 18
 
+/** A run with more instructions than this repays the time that V8 needs to optimise them. */
+const fewInstructions = 30_000
+
 /** The result of `prepare` that the ranks of its process get. */
 export interface DataInfo {
   readonly held: { readonly own: HeldRows; readonly validation?: HeldRows; readonly test?: HeldRows }
@@ -82,7 +85,8 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   try {
     // Every wait of every step passes through this generator, so V8 compiles it during the run. It is small, because that delays all ranks.
     const { trainer, finish } = yield* setUp(rank, shard)
-    using _ = compileLater(rank)
+    const isShort = rank.job.steps * [...walk(rank.job.program.body)].length <= fewInstructions
+    using _ = isShort ? compileLater(rank) : undefined
     yield* execute(rank.job.program, rank, trainer)
     return yield* finish()
   } finally {
