@@ -1,7 +1,7 @@
 import { MemoryError } from '../errors.ts'
 import { arrayConstructor, type ArrayOf, type DType } from '../memory/dtype.ts'
 import { allocationBytes } from '../memory/handle.ts'
-import { restMemory } from '../memory/resting-memory.ts'
+import { restMemory, takeMemory } from '../memory/resting-memory.ts'
 import { Segment, type SharedMemory } from '../memory/segment.ts'
 import { exportsFor, kernelModule } from './load.ts'
 
@@ -13,6 +13,9 @@ type Exports = Readonly<Record<string, unknown>>
 
 /** The exports of kernels.wasm on this memory. */
 export const kernelsIn = (memory: KernelMemory): Exports => (memory instanceof Segment ? exportsFor(memory) : memory.exports)
+
+/** The raw kernels on the segment that contains `array`. They take addresses and numbers. */
+export const exportsOn = (array: ArrayBufferView) => exportsFor(Segment.of(array) as Segment) as Record<string, (...of: number[]) => number>
 
 /** The first page holds the kernels' constants. */
 const pageBytes = 2 ** 16
@@ -29,11 +32,11 @@ export class ReservedMemory {
   readonly exports: Exports
   #usedBytes = pageBytes
 
-  /** @throws {MemoryError} if the operating system has no address space left */
-  constructor(sizeBytes: number) {
+  /** @param zeroed - If false, released memory is reused @throws {MemoryError} if the operating system has no address space left */
+  constructor(sizeBytes: number, zeroed = true) {
     const pages = Math.ceil(sizeBytes / pageBytes) + 2
     try {
-      this.memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true })
+      this.memory = (!zeroed && takeMemory(pages)) || new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true })
     } catch {
       const text = `memory: cannot be reserved — expected ${sizeBytes} bytes of address space, got none (lift the limit on virtual memory)`
       throw new MemoryError(text, { askedBytes: sizeBytes })

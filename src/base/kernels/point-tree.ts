@@ -1,8 +1,7 @@
 /** Searches in a k-d tree (assembly/point-tree.ts). A point is named by its position in the leaves. */
 import type { Allocate } from '../memory/allocate.ts'
 import type { F64, I32, U8 } from '../memory/dtype.ts'
-import { Segment } from '../memory/segment.ts'
-import { exportsFor } from './load.ts'
+import { exportsOn } from './kernel-memory.ts'
 
 /** The number of points in a leaf, and the largest number of queries in a search. */
 export const leafPoints = 32
@@ -66,8 +65,14 @@ export interface TreeSearches {
 }
 
 /** The raw kernels on the segment of a tree. */
-export const treeExports = ({ scratch }: TreeMemory) =>
-  exportsFor(Segment.of(scratch) as Segment) as unknown as Record<string, (...of: number[]) => number>
+export const treeExports = ({ scratch }: TreeMemory) => exportsOn(scratch)
+
+/** Calls a kernel for short ranges, and returns its last result. V8 optimises a kernel only between calls. */
+export function inBlocks(count: number, kernel: (...of: number[]) => number, ...of: number[]): number {
+  let result = 0
+  for (let start = 0; start < count; start += 4096) result = kernel(start, Math.min(count, start + 4096), ...of)
+  return result
+}
 
 /** @param memory - A finished tree */
 export function treeSearches(memory: TreeMemory, width: number, power: number, limit: number): TreeSearches {
@@ -93,8 +98,7 @@ export function treeSearches(memory: TreeMemory, width: number, power: number, l
 export function plantForest(tree: TreeMemory, parents: I32) {
   const { members, order, spare } = tree
   const wasm = treeExports(tree)
-  const forest = [parents.byteOffset, parents.length]
-  wasm.plantForest(...forest)
+  inBlocks(parents.length, wasm.fillIndexes, parents.byteOffset)
   return {
     /** Runs searches that `join`, which is allowed only here. Returns the new links, which the next call of any method overwrites. */
     linksOf(join: () => void): U8 {
@@ -104,11 +108,13 @@ export function plantForest(tree: TreeMemory, parents: I32) {
     },
     addLinks(links: U8): void {
       spare.set(links)
-      wasm.addLinks(parents.byteOffset, spare.byteOffset, links.length)
+      inBlocks(links.length / 8, wasm.addLinks, parents.byteOffset, spare.byteOffset)
     },
     /** Writes the cluster of each member, or −1, by row to `labels` and by position to `parents`. Returns the rows of the members. */
     numberClusters(labels: I32): I32 {
-      const count = wasm.numberClusters(...forest, members.byteOffset, order.byteOffset, labels.byteOffset, spare.byteOffset)
+      inBlocks(parents.length, wasm.findRoots, parents.byteOffset, members.byteOffset, order.byteOffset, labels.byteOffset)
+      const count = inBlocks(parents.length, wasm.numberRows, parents.byteOffset, labels.byteOffset, spare.byteOffset)
+      inBlocks(parents.length, wasm.numberPoints, parents.byteOffset)
       return new Int32Array(spare.buffer, spare.byteOffset, count)
     },
   }

@@ -70,7 +70,7 @@ export function mine(area: string, lists: ItemLists, options: ItemsetOptions): M
   const limits = limitsOf(options)
   const least = leastCount(limits, lists.length)
   const first = frequentItems(countItems(baskets, items.length), least)
-  const order = byFrequency(first)
+  const order = limits.maxLength === 1 ? new Int32Array(0) : byFrequency(first)
   const longer = new FpGrowth(limits, least).search(pathsByGroup(baskets, order, items.length, 1), order, 0, 1)
   const levels = [first, ...mergeAllLevels(2, [longer])]
   requireFewSets(countSets(levels), limits)

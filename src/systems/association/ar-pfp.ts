@@ -1,4 +1,4 @@
-import { basketsOf, countItems } from './parts/baskets.ts'
+import { type Baskets, basketsOf, countItems } from './parts/baskets.ts'
 import { byFrequency, FpGrowth, pathsByGroup } from './parts/fp-growth.ts'
 import { countSets, frequentItems, leastCount, levelsFrom, levelsState, mergeAllLevels, requireFewSets } from './parts/levels.ts'
 import { blockRange } from '../../base/block-range.ts'
@@ -30,7 +30,7 @@ export const arPfp = defineRoleSystem({
     year: 2008,
   },
   bytesPerStep:
-    'a p-th of two jobs as in `fab-mapreduce`: 4 per item and split; then 4 per frequent item to each worker, 4(1 + m) per prefix of m items, and 4(1 + m) per itemset of m items',
+    'a p-th of two jobs as in `fab-mapreduce`: 4 per item and split; then 4 per frequent item to each worker, 1 + m per prefix of m items (up to 1 + 3m with many frequent items), and 4(1 + m) per itemset of m items',
   faultOutcome: 3,
   deviations: [
     'It finds all frequent itemsets. The paper keeps the K most frequent ones for each item, and joins those lists in a third job.',
@@ -50,7 +50,8 @@ export const arPfp = defineRoleSystem({
       const splits = site.worldSize
       const groups = options.groups || splits
       const least = leastCount(options, rows)
-      const shard = (split: number) => basketsOf(site.data, blockRange(rows, splits, split))
+      const shards: Baskets[] = []
+      const shard = (split: number) => (shards[split] ??= basketsOf(site.data, blockRange(rows, splits, split)))
       const itemsOf = (block: number) => blockRange(width, splits, block)
       const growth = new FpGrowth(options, least)
 
@@ -67,7 +68,7 @@ export const arPfp = defineRoleSystem({
       const growing = mapReduceJob({
         name: 'ar-pfp: growing',
         broadcast: { order: 'int32[]' },
-        pair: { key: 'int32', paths: 'int32[]' },
+        pair: { key: 'int32', paths: 'uint8[]' },
         output: { levels: [{ items: 'int32[]', counts: 'int32[]' }] },
         map: (split, { order }) => pathsByGroup(shard(split), order, width, groups).map((paths, key) => ({ key, paths })),
         reduce(group, pairs, { order }) {

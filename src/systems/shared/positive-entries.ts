@@ -8,10 +8,9 @@ export function positiveEntries({ sparse, features, width, scale, shift }: Place
   const starts = new Int32Array(end - start + 1)
   if (sparse && scale === 1 && shift === 0) {
     const [first, last] = [sparse.starts[start], sparse.starts[end]]
-    let positive = first
-    while (positive < last && sparse.values[positive] > 0) positive++
     for (let row = start; row <= end; row++) starts[row - start] = sparse.starts[row] - first
-    if (positive === last) return { starts, columns: sparse.columns.subarray(first, last), values: sparse.values.subarray(first, last) }
+    if (arePositive(sparse.values.subarray(first, last)))
+      return { starts, columns: sparse.columns.subarray(first, last), values: sparse.values.subarray(first, last) }
   }
   const [columns, values] = [new GrowableArray('int32'), new GrowableArray('float64')]
   const stored = sparse?.values ?? features
@@ -27,4 +26,10 @@ export function positiveEntries({ sparse, features, width, scale, shift }: Place
     starts[row - start + 1] = columns.length
   }
   return { starts, columns: columns.toArray(), values: values.toArray() }
+}
+
+function arePositive(values: ArrayLike<number>): boolean {
+  let at = 0
+  while (at < values.length && values[at] > 0) at++
+  return at === values.length
 }

@@ -125,11 +125,18 @@ it('ar-pfp equals mlxtend, and sends each group one prefix of a basket', async (
   const items = new Set(golden.baskets.join('')).size
   const counts = 8 * p + 4 * items
   const counting = { splits: p, partitions: p, broadcast: 0, pairs: p * counts, outputs: counts }
-  const pairs = 8 * p * groups + 4 * total(prefixes.filter((m) => m > 1).map((m) => 1 + m))
+  const pairs = 8 * p * groups + total(prefixes.filter((m) => m > 1).map((m) => 1 + m))
   const outputs = 8 * groups + 8 * levels + 4 * total(longer.map((set) => 1 + set.length))
   const growing = { splits: p, partitions: groups, broadcast: 4 * order.length, pairs, outputs }
   // The master counts as one more worker, except for the last message.
   expect(messageBytes(model.run_)).toBe(mapReduceBytes(p + 1, [counting, growing]) - 8)
+})
+
+it('ar-pfp equals ar-count if the baskets fill several blocks, and ranks need several bytes', async () => {
+  const baskets = Array.from({ length: 12_000 }, (_, at) => [at % 7, 10 + (at % 300), 400 + (at % 500), 1000 + at])
+  const found = async (system: string) =>
+    (await new AssociationRules({ minSupport: 0.0005 }).fit(baskets, { system, workers: 2, fabric: 'virtual' })).itemsets_
+  expect(await found('ar-pfp')).toEqual(await found('ar-count'))
 })
 
 it.each([3, 5, 7, 11, 15, 17, 22])(

@@ -40,55 +40,61 @@ function swap<T>(array: usize, i: usize, j: usize): void {
   store<T>(array + j * sizeof<T>(), held)
 }
 
+let left = 0
+let right = 0
+
+// Continues to partition [left, right]. V8 optimises a function only between calls, so this one returns soon, and the export prevents inlining.
+export function swapSome(keys: usize, order: usize, pivot: f64): void {
+  let i = left
+  let j = right
+  for (const pause = i + 1024; i <= min(j, pause); ) {
+    while (load<f64>(keys + (i << 3)) < pivot) i++
+    while (load<f64>(keys + (j << 3)) > pivot) j--
+    if (i > j) break
+    swap<f64>(keys, i, j)
+    swap<i32>(order, i++, j--)
+  }
+  left = i
+  right = j
+}
+
+export function copyKeys(rows: usize, d: usize, order: usize, column: usize, keys: usize, at: i32, end: i32): void {
+  for (; at < end; at++) store<f64>(keys + (at << 3), valueAt(rows, d, order, at, column))
+}
+
 // Hoare's selection: reorders [low, high] of both arrays, so that no key before `place` is larger than a key from `place` on.
 function selectKey(keys: usize, order: usize, low: i32, high: i32, place: i32): void {
   for (let draw: u32 = 1; low < high; draw = draw * 1664525 + 1013904223) {
     const pivot = load<f64>(keys + ((draw == 1 ? place : low + ((draw % ((high - low + 1) as u32)) as i32)) << 3))
-    let i = low
-    let j = high
-    while (i <= j) {
-      while (load<f64>(keys + (i << 3)) < pivot) i++
-      while (load<f64>(keys + (j << 3)) > pivot) j--
-      if (i > j) break
-      swap<f64>(keys, i, j)
-      swap<i32>(order, i++, j--)
-    }
-    if (j < place) low = i
-    if (place < i) high = j
+    left = low
+    right = high
+    while (left <= right) swapSome(keys, order, pivot)
+    if (right < place) low = left
+    if (place < left) high = right
   }
 }
 
 // Finds the point at each position of the leaves [from, to), below the node of the leaves [first, end). Other subtrees stay unordered.
 export function orderPoints(rows: usize, count: i32, d: usize, order: usize, keys: usize, first: i32, end: i32, from: i32, to: i32): void {
   const stop = min(count, end << 5)
-  if (first == 0 && stop == count) for (let at = 0; at < count; at++) store<i32>(order + (at << 2), at)
   if (end - first == 1 || end <= from || to <= first) return
   const middle = (first + end) >> 1
   const column = widestColumn(rows, d, order, first << 5, stop)
-  for (let at = first << 5; at < stop; at++) store<f64>(keys + (at << 3), valueAt(rows, d, order, at, column))
+  for (let at = first << 5; at < stop; at += 1024) copyKeys(rows, d, order, column, keys, at, min(at + 1024, stop))
   selectKey(keys, order, first << 5, stop - 1, middle << 5)
   orderPoints(rows, count, d, order, keys, first, middle, from, to)
   orderPoints(rows, count, d, order, keys, middle, end, from, to)
 }
 
-// Moves the rows to their positions, along the cycles of `order`. isPlaced: room for `count` bytes. held: room for a row.
-export function placePoints(rows: usize, count: usize, d: usize, order: usize, isPlaced: usize, held: usize): void {
-  memory.fill(isPlaced, 0, count)
-  for (let start: usize = 0; start < count; start++) {
-    if (load<bool>(isPlaced + start)) continue
-    memory.copy(held, rows + ((start * d) << 3), d << 3)
-    for (let at = start; !load<bool>(isPlaced + at); ) {
-      const from = load<usize>(order + (at << 2))
-      memory.copy(rows + ((at * d) << 3), from == start ? held : rows + ((from * d) << 3), d << 3)
-      store<bool>(isPlaced + at, true)
-      at = from
-    }
-  }
+// Copies the float32 rows that `order` lists to `rows`.
+export function gatherPoints(at: usize, end: usize, values: usize, order: usize, d: usize, rows: usize): void {
+  for (rows += 8 * d * at; at < end; at++)
+    for (let j: usize = 0, from = values + 4 * d * load<usize>(order + 4 * at); j < d; j++, rows += 8) store<f64>(rows, load<f32>(from + 4 * j))
 }
 
 // Transposes the rows of a leaf into two tiles, and finds their box. The last leaf is filled up with copies, which are not members.
 function fillLeaf(leaf: usize, points: usize, d: usize, box: usize, scratch: usize): void {
-  memory.copy(scratch, leaf, (points * d) << 3)
+  for (let at: usize = 0; at < (points * d) << 3; at += 16) v128.store(scratch + at, v128.load(leaf + at))
   for (let j: usize = 0; j < d; j += 2, box += 32) {
     const hasPair = j + 1 < d
     let low = f64x2.splat(Infinity)

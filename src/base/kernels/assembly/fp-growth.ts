@@ -4,6 +4,8 @@
 // All arrays are int32. The sets that were found grow from the start of the free memory, and the stack of trees grows from its end. A set is
 // stored as [length, count, newest item, all items in ascending order].
 
+export { copyPrefixes, encodePaths } from './fp-paths'
+
 @unmanaged
 class Tree {
   // The set of each rank: its item, and those that the tree is conditional on.
@@ -14,6 +16,8 @@ class Tree {
   end: i32
   // The count of the node at each position. It is 0 in a prefix that an earlier path has added.
   counts: usize
+  // The number of nodes of each rank.
+  nodes: usize
   // A hash table with the first node that each path has added. A slot has the node and its parent.
   table: usize
   shift: i32
@@ -53,17 +57,18 @@ function push(length: i32): usize {
 // An empty tree, or null if the memory is full. entries: the number of ranks in all paths, plus one for each path.
 function emptyTree(sets: usize, size: i32, entries: i32, paths: i32, ranks: usize): Tree | null {
   const bits = 32 - clz(2 * paths + 1)
-  if (!fits(i64(entries + 2) * (ranks == 0 ? 2 : 1) + (2 << bits) + size + 18)) return null
+  if (!fits(i64(entries + 2) * (ranks == 0 ? 2 : 1) + (2 << bits) + 2 * size + 18)) return null
   const tree = changetype<Tree>(push(16))
   tree.sets = sets
   tree.size = size
   tree.ranks = ranks == 0 ? push(entries + 2) : ranks
   tree.end = 2
   tree.counts = push(entries + 2)
+  tree.nodes = push(size)
   tree.heads = push(size + 2)
   tree.table = push(2 << bits)
   tree.shift = 32 - bits
-  memory.fill(tree.table, 0, 8 << bits)
+  memory.fill(tree.table, 0, tree.counts - tree.table)
   put(tree.ranks, 1, -1)
   return tree
 }
@@ -88,7 +93,10 @@ function insert(tree: Tree, end: i32, count: i32): void {
   for (let at = tree.end, node = 0; at < end; at++) {
     node = childOf(tree, node, at)
     if (node == at) {
-      for (; at < end; at++) put(counts, at, count)
+      for (; at < end; at++) {
+        put(counts, at, count)
+        put(tree.nodes, get(tree.ranks, at), get(tree.nodes, get(tree.ranks, at)) + 1)
+      }
       put(tree.ranks, end, -1)
       put(counts, end, 0)
       tree.end = end + 1
@@ -99,24 +107,22 @@ function insert(tree: Tree, end: i32, count: i32): void {
   }
 }
 
-// Builds the header table of every `step`-th rank from `first` on, in place of the hash table, and finds the sets of these ranks.
-function growRanks(tree: Tree, first: i32, step: i32): void {
-  const ranks = tree.ranks
-  const counts = tree.counts
-  const heads = tree.heads
-  memory.fill(heads, 0, (tree.size + 2) << 2)
-  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 3)
-  for (let at = 2; at < tree.end; at++) {
-    const rank = get(ranks, at)
-    put(heads, rank + 2, get(heads, rank + 2) + get(tally, rank) * i32(get(counts, at) > 0))
+// Inserts the encoded path at `bytes`, and returns the next one. The export prevents inlining: V8 optimises a function only between calls.
+export function insertEncoded(tree: Tree, bytes: usize): usize {
+  let end = tree.end
+  for (let rank = -1, shift = 0, byte: i32 = load<u8>(bytes++); byte != 0; byte = load<u8>(bytes++)) {
+    rank += (byte & 127) << shift
+    put(tree.ranks, end, rank)
+    end += i32(byte < 128)
+    shift = (shift + 7) * (byte >> 7)
   }
-  for (let rank = 2; rank < tree.size + 2; rank++) put(heads, rank, get(heads, rank) + get(heads, rank - 1))
-  stack = heads
-  const unused = get(heads, tree.size + 1)
-  if (!fits(unused + 3)) return
-  const header = push(unused + 3)
-  tree.header = header
-  for (let at = 2, start = 2; at < tree.end; at++) {
+  insert(tree, end, 1)
+  return bytes
+}
+
+// Adds the nodes at [at, end) to the header table. Takes and returns the start of the current path. It is exported like `insertEncoded`.
+export function listNodes(tree: Tree, at: i32, end: i32, start: i32, unused: i32): i32 {
+  for (const ranks = tree.ranks, counts = tree.counts, heads = tree.heads, header = tree.header; at < end; at++) {
     // Other positions, including those of −1, write to an unused entry, because a branch would often be mispredicted.
     const rank = get(ranks, at)
     const length = get(tally, rank) * i32(get(counts, at) > 0)
@@ -127,10 +133,25 @@ function growRanks(tree: Tree, first: i32, step: i32): void {
     put(header, entry + 2, get(counts, at))
     start = select(at + 1, start, rank < 0)
   }
+  return start
+}
+
+// Builds the header table of every `step`-th rank from `first` on, in place of the hash table, and finds the sets of these ranks.
+function growRanks(tree: Tree, first: i32, step: i32): void {
+  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 3)
+  let unused = 0
+  for (let rank = 0; rank < tree.size; rank++) {
+    put(tree.heads, rank + 1, unused)
+    unused += get(tally, rank) * get(tree.nodes, rank)
+  }
+  stack = tree.heads
+  if (!fits(unused + 3)) return
+  tree.header = push(unused + 3)
+  for (let at = 2, start = 2; at < tree.end; at += 4096) start = listNodes(tree, at, min(at + 4096, tree.end), start, unused)
   memory.fill(tally, 0, tree.size << 2)
   for (let rank = first; rank < tree.size && setsLeft >= 0 && !isFull; rank += step) {
     grow(tree, rank)
-    stack = header
+    stack = tree.header
   }
 }
 
@@ -203,12 +224,13 @@ function grow(tree: Tree, rank: i32): void {
 }
 
 // Finds the sets whose last rank belongs to a group, and stops soon after `most`. The `room` values at `order` start with the item of each
-// rank, two free values, and the paths, each after its length. The sets follow them, starting with the single items.
+// rank, and are followed by `entries` bytes of paths. The sets start at size + entries + 2, with the single items.
 // Returns the end of the sets, or −1 if the room is too small.
 export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group: i32, groups: i32, count: i32, length: i32, most: i32): i32 {
   const ranks = order + (size << 2)
   found = ranks + ((entries + 2) << 2)
-  stack = order + (room << 2)
+  const bytes = order + (room << 2)
+  stack = bytes
   isFull = false
   least = count
   maxLength = length
@@ -218,15 +240,10 @@ export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group
   memory.fill(tally, 0, size << 2)
   for (let rank = 0; rank < size; rank++) addSet(0, 0, get(order, rank), 0)
   let paths = 0
-  for (let at = 2; at < entries + 2; at += 1 + get(ranks, at)) paths++
+  for (let at = 0; at < entries; at += 16) paths += popcnt(i8x16.bitmask(i8x16.eq(v128.load(bytes + at), i8x16.splat(0))))
   const tree = emptyTree(found - (size << 4), size, entries, paths, ranks)
   if (tree == null) return -1
-  for (let at = 2; at < entries + 2; ) {
-    const path = get(ranks, at)
-    memory.copy(ranks + (tree.end << 2), ranks + ((at + 1) << 2), path << 2)
-    insert(tree, tree.end + path, 1)
-    at += 1 + path
-  }
+  for (let at = bytes; at < bytes + entries; ) at = insertEncoded(tree, at)
   // The header table of a huge tree is built in parts, to save memory.
   const parts = 1 + (tree.end >> 25)
   for (let part = 0; part < parts; part++) growRanks(tree, group + part * groups, parts * groups)

@@ -31,6 +31,8 @@ let d: usize = 0
 let power: f64 = 2
 let enough: f64 = 0
 let ownLeaf: usize = 0
+// The box of the leaf whose points are the queries, or 0 for other queries.
+let ownBox: usize = 0
 // The queries that are not finished.
 let open: u32 = 0
 // The address at which `unite` lists the next pair of roots that it connects.
@@ -60,6 +62,16 @@ function gap(node: usize, q: usize): f64 {
   if (power == 2) return gapOf(2, box, query) * (1 - 1e-10)
   if (power == 1) return gapOf(1, box, query) * (1 - 1e-10)
   return power == Infinity ? gapOf(0, box, query) : gapOf(3, box, query) * (1 - 1e-10)
+}
+
+// Whether the Euclidean distance of a box from `ownBox` exceeds the limit. That rules out all queries at once.
+function isBeyond(box: usize, limit: f64): bool {
+  let sum = f64x2.splat(0)
+  for (let own = ownBox; own < ownBox + boxBytes(); own += 32, box += 32) {
+    const apart = f64x2.pmax(f64x2.sub(v128.load(box), v128.load(own, 16)), f64x2.sub(v128.load(own), v128.load(box, 16)))
+    sum = addTerm(2, sum, f64x2.pmax(f64x2.splat(0), apart), 2)
+  }
+  return (f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1)) * (1 - 1e-10) > limit
 }
 
 // The root of a point in the union-find forest `values`.
@@ -147,12 +159,14 @@ function visit(node: usize, first: usize, end: usize, asking: u32): void {
   const witness = witnessOf(node)
   const joins = search == Search.join
   // Distances are symmetric, so the later leaf of each pair joins it.
-  if (witness == EMPTY || (joins && first > ownLeaf)) return
+  if (witness == EMPTY || (joins && first > ownLeaf) || (asking & open) == 0) return
+  const isOwn = ownBox != 0 && first <= ownLeaf && ownLeaf < end && end - first > 1
+  if (ownBox != 0 && power == 2 && isBeyond(boxes + node * boxBytes(), load<f64>(limits + (ctz(asking) << 3)))) return
   const joined = joins && witness >= 0 ? rootOf(witness) : -1
   // In many columns, a box rarely rules a query out, and the codes of a few leaves cost little more than their boxes.
   const isSmall = codes != 0 && (end - first) << 4 <= min<usize>(d, 128)
-  let near: u32 = 0
-  for (let left = asking & open; left != 0; left &= left - 1) {
+  let near: u32 = isOwn ? asking & open : 0
+  for (let left = asking & open & ~near; left != 0; left &= left - 1) {
     const q = ctz(left) as usize
     if (joined >= 0 && rootOf(((ownLeaf << 5) + q) as i32) == joined) continue
     if (search == Search.lowest && (witness as f64) >= load<f64>(answers + (q << 3))) continue
@@ -176,6 +190,13 @@ function joinWitnesses(node: usize, right: usize): void {
   const a = witnessOf(node + 1)
   const b = witnessOf(right)
   if (a != MIXED && b != MIXED && (a == EMPTY || b == EMPTY || rootOf(a) == rootOf(b))) store<i32>(witnesses + (node << 2), max(a, b))
+}
+
+// The node of a leaf, counted from the node of the leaves [first, end).
+function nodeOf(leaf: usize, first: usize, end: usize): usize {
+  if (end - first == 1) return 0
+  const middle = (first + end) >> 1
+  return leaf < middle ? 1 + nodeOf(leaf, first, middle) : 2 * (middle - first) + nodeOf(leaf, middle, end)
 }
 
 // Visits a leaf near the query first, so that its limit is already small when it walks the tree.
@@ -216,6 +237,7 @@ export function searchTree(
   power = p
   enough = threshold
   ownLeaf = max(leaf, 0)
+  ownBox = leaf < 0 ? 0 : boxes + nodeOf(leaf, 0, leaves) * boxBytes()
   open = asking
   codes = codesAt
   if (codes != 0) scale = gridScale(boxes, d)
@@ -272,34 +294,47 @@ export function bytesOfLinks(links: usize): usize {
   return nextLink - links
 }
 
-// Makes each point its own root.
-export function plantForest(parents: usize, count: i32): void {
-  for (let at = 0; at < count; at++) store<i32>(parents + (at << 2), at)
+export function fillIndexes(at: i32, end: i32, into: usize): void {
+  for (; at < end; at++) store<i32>(into + (at << 2), at)
 }
 
-export function addLinks(parents: usize, links: usize, bytes: usize): void {
+export function addLinks(at: usize, end: usize, parents: usize, links: usize): void {
   values = parents
   nextLink = links
-  for (const end = links + bytes; links < end; links += 8) unite(load<i32>(links), load<i32>(links, 4))
+  for (; at < end; at++) unite(load<i32>(links + 8 * at), load<i32>(links + 8 * at, 4))
 }
 
-// Numbers the clusters in the order of their first rows. Writes them by row to `labels` and by position to `parents`, with −1 for points
-// that are not members. Lists the rows of the members in `rows`, and returns their number.
-export function numberClusters(parents: usize, count: i32, membersAt: usize, order: usize, labels: usize, rows: usize): i32 {
-  values = parents
-  for (let at = 0; at < count; at++) {
+// Writes the root of each member, or −1, by position to `parents` and by row to `labels`. A parent comes first, so it already has its root.
+export function findRoots(at: i32, end: i32, parents: usize, membersAt: usize, order: usize, labels: usize): void {
+  for (; at < end; at++) {
     const isMember = (load<u32>(membersAt + ((at >> 5) << 2)) >> (at & 31)) & 1
-    store<i32>(labels + (load<i32>(order + (at << 2)) << 2), isMember ? rootOf(at) : -1)
+    const root = isMember ? load<i32>(parents + (load<i32>(parents + (at << 2)) << 2)) : -1
+    store<i32>(parents + (at << 2), root)
+    store<i32>(labels + (load<i32>(order + (at << 2)) << 2), root)
   }
-  memory.fill(parents, 0xff, count << 2)
-  let found = 0
-  for (let row = 0, next = 0; row < count; row++) {
+}
+
+let numClusters = 0
+let numListed = 0
+
+// Numbers the clusters of `labels` in the order of their first rows. The root of cluster c gets the parent −2 − c. Lists the rows of the
+// members in `rows`, and returns their number.
+export function numberRows(row: i32, end: i32, parents: usize, labels: usize, rows: usize): i32 {
+  if (row == 0) numClusters = numListed = 0
+  for (; row < end; row++) {
     const root = load<i32>(labels + (row << 2))
     if (root < 0) continue
-    if (load<i32>(parents + (root << 2)) < 0) store<i32>(parents + (root << 2), next++)
-    store<i32>(labels + (row << 2), load<i32>(parents + (root << 2)))
-    store<i32>(rows + (found++ << 2), row)
+    if (load<i32>(parents + (root << 2)) >= 0) store<i32>(parents + (root << 2), -2 - numClusters++)
+    store<i32>(labels + (row << 2), -2 - load<i32>(parents + (root << 2)))
+    store<i32>(rows + (numListed++ << 2), row)
   }
-  for (let at = 0; at < count; at++) store<i32>(parents + (at << 2), load<i32>(labels + (load<i32>(order + (at << 2)) << 2)))
-  return found
+  return numListed
+}
+
+// Replaces the parents by their clusters.
+export function numberPoints(at: i32, end: i32, parents: usize): void {
+  for (; at < end; at++) {
+    const root = load<i32>(parents + (at << 2))
+    store<i32>(parents + (at << 2), root < 0 ? -2 - root : load<i32>(parents + (root << 2)))
+  }
 }

@@ -117,6 +117,40 @@ export function storeBlock(block: usize, n: usize, lanes: usize, rows: usize, si
 }
 
 @inline
+function indexAt(list: usize, at: usize): usize {
+  return load<usize>(list + (at << 2))
+}
+
+/** picked [count, n] = the columns `set` of the rows whose addresses are in `rows`. They have only [start, end), and the rest counts as 0. */
+export function pickColumns(rows: usize, count: usize, set: usize, n: usize, start: usize, end: usize, picked: usize, size: usize): void {
+  for (let i: usize = 0; i < count; i++)
+    for (let t: usize = 0, row = indexAt(rows, i); t < n; t++, picked += size) {
+      const column = indexAt(set, t) - start
+      if (size == 8) store<u64>(picked, column < end - start ? load<u64>(row + 8 * column) : 0)
+      else store<u32>(picked, column < end - start ? load<u32>(row + 4 * column) : 0)
+    }
+}
+
+/** Copies picked [count, n] to the rows and the columns `places` of within [256, 256]. */
+export function placeRows(places: usize, count: usize, n: usize, picked: usize, within: usize, size: usize): void {
+  for (let i: usize = 0; i < count; i++, picked += n * size) {
+    for (let at: usize = 0, row = within + 256 * size * indexAt(places, i); at < n * size; at += 16) v128.store(row + at, v128.load(picked + at))
+    for (let t: usize = 0, to = within + size * indexAt(places, i); t < n; t++, to += 256 * size)
+      if (size == 8) store<u64>(to, load<u64>(picked + 8 * t))
+      else store<u32>(to, load<u32>(picked + 4 * t))
+  }
+}
+
+/** Completes a block for `points` with the values that it has skipped, which older float32 rows of the cache have. Then skips the points. */
+export function mirrorBlock(block: usize, n: usize, points: usize, count: usize, skipped: usize, slots: usize, cache: usize, stride: usize): void {
+  for (let t: usize = 0; t < n; t++, block += LINE)
+    if (load<bool>(skipped + t))
+      for (let i: usize = 0, row = cache + 4 * stride * indexAt(slots, t); i < count; i++)
+        store<f64>(block + 8 * i, load<f32>(row + 4 * indexAt(points, i)))
+  for (let i: usize = 0; i < count; i++) store<bool>(skipped + indexAt(points, i), true)
+}
+
+@inline
 function addRows<T>(rows: usize, factors: usize, count: usize, n: usize, into: usize): void {
   for (const end = rows + (count << 2); rows < end; rows += 16, factors += 32) {
     const a = load<usize>(rows), b = load<usize>(rows, 4), c = load<usize>(rows, 8), d = load<usize>(rows, 12)

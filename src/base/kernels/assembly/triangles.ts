@@ -1,4 +1,5 @@
 // Packs and unpacks scatter matrices. A packed matrix has the rows of its upper triangle one after the other.
+import { axpyFloat64 } from './elementwise'
 
 // packed = gram − sums·sumsᵀ/weight, for the upper triangle of gram [d, stride].
 export function packScatter(gram: usize, stride: usize, sums: usize, weight: f64, d: usize, packed: usize): void {
@@ -22,8 +23,5 @@ export function unpackScatter(packed: usize, d: usize, into: usize): void {
 
 // Adds weight·x·xᵀ to the lower triangle of into [d, d].
 export function addOuterProduct(x: usize, weight: f64, d: usize, into: usize): void {
-  for (let i: usize = 0; i < d; i++, into += d << 3) {
-    const own = weight * load<f64>(x + (i << 3))
-    for (let at: usize = 0; at <= i << 3; at += 8) store<f64>(into + at, load<f64>(into + at) + own * load<f64>(x + at))
-  }
+  for (let i: usize = 0; i < d; i++, into += d << 3) axpyFloat64(weight * load<f64>(x + (i << 3)), x, into, i + 1)
 }

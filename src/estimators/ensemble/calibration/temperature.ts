@@ -44,7 +44,7 @@ function derivatives(
     let square = 0
     for (let c = 0; c < classes; c++) {
       const logit = logits[first + c] - most
-      const share = Math.exp(factor * logit)
+      const share = logit === 0 ? 1 : Math.exp(factor * logit)
       sum += share
       mean += share * logit
       square += share * logit * logit

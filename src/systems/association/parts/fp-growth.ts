@@ -1,13 +1,21 @@
 /**
  * FP-growth (Han, Pei, Yin 2000). Items are replaced by their rank in the order of descending counts, so that baskets share long prefixes.
- * A path is the ascending ranks of a basket. Lists of paths are flat: each path follows its length.
+ * A path is the ascending ranks of a basket. Lists of paths are bytes, as assembly/fp-paths.ts describes.
  */
 import { ConfigError } from '../../../base/errors.ts'
-import { exportsFor } from '../../../base/kernels/load.ts'
-import { maximumSegmentBytes, Segment } from '../../../base/memory/segment.ts'
+import { exportsOn, ReservedMemory } from '../../../base/kernels/kernel-memory.ts'
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
+import type { Allocate } from '../../../base/memory/allocate.ts'
 import { GrowableArray } from '../../../data/growable-array.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import type { Baskets } from './baskets.ts'
 import { type Level, type Limits, requireFewSets } from './levels.ts'
+
+/** Baskets are converted in blocks of about this number of items, which stay in the cache. */
+const blockItems = 2 ** 14
+
+/** Small trees reuse the workbench. Others get reserved memory, which does not trigger the garbage collector. */
+const [smallBytes, mostBytes] = [2 ** 24, 2 ** 32 - 2 ** 17]
 
 /** The frequent items by descending count: the F-list of the paper. */
 export function byFrequency({ items, counts }: Level): Int32Array {
@@ -22,42 +30,32 @@ export function byFrequency({ items, counts }: Level): Int32Array {
  * @param order - The result of {@link byFrequency}
  * @returns the paths of each group
  */
-export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, width: number, groups: number): Int32Array[] {
-  const rankOf = new Int32Array(width).fill(-1)
-  for (const [rank, item] of order.entries()) rankOf[item] = rank
-  const paths = Array.from(
-    { length: groups },
-    () => new GrowableArray('int32', Math.ceil((items.length + starts.length) * Math.min(1, 4 / groups))),
-  )
-  const lastBasket = new Int32Array(groups).fill(-1)
-  const path = new Int32Array(order.length)
-  for (let basket = 0; basket < starts.length - 1; basket++) {
-    let length = 0
-    for (let at = starts[basket]; at < starts[basket + 1]; at++) if (rankOf[items[at]] >= 0) path[length++] = rankOf[items[at]]
-    sortFirst(path, length)
-    // A single item adds nothing to the counts of longer sets.
-    for (; length > 1; length--) {
-      const group = path[length - 1] % groups
-      if (lastBasket[group] === basket) continue
-      lastBasket[group] = basket
-      const own = paths[group]
-      own.push(length)
-      for (let i = 0; i < length; i++) own.push(path[i])
-    }
+export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, width: number, groups: number): Uint8Array[] {
+  const room = Math.min(items.length, blockItems + width)
+  const encoded = Math.min(room, blockItems + order.length)
+  const memory = workbench((allocate) => ({
+    starts: allocate('int32', blockItems + 1, 'starts of baskets'),
+    items: allocate('int32', room, 'items'),
+    rankOf: allocate('int32', width, 'ranks').fill(-1),
+    lasts: allocate('int32', groups, 'last prefixes'),
+    bytes: allocate('uint8', 5 * encoded, 'paths'),
+    prefixes: allocate('int32', 3 * encoded, 'prefixes'),
+    scratch: allocate('uint8', 8 * (blockItems + order.length), 'scratch'),
+  }))
+  const { rankOf, lasts, scratch } = memory
+  const { encodePaths, copyPrefixes } = exportsOn(scratch)
+  for (let rank = 0; rank < order.length; rank++) rankOf[order[rank]] = rank
+  const capacity = Math.ceil(items.length * Math.min(1.5, 8 / groups))
+  const paths = Array.from({ length: groups }, () => new GrowableArray('uint8', capacity))
+  for (let first = 0, count = 0; first < starts.length - 1; first += count) {
+    count = Math.min(blockItems, starts.length - 1 - first)
+    while (count > 1 && starts[first + count] - starts[first] > blockItems) count >>= 1
+    memory.starts.set(starts.subarray(first, first + count + 1))
+    memory.items.set(items.subarray(starts[first], starts[first + count]))
+    encodePaths(count, order.length, groups, ...Object.values(memory).map((array) => array.byteOffset))
+    for (const [group, own] of paths.entries()) own.append(scratch.subarray(0, copyPrefixes(lasts[group], scratch.byteOffset)))
   }
   return paths.map((own) => own.view())
-}
-
-/** Sorts the first values. Insertion is faster than the built-in sort for the few values of most baskets. */
-function sortFirst(values: Int32Array, length: number): void {
-  if (length > 48) values.subarray(0, length).sort()
-  else
-    for (let i = 1; i < length; i++) {
-      const value = values[i]
-      let at = i
-      for (; at > 0 && values[at - 1] > value; at--) values[at] = values[at - 1]
-      values[at] = value
-    }
 }
 
 /** Finds the frequent sets of at least two items. One object counts the sets of all its searches towards `maxResults`. */
@@ -78,25 +76,28 @@ export class FpGrowth {
    * @returns the unsorted sets of each length, from 2
    * @throws {ConfigError} if there are too many
    */
-  search(paths: readonly Int32Array[], order: Int32Array, group: number, groups: number): Level[] {
+  search(paths: readonly Uint8Array[], order: Int32Array, group: number, groups: number): Level[] {
     const { maxLength, maxResults } = this.#limits
     const entries = paths.reduce((sum, { length }) => sum + length, 0)
     const firstSet = 5 * order.length + 2 + entries
     const limits = [this.#least, maxLength, maxResults - this.#total].map((limit) => Math.min(limit, 2 ** 30))
-    // If the room is too small, the search starts again. More room at first would trigger the garbage collector.
-    for (let bytes = 2 ** 22 + 24 * firstSet; 4 * firstSet < maximumSegmentBytes; bytes *= 8) {
-      const segment = Segment.renew(Math.min(bytes, maximumSegmentBytes), 'FP-trees')
+    // If the room is too small, the search starts again.
+    for (let bytes = Math.max(smallBytes, 2 ** Math.ceil(Math.log2(24 * firstSet))); 6 * firstSet < mostBytes; bytes *= 8) {
+      const layOut = (allocate: Allocate) => allocate('int32', Math.min(bytes, mostBytes) / 4, 'FP-trees')
+      const reserved = bytes > smallBytes ? new ReservedMemory(Math.min(bytes, mostBytes), false) : undefined
+      const room = reserved ? layOut((...of) => reserved.allocate(...of)) : workbench(layOut)
+      const fpGrowth = (reserved?.exports ?? exportsOn(room))['fpGrowth'] as (...of: number[]) => number
       try {
-        const room = segment.allocate('int32', segment.sizeBytes / 4, 'FP-trees', false)
+        const free = room.length - Math.ceil(entries / 4)
+        const encoded = bytesOf(room.subarray(free))
         room.set(order)
-        for (let list = 0, at = order.length + 2; list < paths.length; at += paths[list++].length) room.set(paths[list], at)
-        const fpGrowth = exportsFor(segment)['fpGrowth'] as (...of: number[]) => number
-        const end = fpGrowth(room.byteOffset, room.length, order.length, entries, group, groups, ...limits)
+        for (let list = 0, at = 0; list < paths.length; at += paths[list++].length) encoded.set(paths[list], at)
+        const end = fpGrowth(room.byteOffset, free, order.length, entries, group, groups, ...limits)
         if (end >= 0) return this.#levelsOf(room.subarray(firstSet, end))
       } finally {
-        segment.rest()
+        reserved?.release()
       }
-      if (bytes >= maximumSegmentBytes) break
+      if (bytes >= mostBytes) break
     }
     throw new ConfigError('itemsets: the FP-trees are too large — expected at most 4 GiB for a group (raise minSupport or groups)')
   }
@@ -106,7 +107,7 @@ export class FpGrowth {
     const found: Record<'items' | 'counts', GrowableArray<'int32'>>[] = []
     for (let at = 0; at < sets.length; at += 3 + sets[at]) {
       requireFewSets(++this.#total, this.#limits)
-      found[sets[at] - 2] ??= { items: new GrowableArray('int32'), counts: new GrowableArray('int32') }
+      found[sets[at] - 2] ??= { items: new GrowableArray('int32', 16), counts: new GrowableArray('int32', 16) }
       const { items, counts } = found[sets[at] - 2]
       counts.push(sets[at + 1])
       for (let i = 0; i < sets[at]; i++) items.push(sets[at + 3 + i])

@@ -46,7 +46,7 @@ export function requireFewSets(count: number, { minSupport, maxResults }: Limits
 
 /** The first level: the items whose count is at least `least`. */
 export function frequentItems(counts: Int32Array, least: number): Level {
-  const items = Int32Array.from(counts.keys()).filter((item) => counts[item] >= least)
+  const items = counts.map((_, item) => item).filter((item) => counts[item] >= least)
   return { length: 1, items, counts: items.map((item) => counts[item]) }
 }
 
@@ -67,18 +67,23 @@ export function findSet({ length, items, counts }: Level, set: ArrayLike<number>
 /** Joins different sets of one length, in any order, into a level. It sorts by counting, from the last item to the first. */
 export function mergeLevels(length: number, parts: readonly Pick<Level, 'items' | 'counts'>[]): Level {
   const [items, counts] = [joined(parts.map((part) => part.items)), joined(parts.map((part) => part.counts))]
-  const places = new Int32Array(items.reduce((most, item) => Math.max(most, item), 0) + 2)
+  let most = 0
+  for (let at = length - 1; at < items.length; at += length) most = Math.max(most, items[at])
+  const places = new Int32Array(most + 2)
   let order = counts.map((_, set) => set)
-  for (let i = length - 1; i >= 0; i--) {
-    const next = new Int32Array(order.length)
-    places.fill(0)
-    for (const set of order) places[items[set * length + i] + 1]++
-    for (let item = 1; item < places.length; item++) places[item] += places[item - 1]
-    for (const set of order) next[places[items[set * length + i]]++] = set
-    order = next
-  }
-  const sorted = items.map((_, at) => items[order[Math.floor(at / length)] * length + (at % length)])
+  for (let i = length - 1; i >= 0; i--) order = sortedBy(items.subarray(i), length, order, places.fill(0))
+  const sorted = new Int32Array(items.length)
+  for (let set = 0, to = 0; set < order.length; set++) for (let i = 0; i < length; i++) sorted[to++] = items[order[set] * length + i]
   return { length, items: sorted, counts: order.map((set) => counts[set]) }
+}
+
+/** Sorts the sets of `order` by every `step`-th item, and keeps the order of ties. */
+function sortedBy(items: Int32Array, step: number, order: I32, places: I32): I32 {
+  const next = new Int32Array(order.length)
+  for (let at = 0; at < items.length; at += step) places[items[at] + 1]++
+  for (let item = 1; item < places.length; item++) places[item] += places[item - 1]
+  for (let at = 0; at < order.length; at++) next[places[items[order[at] * step]]++] = order[at]
+  return next
 }
 
 /** Merges the levels that several workers have found. @param first - The length of the sets in the first level of each worker */

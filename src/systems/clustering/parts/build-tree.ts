@@ -1,6 +1,6 @@
 /** Builds the k-d tree of base/kernels/point-tree.ts. */
 import { blockRange } from '../../../base/block-range.ts'
-import { leafPoints, treeExports, type TreeMemory } from '../../../base/kernels/point-tree.ts'
+import { inBlocks, leafPoints, treeExports, type TreeMemory } from '../../../base/kernels/point-tree.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import { copyPoint, type Points } from './points.ts'
 
@@ -11,15 +11,19 @@ export function orderPoints(points: Points, memory: TreeMemory, worldSize = 1, r
   if (values) tiles.set(values)
   else for (let point = 0; point < count; point++) copyPoint(points, point, tiles, point * width)
   const { start, end } = blockRange(members.length, worldSize, rank)
+  inBlocks(count, treeExports(memory).fillIndexes, order.byteOffset)
   treeExports(memory).orderPoints(tiles.byteOffset, count, width, order.byteOffset, spare.byteOffset, 0, members.length, start, end)
   order.fill(0, 0, start * leafPoints).fill(0, end * leafPoints)
 }
 
 /** Completes a tree in which all points are members. It needs the whole order from {@link orderPoints}. */
-export function buildTree({ count, width }: Points, memory: TreeMemory): void {
-  const { tiles, order, spare, boxes, members, scratch } = memory
+export function buildTree(points: Points, memory: TreeMemory): void {
+  const { count, width, values } = points
+  const { tiles, order, boxes, members, scratch } = memory
   const wasm = treeExports(memory)
-  wasm.placePoints(tiles.byteOffset, count, width, order.byteOffset, spare.byteOffset, scratch.byteOffset)
+  if (values instanceof Float32Array && values.buffer === tiles.buffer)
+    inBlocks(count, wasm.gatherPoints, values.byteOffset, order.byteOffset, width, tiles.byteOffset)
+  else for (let at = 0; at < count; at++) copyPoint(points, order[at], tiles, at * width)
   wasm.fillNodes(tiles.byteOffset, count, width, boxes.byteOffset, 0, members.length, scratch.byteOffset)
   members.fill(-1)
   members[members.length - 1] = firstBits(count - (members.length - 1) * leafPoints)

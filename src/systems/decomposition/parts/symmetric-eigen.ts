@@ -93,7 +93,7 @@ function zerosLast(a: F64, n: number): Int32Array {
 /** Applies scikit-learn's sign convention: the element of largest magnitude is positive. */
 export function turn(vector: Float64Array): void {
   let most = 0
-  for (const value of vector) if (Math.abs(value) > Math.abs(most)) most = value
+  for (let j = 0; j < vector.length; j++) if (Math.abs(vector[j]) > Math.abs(most)) most = vector[j]
   if (most < 0) for (let j = 0; j < vector.length; j++) vector[j] = -vector[j]
 }
 

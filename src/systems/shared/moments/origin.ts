@@ -44,6 +44,7 @@ export function originOfColumn(some: Float64Array, far: number): number {
   let spread = 0
   for (let i = 1; i < some.length; i++) spread = Math.max(spread, Math.abs(some[i] - first))
   if (Math.abs(first) > far * spread) return first
+  if (Math.abs(first) + spread < farForMost) return 0
   // Missing dates are often 0.
   const filled = some.filter((value) => value !== 0).sort()
   const middle = filled.length >> 1

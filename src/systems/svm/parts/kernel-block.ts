@@ -1,5 +1,6 @@
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { kindOf } from '../../../base/kernels/products.ts'
-import { lanes, svmKernels } from '../../../base/kernels/svm.ts'
+import { lanes } from '../../../base/kernels/svm.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { copyDense } from '../../../data/disk/blocks.ts'
@@ -77,8 +78,8 @@ export class KernelBlock {
     const n = squares.length
     const count = numbers.length
     const block = this.values.byteOffset
-    const wasm = svmKernels(others)
-    for (let lane = 0; lane < count; lane++) ofOthers[lane] = this.#setOther(lane, rows, numbers[lane], rows.normalize.scale)
+    const wasm = exportsOn(others)
+    this.#setOthers(rows, numbers, rows.normalize.scale)
     const fixed = [kindOf(stored, false), stored.byteOffset, starts?.byteOffset ?? 0, columns.byteOffset, n, origin.length]
     wasm.multiplyBlock(
       held.normalize.scale,
@@ -90,28 +91,32 @@ export class KernelBlock {
       this.skipped.byteOffset,
       ...fixed,
     )
-    // The next sparse rows write only their own columns, so these must be 0 again.
-    if (sparseOf(rows.features)) for (let lane = 0; lane < count; lane++) this.#setOther(lane, rows, numbers[lane], 0)
     if (!this.#isExact) wasm.gaussianBlock(block, n, count, squares.byteOffset, ofOthers.byteOffset, kernel.gamma, scratch.byteOffset)
     else if (kernel.kernel !== 'linear') this.#applyExactly(count)
+    // The next sparse rows write only their own columns, so these must be 0 again.
+    if (!sparseOf(rows.features)) return
+    if (origin.length < 16 * this.perRow) others.fill(0)
+    else this.#setOthers(rows, numbers, 0)
   }
 
-  /** Writes the other row y of a lane. @returns |y − o|² if rows are moved, and otherwise y·o */
-  #setOther(lane: number, { features, normalize: { shift } }: HeldRows, row: number, scale: number): number {
+  /** Writes the other row y of each lane, and its term: |y − o|² if rows are moved, and otherwise y·o. */
+  #setOthers({ features, normalize: { shift } }: HeldRows, numbers: readonly number[], scale: number): void {
     const { origin, isMoved } = this.#compared
-    const { others } = this.#memory
+    const { others, ofOthers } = this.#memory
     const sparse = sparseOf(features)
     const { values } = sparse ?? features
-    const first = sparse ? sparse.starts[row] : row * origin.length
-    const end = sparse ? sparse.starts[row + 1] : first + origin.length
-    let sum = 0
-    for (let at = first; at < end; at++) {
-      const j = sparse ? sparse.columns[at] : at - first
-      const value = values[at] * scale + shift - (isMoved ? origin[j] : 0)
-      others[j * lanes + lane] = value
-      sum += value * (isMoved ? value : origin[j])
+    for (let lane = 0; lane < numbers.length; lane++) {
+      const first = sparse ? sparse.starts[numbers[lane]] : numbers[lane] * origin.length
+      const end = sparse ? sparse.starts[numbers[lane] + 1] : first + origin.length
+      let sum = 0
+      for (let at = first; at < end; at++) {
+        const j = sparse ? sparse.columns[at] : at - first
+        const value = values[at] * scale + shift - (isMoved ? origin[j] : 0)
+        others[j * lanes + lane] = value
+        sum += value * (isMoved ? value : origin[j])
+      }
+      ofOthers[lane] = sum
     }
-    return sum
   }
 
   /** Converts the dot products to kernel values, in float64. */

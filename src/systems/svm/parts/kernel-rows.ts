@@ -1,4 +1,5 @@
-import { lanes, mostTogether, svmKernels } from '../../../base/kernels/svm.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { lanes, mostTogether } from '../../../base/kernels/svm.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { borrowWorkbench } from '../../../data/metrics/workbench.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
@@ -21,6 +22,8 @@ export class KernelRows {
   readonly memory
   /** Lets the next SVM use the memory. */
   readonly close: () => void
+  /** The number of columns of the data. */
+  readonly width: number
   readonly #compared: ComparedRows
   readonly #rows: Int32Array
   readonly #team: KernelRowsOptions['team']
@@ -45,6 +48,7 @@ export class KernelRows {
       ofSet: allocate('float64', 8 * mostTogether, 'working set'),
       picked: allocate(dtype, mostTogether ** 2, 'picked kernel values'),
       addresses: allocate('int32', mostTogether, 'addresses of rows'),
+      listed: allocate('int32', mostTogether, 'points or places'),
       factors: allocate('float64', mostTogether, 'factors of rows'),
       sums: allocate('float64', end - start, 'sums of rows'),
       slotOf: allocate('int32', rows.length, 'slot of each point').fill(-1),
@@ -56,6 +60,7 @@ export class KernelRows {
     memory.block.fill()
     this.memory = memory
     this.close = close
+    this.width = compared.origin.length
     this.#compared = compared
     this.#rows = rows
     this.#team = team
@@ -66,12 +71,18 @@ export class KernelRows {
 
   /** Updates `memory.within` after new points have taken these places of the working set. */
   *join(set: readonly number[], places: readonly number[]): Task {
-    const points = Array.from(places, (place) => set[place])
-    this.#load(points)
-    for (let i = 0; i < points.length; i++) this.#pick(points[i], set, i * set.length)
+    const { addresses, listed, picked, within, sums } = this.memory
+    const { pickColumns, placeRows } = exportsOn(within)
+    const count = places.length
+    const start = this.#start
+    const size = within.BYTES_PER_ELEMENT
+    this.#load(places.map((place) => set[place]))
+    listed.set(set)
+    pickColumns(addresses.byteOffset, count, listed.byteOffset, set.length, start, start + sums.length, picked.byteOffset, size)
     // Each value is 0 on all workers but one, so these sums are exact.
-    if (this.#team) yield* this.#team.sum(this.memory.picked.subarray(0, points.length * set.length))
-    for (let i = 0; i < places.length; i++) this.#place(places[i], set.length, i * set.length)
+    if (this.#team) yield* this.#team.sum(picked.subarray(0, count * set.length))
+    listed.set(places)
+    placeRows(listed.byteOffset, count, set.length, picked.byteOffset, within.byteOffset, size)
   }
 
   /** into += Σ factor·row, for at most 256 points. */
@@ -80,30 +91,14 @@ export class KernelRows {
     const { addresses, sums, cache } = memory
     const count = 4 * Math.ceil(points.length / 4)
     this.#load(points)
-    this.#address(points)
     addresses.fill(addresses[0], points.length, count)
     memory.factors.fill(0, points.length, count).set(factors)
     sums.set(into.subarray(this.#start, this.#start + sums.length))
-    const { addKernelRows } = svmKernels(sums)
+    const { addKernelRows } = exportsOn(sums)
     addKernelRows(addresses.byteOffset, memory.factors.byteOffset, count, sums.length, sums.byteOffset, cache.BYTES_PER_ELEMENT)
     if (this.#team) into.fill(0)
     into.set(sums, this.#start)
     if (this.#team) yield* this.#team.sum(into)
-  }
-
-  #pick(point: number, set: readonly number[], at: number): void {
-    const { picked, cache, slotOf, sums } = this.memory
-    const first = slotOf[point] * this.#stride
-    for (let other = 0; other < set.length; other++) {
-      const column = set[other] - this.#start
-      picked[at + other] = column >= 0 && column < sums.length ? cache[first + column] : 0
-    }
-  }
-
-  #place(place: number, size: number, at: number): void {
-    const { picked, within } = this.memory
-    for (let other = 0; other < size; other++)
-      within[place * mostTogether + other] = within[other * mostTogether + place] = picked[at + other]
   }
 
   #address(points: readonly number[]): void {
@@ -112,30 +107,27 @@ export class KernelRows {
     for (let i = 0; i < points.length; i++) addresses[i] = byteOffset + slotOf[points[i]] * this.#stride * BYTES_PER_ELEMENT
   }
 
-  /** Computes the rows that the cache lacks. */
+  /** Computes the rows that the cache lacks, and lists all in `addresses`. */
   #load(points: readonly number[]): void {
     const { block, addresses, cache, sums } = this.memory
     const missing = this.#reserve(points)
     for (let first = 0; first < missing.length; first += lanes) {
       const some = missing.slice(first, first + lanes)
-      const rows = Array.from(some, (point) => this.#rows[point])
+      const rows = some.map((point) => this.#rows[point])
       block.compare(this.#compared.held, rows)
       if (cache instanceof Float64Array) this.#steady(some)
-      this.#address(some)
-      svmKernels(cache).storeBlock(block.values.byteOffset, sums.length, some.length, addresses.byteOffset, cache.BYTES_PER_ELEMENT)
       if (this.#mirrors) this.#mirror(some)
+      this.#address(some)
+      exportsOn(cache).storeBlock(block.values.byteOffset, sums.length, some.length, addresses.byteOffset, cache.BYTES_PER_ELEMENT)
     }
+    this.#address(points)
   }
 
-  /** Completes new rows with the values that the older rows of the cache have, which the block has skipped. */
   #mirror(points: readonly number[]): void {
-    const { cache, slotOf, block } = this.memory
-    for (let t = 0; t < slotOf.length; t++) {
-      if (block.skipped[t] === 0) continue
-      for (let i = 0, from = slotOf[t] * this.#stride; i < points.length; i++)
-        cache[slotOf[points[i]] * this.#stride + t] = cache[from + points[i]]
-    }
-    for (let i = 0; i < points.length; i++) block.skipped[points[i]] = 1
+    const { cache, slotOf, block, listed } = this.memory
+    const older = [block.skipped.byteOffset, slotOf.byteOffset, cache.byteOffset, this.#stride]
+    listed.set(points)
+    exportsOn(cache).mirrorBlock(block.values.byteOffset, slotOf.length, listed.byteOffset, points.length, ...older)
   }
 
   /** Gives every point a slot of the cache, by the clock algorithm. @returns the points that had none */

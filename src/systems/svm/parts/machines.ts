@@ -1,3 +1,4 @@
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { State, Task } from '../../../engine/roles/role.ts'
 import { type ComparedRows, type KernelValues, readRows } from './kernel.ts'
@@ -44,7 +45,7 @@ export class Machines {
     this.#valuesPerStep = valuesPerStep(svms)
     this.#machines = mine.map((svm) => startMachine(site, svm, isShared(svm)))
     this.#own = this.#machines.filter((machine) => rank === 0 || !machine.isShared)
-    if (saved) for (const { number, smo } of this.#machines) smo.restore((name) => saved[`${name}:${number}`]?.values as KernelValues)
+    if (saved) this.#restore(saved)
     this.#left = this.#machines.filter(({ smo }) => !smo.isOptimal).reverse()
   }
 
@@ -71,12 +72,24 @@ export class Machines {
 
   /** The state of this worker's SVMs, for a checkpoint. */
   saved(): State {
-    const named = this.#machines.flatMap(({ number, smo }) =>
-      Object.entries(smo.saved()).map(
-        ([name, values]) => [`${name}:${number}`, { shape: [values.length], values: values as F64 }] as const,
-      ),
-    )
-    return Object.fromEntries(named)
+    const state: Record<string, State[string]> = {}
+    const add = (name: string, values: KernelValues) => (state[name] = { shape: [values.length], values: values as F64 })
+    // Hundreds of classes have tens of thousands of SVMs, so they share one array.
+    const points = this.#machines.flatMap(({ smo }) => [smo.coef, smo.errors])
+    add('points:all', concatenate(Float64Array, points))
+    for (const { number, smo } of this.#machines) for (const [name, values] of Object.entries(smo.saved())) add(`${name}:${number}`, values)
+    return state
+  }
+
+  /** Releases have saved `coef` and `errors` for each SVM. */
+  #restore(saved: State): void {
+    let points = saved['points:all']?.values as F64 | undefined
+    for (const { number, smo, rows } of this.#machines) {
+      const n = rows.length
+      const own: Record<string, F64 | undefined> = { coef: points?.subarray(0, n), errors: points?.subarray(n, 2 * n) }
+      smo.restore((name) => own[name] ?? (saved[`${name}:${number}`]?.values as KernelValues))
+      points = points?.subarray(2 * n)
+    }
   }
 
   /** Combines the SVMs of all workers into the learned state, which only rank 0 needs. */

@@ -25,6 +25,9 @@ const joining = 32
  */
 const perSide = (setSize: number): number => Math.min(joining / 2, 4 + 4 * Math.floor(setSize / 64))
 
+/** Up to this number of points and of columns, all points join at once, because more working sets cost more than their rows of K. */
+const tiny = 64
+
 /** Maximum number of pair updates: 4 million, but fewer for few points and more for many. */
 const mostTurns = (points: number): number => Math.max(16_000 * Math.min(points, 250), 100 * points)
 
@@ -89,13 +92,10 @@ export class Smo {
     }
   }
 
-  /** The arrays from which {@link restore} continues with the same steps. */
+  /** The arrays besides `coef` and `errors` from which {@link restore} continues with the same steps. */
   saved(): Record<string, KernelValues> {
-    const { coef, errors } = this
-    if (!this.#within) return { coef, errors }
+    if (!this.#within) return {}
     return {
-      coef,
-      errors,
       within: this.#within.slice(),
       search: Float64Array.of(this.turns, this.#sets, this.#lastObjective, this.#next, ...this.#set),
     }
@@ -124,10 +124,12 @@ export class Smo {
     this.joined = 0
     const { gap, points } = this.#look(perSide(this.#set.length))
     if (gap > this.#tolerance && this.#mayImprove()) {
-      const places = this.#join(points)
+      const isWhole = this.#set.length === 0 && Math.max(this.coef.length, kernel.width) <= tiny
+      if (isWhole) for (let t = 0; t < this.coef.length; t++) this.#set.push(t)
+      const places = isWhole ? this.#set : this.#join(points)
       this.joined = places.length
       yield* kernel.join(this.#set, places)
-      const { moved, factors } = this.#solve(within, ofSet, Math.max(0.1 * gap, 0.5 * this.#tolerance))
+      const { moved, factors } = this.#solve(within, ofSet, Math.max(isWhole ? 0 : 0.1 * gap, 0.5 * this.#tolerance))
       yield* kernel.addTo(this.errors, moved, factors)
       this.#objective = undefined
       if (moved.length > 0) return true
@@ -141,11 +143,15 @@ export class Smo {
   #solve(k: KernelValues, memory: F64, goal: number): { readonly moved: number[]; readonly factors: number[] } {
     const { coef, problem } = this
     const set = this.#set
-    const found = pick(coef, set, memory, 0)
-    const errors = pick(this.errors, set, memory, 1)
-    const own = { epsilon: problem.epsilon, low: pick(problem.low, set, memory, 2), high: pick(problem.high, set, memory, 3) }
+    const found = memory.subarray(0, set.length)
+    for (let i = 0; i < set.length; i++) {
+      found[i] = coef[set[i]]
+      memory[mostTogether + i] = this.errors[set[i]]
+      memory[2 * mostTogether + i] = problem.low[set[i]]
+      memory[3 * mostTogether + i] = problem.high[set[i]]
+    }
     const has = set.length === coef.length ? 'all' : 'some'
-    this.turns += solveWithin({ problem: own, k, coef: found, errors, has }, goal)
+    this.turns += solveWithin({ epsilon: problem.epsilon, k, coef: found, memory, has }, goal)
     const moved: number[] = []
     const factors: number[] = []
     for (let i = 0; i < set.length; i++) {
@@ -241,13 +247,6 @@ export class Smo {
     const { coef, errors, problem } = this
     return findViolators([coef, errors, problem.low, problem.high], problem.epsilon, count)
   }
-}
-
-/** Copies the values of the points to one row of `memory`. */
-function pick(values: F64, points: readonly number[], memory: F64, row: number): F64 {
-  const into = memory.subarray(row * mostTogether, row * mostTogether + points.length)
-  for (let i = 0; i < points.length; i++) into[i] = values[points[i]]
-  return into
 }
 
 /** The largest absolute value. */

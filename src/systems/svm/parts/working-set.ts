@@ -1,30 +1,33 @@
-import { mostTogether, svmKernels } from '../../../base/kernels/svm.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { gramScratchBytes } from '../../../base/kernels/scratch.ts'
+import { mostTogether } from '../../../base/kernels/svm.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { workbench } from '../../../data/metrics/workbench.ts'
 import { solvePositive } from '../../shared/solve-positive.ts'
 import type { KernelValues } from './kernel.ts'
-import type { DualProblem } from './smo.ts'
 
 /** The subproblem of a working set. Its arrays lie where the kernel `movePairs` expects them. */
 export interface WorkingSet {
-  /** The dual problem, restricted to these points. */
-  readonly problem: Omit<DualProblem, 'target'>
+  readonly epsilon: number
   /** K, `[256, 256]` */
   readonly k: KernelValues
-  /** β; changed in place. */
+  /** β, a view of `memory`. */
   readonly coef: F64
-  /** e; changed in place. */
-  readonly errors: F64
+  /** `[4, 256]`: β and e, which are changed in place, and the lower and upper bounds. */
+  readonly memory: F64
   /** Whether the set contains all points, or only some. */
   readonly has: 'all' | 'some'
 }
 
+/** This view of the workbench is kept, because making it takes longer than searching a small SVM. */
+let memory: F64 = new Float64Array(0)
+
 /** Finds the points that should join a working set. @param arrays - β, e, and the lower and upper bounds */
 export function findViolators(arrays: readonly F64[], epsilon: number, count: number): { readonly gap: number; readonly points: number[] } {
   const n = arrays[0].length
-  const memory = workbench((allocate) => allocate('float64', 4 * (count + n), 'violations'))
+  if (memory.length < 4 * (count + n)) memory = workbench((allocate) => allocate('float64', 4 * (count + n), 'violations'))
   for (let i = 0; i < 4; i++) memory.set(arrays[i], 4 * count + i * n)
-  svmKernels(memory).rankViolators(memory.byteOffset + 32 * count, n, epsilon, count, memory.byteOffset)
+  exportsOn(memory).rankViolators(memory.byteOffset + 32 * count, n, epsilon, count, memory.byteOffset)
   const rise = memory[0]
   const fall = memory[2 * count]
   const points: number[] = []
@@ -44,13 +47,13 @@ const workPerPoint = { all: 200, some: 40 }
  * @returns the work, in pair updates
  */
 export function solveWithin(set: WorkingSet, goal: number): number {
-  const { coef, k, problem } = set
+  const { coef, k, epsilon } = set
   const n = Math.max(32, coef.length)
   let work = 0
   // float32 values come from `rbf`, for which a joint move costs as much as many pair updates.
   const patience = k instanceof Float64Array ? 10 : 100
   for (let pairs = patience * n; work < workPerPoint[set.has] * n; ) {
-    const moved = svmKernels(k).movePairs(coef.byteOffset, k.byteOffset, k.BYTES_PER_ELEMENT, coef.length, problem.epsilon, goal, pairs)
+    const moved = exportsOn(k).movePairs(coef.byteOffset, k.byteOffset, k.BYTES_PER_ELEMENT, coef.length, epsilon, goal, pairs)
     work += moved
     if (moved < pairs) break
     const cost = moveFree(set)
@@ -65,7 +68,8 @@ export function solveWithin(set: WorkingSet, goal: number): number {
  * The Hessian of the differences from one point is GGᵀ, and G has few columns if the rows have few features.
  * @returns the work, in pair updates
  */
-function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has }: WorkingSet): number {
+function moveFree({ epsilon, k, coef: a, memory, has }: WorkingSet): number {
+  const [e, low, high] = [1, 2, 3].map((row) => memory.subarray(row * mostTogether))
   const n = a.length
   // The slope of |β| changes at 0, so a multiplier keeps its sign.
   const bottomOf = (t: number): number => (epsilon > 0 && a[t] > 0 ? 0 : low[t])
@@ -123,19 +127,23 @@ function factorOf(k: KernelValues, points: Int32Array): { readonly factor: F64; 
   const ridge =
     4 * n * (k instanceof Float64Array ? Number.EPSILON : 2 ** -23) * left.reduce((most, each) => Math.max(most, each), Number.MIN_VALUE)
   const columns = new Float64Array(n * n)
+  const isDone = new Uint8Array(n)
   let rank = 0
   for (; rank < n; rank++) {
     let pivot = 0
     for (let i = 1; i < n; i++) if (left[i] > left[pivot]) pivot = i
     if (!(left[pivot] > ridge)) break
     const root = Math.sqrt(left[pivot])
-    for (let i = 0, [at, other] = [0, pivot * n]; i < n; i++, at += n) {
+    for (let i = 0, at = 0, other = pivot * n; i < n; i++, at += n) {
+      // The rest of an earlier pivot's row is 0.
+      if (isDone[i]) continue
       let sum = between(i, pivot)
       for (let c = 0; c < rank; c++) sum -= columns[at + c] * columns[other + c]
       columns[at + rank] = sum / root
       left[i] -= (sum / root) ** 2
     }
     left[pivot] = 0
+    isDone[pivot] = 1
   }
   const factor = new Float64Array(n * rank)
   for (let i = 0; i < n; i++) factor.set(columns.subarray(i * n, i * n + rank), i * rank)
@@ -145,15 +153,20 @@ function factorOf(k: KernelValues, points: Int32Array): { readonly factor: F64; 
 /** Solves (GGᵀ + ridge)·x = slopes + c, where c makes the sum of x 0. */
 function newtonStep(factor: F64, rank: number, ridge: number, slopes: F64): F64 {
   const n = slopes.length
-  const gram = new Float64Array(rank * rank)
-  const [ofSlopes, ofOnes] = [new Float64Array(rank), new Float64Array(rank)]
-  for (let i = 0, at = 0; i < n; i++, at += rank) {
-    for (let c = 0; c < rank; c++) {
-      const value = factor[at + c]
-      ofSlopes[c] += value * slopes[i]
-      ofOnes[c] += value
-      for (let d = 0; d <= c; d++) gram[c * rank + d] += value * factor[at + d]
-    }
+  const { rows, targets, products, sums, scratch } = workbench((allocate) => ({
+    rows: allocate('float64', n * rank, 'factor'),
+    targets: allocate('float64', n, 'slopes'),
+    products: allocate('float64', (rank + 1) ** 2, 'products').fill(0),
+    sums: allocate('float64', rank + 1, 'sums').fill(0),
+    scratch: allocate('uint8', gramScratchBytes(rank), 'scratch'),
+  }))
+  rows.set(factor.subarray(0, n * rank))
+  targets.set(slopes)
+  exportsOn(rows).gramFloat64(rows.byteOffset, targets.byteOffset, 0, n, rank, products.byteOffset, sums.byteOffset, scratch.byteOffset)
+  const [gram, ofSlopes, ofOnes] = [new Float64Array(rank * rank), new Float64Array(rank), sums]
+  for (let c = 0; c < rank; c++) {
+    ofSlopes[c] = products[c * (rank + 1) + rank]
+    for (let d = 0; d <= c; d++) gram[c * rank + d] = products[d * (rank + 1) + c]
   }
   for (let c = 0; c < rank; c++) gram[c * rank + c] += ridge
   solvePositive(gram, rank, [ofSlopes, ofOnes], 0)
