@@ -262,9 +262,12 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
 
 /** Whether both lists have the same columns of plain numbers. This shortcut matters for sparse rows with very many columns. */
 function arePlainAndSame(a: readonly ColumnInfo[], b: readonly ColumnInfo[]): boolean {
-  const isPlain = ({ words, date, missing, isAmount, decimal }: ColumnInfo): boolean => !(words ?? date ?? missing ?? isAmount ?? decimal)
+  if (a === b) return areAllPlain(a)
   return a.length === b.length && a.every((column, at) => column.name === b[at].name && isPlain(column) && isPlain(b[at]))
 }
+
+const isPlain = ({ words, date, missing, isAmount, decimal }: ColumnInfo): boolean => !(words ?? date ?? missing ?? isAmount ?? decimal)
+const areAllPlain = remembered((columns: readonly ColumnInfo[]) => columns.every(isPlain))
 
 type Translate = (value: number, row: number) => number
 
