@@ -78,6 +78,10 @@ export interface GrowthKernels {
   drawRows(draws: number, weights: F64, sums?: F64): void
   /** Grows a tree on the rows with a weight. @param targets - Class numbers, or float64 values. @returns the number of inner nodes */
   grow(codes: Codes, targets: I32 | F64, classes: number, growth: Growth, limits: ImpurityLimits): number
+  /** Sets `off` to 1 for the rows that a stump misclassifies, and returns their weight. @param sides - The classes of its two sides */
+  stumpError(codes: U8, lastLeft: number, sides: Int32Array, targets: I32, weights: F64, off: F64): number
+  /** Multiplies the weights of the rows whose `off` is 1, and divides all by their sum. A positive weight stays at least 2⁻⁵². */
+  raiseWrong(weights: F64, off: F64, factor: number): void
 }
 
 type Address = number
@@ -97,6 +101,8 @@ interface GrowthExports {
   listRows(weights: Address, n: number, into: Address): number
   openGrowth(job: Address): void
   growTree(rows: number): number
+  stumpError(codes: Address, lastLeft: number, left: number, right: number, targets: Address, w: Address, off: Address, n: number): number
+  raiseWrong(w: Address, off: Address, n: number, factor: number): void
 }
 
 /** The kernels on `segment`, which must contain all arrays. */
@@ -122,6 +128,9 @@ export function growthKernels(segment: Segment): GrowthKernels {
       numCodes[f] = found < 0 ? ~found : found
       numCodes[columns + f] = found < 0 ? 1 : 0
     },
+    stumpError: (codes, lastLeft, [left, right], targets, w, off) =>
+      wasm.stumpError(codes.byteOffset, lastLeft, left, right, targets.byteOffset, w.byteOffset, off.byteOffset, w.length),
+    raiseWrong: (w, off, factor) => wasm.raiseWrong(w.byteOffset, off.byteOffset, w.length, factor),
     seed: (low, high) => wasm.seedDraws(low, high),
     drawRows: (draws, weights, sums) => wasm.drawRows(draws, weights.length, sums?.byteOffset ?? 0, weights.byteOffset),
     grow({ codes, lowest, highest, numCodes }, targets, classes, growth, limits) {

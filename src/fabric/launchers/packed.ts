@@ -1,6 +1,6 @@
 /**
  * Jobs and results on their way between threads and processes. The weights of a large model would be copied at every stage, so large arrays
- * of float32 travel next to the serialised rest.
+ * of float32 travel next to the serialised rest. The encoded trees of a result do too, viewed as float32.
  */
 import { DefaultDeserializer, DefaultSerializer } from 'node:v8'
 
@@ -19,11 +19,16 @@ const Reader = DefaultDeserializer as unknown as abstract new (bytes: Uint8Array
 
 class Packer extends Writer {
   readonly arrays: Float32Array[] = []
+  takesBytes = false
 
   override _writeHostObject(view: ArrayBufferView): void {
-    const isLarge = view instanceof Float32Array && view.byteLength >= largeBytes
-    this.writeUint32(isLarge ? this.arrays.push(view) : 0)
-    if (!isLarge) super._writeHostObject(view)
+    const { buffer, byteOffset, byteLength } = view
+    const areBytes = this.takesBytes && view.constructor === Uint8Array && (byteOffset | byteLength) % 4 === 0
+    const floats = areBytes ? new Float32Array(buffer, byteOffset, byteLength / 4) : view
+    const isLarge = floats instanceof Float32Array && byteLength >= largeBytes
+    this.writeUint32(isLarge ? this.arrays.push(floats) : 0)
+    if (isLarge) this.writeUint32(Number(areBytes))
+    else super._writeHostObject(view)
   }
 }
 
@@ -37,13 +42,16 @@ class Unpacker extends Reader {
 
   override _readHostObject(): unknown {
     const number = this.readUint32()
-    return number === 0 ? super._readHostObject() : this.#arrays[number - 1]
+    if (number === 0) return super._readHostObject()
+    const floats = this.#arrays[number - 1] as Float32Array
+    return this.readUint32() === 1 ? new Uint8Array(floats.buffer, floats.byteOffset, floats.byteLength) : floats
   }
 }
 
 /** Serialises a value. Its large arrays are not copied. */
-export function pack(value: unknown): Packed {
+export function pack(value: unknown, takesBytes = false): Packed {
   const packer = new Packer()
+  packer.takesBytes = takesBytes
   packer.writeHeader()
   packer.writeValue(value)
   return { bytes: packer.releaseBuffer(), arrays: packer.arrays }
@@ -66,7 +74,7 @@ export function inSharedMemory({ bytes, arrays }: Packed): Packed {
 /** Packs the result of a rank. Its arrays are always copied, because they may be in a segment that the next run uses. Post the
  * copies with `transfer`. */
 export function packResult(result: unknown): Packed {
-  const { bytes, arrays } = pack(result)
+  const { bytes, arrays } = pack(result, true)
   return { bytes, arrays: arrays.map((array) => array.slice()) }
 }
 

@@ -1,5 +1,4 @@
-import { openRounds } from './parts/adaboost-site.ts'
-import { layOutForest } from './parts/forest-site.ts'
+import { layOutRounds, openRounds } from './parts/adaboost-site.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { committeeSystem } from './parts/vote-options.ts'
 
@@ -43,7 +42,7 @@ export const boostAdaboost = defineRoleSystem({
     }),
   },
   metric: { name: 'error', better: 'lower' },
-  layOutShared: (shape, allocate) => layOutForest(shape, allocate, 0, shape.classes === 0),
+  layOutShared: layOutRounds,
   roles: {
     *site(site) {
       const rounds = yield* openRounds(site)

@@ -83,7 +83,7 @@ export const rfDist = defineRoleSystem({
       const trees = collectTrees(site, (t) => forest.grow(t))
       for (let t = firstStep, goesOn = t < maxSteps; goesOn; t++) {
         const next = yield* trees(t)
-        if (next) learned.add(next.tree, next.gains)
+        if (next) learned.add(next.tree, next.gains, maxSteps - t - 1)
         goesOn = yield* site.step(forest.error(), () => learned.state)
       }
       if (site.options.scoreAll) learned.error = yield* forest.errorOfAll()

@@ -35,8 +35,9 @@ export function clear(at: usize, numbers: usize): void {
 /** Reads the rows [start, end), and sums their weights and either their class weights or their weighted targets. */
 export function look(start: i32, end: i32): void {
   count = end - start
-  weight = 0
-  sum = 0
+  // Globals live in memory, which would slow the loop.
+  let all: f64 = 0
+  let weighted: f64 = 0
   const isOfClasses = classes > 0
   if (isOfClasses) clear(totals, classes)
   let record = records
@@ -46,7 +47,7 @@ export function look(start: i32, end: i32): void {
     const row = load<u32>(at) as usize
     const w = load<f64>(weights + (row << 3))
     store<f64>(record, w)
-    weight += w
+    all += w
     if (isOfClasses) {
       const label = load<i32>(targets + (row << 2)) as usize
       store<u64>(record, label << 3, 8)
@@ -57,9 +58,11 @@ export function look(start: i32, end: i32): void {
       if (record == records) first = y
       else if (y != first) isPure = false
       store<f64>(record, w * y, 8)
-      sum += w * y
+      weighted += w * y
     }
   }
+  weight = all
+  sum = weighted
   if (!isOfClasses) return
   let present = 0
   for (let c: usize = 0; c < (classes as usize); c++) present += (load<f64>(totals + (c << 3)) > 0) as i32

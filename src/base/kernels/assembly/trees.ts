@@ -7,6 +7,7 @@ export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as s
 export { readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'
 export { growPairsInPlace } from './pair-threads'
+export { raiseWrong, stumpError } from './reweight'
 
 /** Adds to a bin of each of four columns. The bins are the bytes of `bins`. */
 @inline

@@ -2,11 +2,13 @@ import { growthKernels } from '../../../base/kernels/impurity.ts'
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
-import type { Site, State, Task } from '../../../engine/roles/role.ts'
+import type { Allocate } from '../../../base/memory/allocate.ts'
+import type { I32 } from '../../../base/memory/dtype.ts'
+import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { type CodedRows, codeRows } from './coded-rows.ts'
+import { codeRows } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
-import type { ForestMemory } from './forest-site.ts'
+import { layOutForest } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
 import { noBetterThanGuessing } from './samme.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
@@ -30,30 +32,37 @@ export interface Rounds {
 
 /** The random stream for sampling rows. */
 const drawStream = 10
-/** A row with a positive weight never falls below this weight. */
-const leastWeight = 2 ** -52
+
+export function layOutRounds(shape: RoleShape, allocate: Allocate) {
+  const forest = layOutForest(shape, allocate, 0, shape.classes === 0)
+  return {
+    ...forest,
+    ownWeights: forest.sums.map(() => allocate('float64', shape.classes > 0 ? 0 : shape.rows, 'weights of a regression')),
+  }
+}
 
 /** Encodes the rows together with the other workers of the process. When resuming, restores the row weights from the saved trees. */
 export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const { data, rank, worldSize: p, rows: n, width: d, classes: K, options, seed, firstStep } = site
-  const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
+  const { rows: ofProcess, growth: ofRanks, sums: ofSums, ownWeights } = site.shared.memory as ReturnType<typeof layOutRounds>
   const [growth, sums] = [ofRanks[rank], ofSums[rank]]
   const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
   const Kind = valueKindOf(data, 0, n)
   const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind)
   yield* site.sumOf(0) // Wait until all columns are encoded.
 
-  const x: Values = rowsAs<Values>(Kind, data, 0, n)
+  let x: Values | undefined
   const { targets } = data
   const centre = rows.origin[0]
   // The trees of classes read the weights in place. Those of values get a sample instead.
-  const w = K > 0 ? growth.weights : new Float64Array(n)
+  const w = K > 0 ? growth.weights : ownWeights[rank]
   if (data.weight) w.set(data.weight.subarray(0, n))
   else w.fill(1)
-  const off = new Float64Array(n)
+  // The loss of each row is needed only while no tree grows.
+  const off = growth.records
   const committee = new GrowingCommittee(undefined, centre)
   let goesOn = true
-  normalize(w, sumOf(w))
+  kernels.raiseWrong(w, off, 1)
 
   const before = site.resumed && committeeFrom(site.resumed)
   for (const [tree] of before?.groups ?? []) vote(tree)
@@ -116,6 +125,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   /** Writes the loss of each row to `off`, and returns their weighted sum. */
   function errorOf(tree: Tree): number {
     const { power } = options
+    x ??= rowsAs<Values>(Kind, data, 0, n)
     let most = 0
     for (let i = 0; i < n; i++) {
       const leaf = leafOf(tree, x, i * d)
@@ -134,9 +144,18 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     return error
   }
 
+  /** Like `errorOf`, but it reads one column of codes instead of all rows. */
+  function stumpError({ feature, threshold, children, leaves }: Tree): number {
+    const f = feature[0] < 0 ? ~feature[0] : feature[0]
+    const values = rows.highest.subarray((f * rows.highest.length) / d)
+    const lastLeft = values.subarray(0, rows.numCodes[f]).findLastIndex((value) => value <= threshold[0])
+    const sides = children.map((child) => leaves.subarray(~child * K).indexOf(1))
+    return kernels.stumpError(rows.codes.subarray(2 * f * n), lastLeft, sides, rows.targets as I32, w, off)
+  }
+
   /** Reweights the rows by the tree's errors. Returns its error, and its vote `alpha` if it has one. */
   function vote(tree: Tree): { readonly error: number; readonly alpha?: number } {
-    const error = K > 0 && tree.feature.length === 1 ? stumpError(tree, rows, w, off) : errorOf(tree)
+    const error = K > 0 && tree.feature.length === 1 ? stumpError(tree) : errorOf(tree)
     if (error <= 0) {
       goesOn = false
       return { error: 0, alpha: 1 }
@@ -148,40 +167,11 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     const odds = Math.log((1 - error) / error)
     const alpha = options.learningRate * (K > 0 ? odds + Math.log(K - 1) : odds)
     for (let i = 0; K === 0 && i < n; i++) w[i] *= Math.exp(-alpha * (1 - off[i]))
-    normalize(w, K > 0 ? raiseWrong(w, off, Math.exp(alpha)) : sumOf(w))
+    kernels.raiseWrong(w, off, K > 0 ? Math.exp(alpha) : 1)
     return { error, alpha }
   }
 }
 
-// Every worker repeats the following loops, so they avoid branches that depend on a row.
-
-/** Sets `off` to 1 for the rows that a stump misclassifies, and returns their weight. It reads one column of codes instead of all rows. */
-function stumpError({ feature, threshold, children, leaves, outputs }: Tree, rows: CodedRows, w: Float64Array, off: Float64Array): number {
-  const { codes, highest, numCodes, targets } = rows
-  const f = feature[0] < 0 ? ~feature[0] : feature[0]
-  const column = new Uint16Array(codes.buffer, codes.byteOffset + 2 * f * w.length, w.length)
-  const values = highest.subarray((2 * f * highest.length) / numCodes.length)
-  const lastLeft = values.subarray(0, numCodes[f]).findLastIndex((value) => value <= threshold[0])
-  let error = 0
-  for (let i = 0; i < w.length; i++) {
-    off[i] = 1 - leaves[~children[(lastLeft - column[i]) >>> 31] * outputs + targets[i]]
-    error += w[i] * off[i]
-  }
-  return error
-}
-
-/** Multiplies the weights of the rows whose `off` is 1, and returns the sum of all weights. */
-function raiseWrong(w: Float64Array, off: Float64Array, factor: number): number {
-  const factors = Float64Array.of(1, factor)
-  let sum = 0
-  for (let i = 0; i < w.length; i++) if (w[i] > 0) sum += w[i] *= factors[off[i] | 0]
-  return sum
-}
-
 function sumOf(values: Float64Array): number {
   return values.reduce((a, b) => a + b, 0)
-}
-
-function normalize(w: Float64Array, sum: number): void {
-  for (let i = 0; i < w.length; i++) if (w[i] > 0) w[i] = Math.max(w[i] / sum, leastWeight)
 }

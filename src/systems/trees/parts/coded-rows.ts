@@ -80,7 +80,7 @@ export function codeRows(
   Kind: ValueKind,
   areCounts = false,
 ): CodedRows {
-  const { features, width: d, scale, shift, targetWidth } = data
+  const { width: d, targetWidth } = data
   const coded = { ...into, lowest: valuesIn(Kind, into.lowest), highest: valuesIn(Kind, into.highest) }
   if (targetWidth !== 1)
     throw new DataError(`trees: the target cannot be learned — expected one class or value per row, got ${targetWidth || 'none'}`)
@@ -93,11 +93,14 @@ export function codeRows(
       continue
     }
     const block = new Float32Array(scratch.items.buffer, scratch.items.byteOffset, count * n)
-    for (let row = 0, at = start * d + first; row < n; row++, at += d)
-      for (let j = 0; j < count; j++) block[j * n + row] = features[at + j] * scale + shift
+    copyColumns(data, start * d + first, n, count, block)
     for (let j = 0; j < count; j++) kernels.code(block.subarray(j * n, (j + 1) * n), first + j, coded, scratch)
   }
   return coded
+}
+
+function copyColumns({ features, width, scale, shift }: PlacedRows, at: number, n: number, count: number, into: Float32Array): void {
+  for (let row = 0; row < n; row++, at += width) for (let j = 0; j < count; j++) into[j * n + row] = features[at + j] * scale + shift
 }
 
 /** Encodes a float64 column. The float32 kernel gets the index of each value among the distinct values, instead of the value. */

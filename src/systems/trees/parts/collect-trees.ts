@@ -33,6 +33,5 @@ function encode({ tree, gains }: Grown): Uint8Array {
 }
 
 function decode(bytes: Uint8Array, d: number): Grown {
-  const own = bytes.slice()
-  return { gains: new Float64Array(own.buffer, 0, d), tree: own.subarray(8 * d) }
+  return { gains: new Float64Array(bytes.slice(0, 8 * d).buffer), tree: bytes.subarray(8 * d) }
 }

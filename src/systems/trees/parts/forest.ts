@@ -1,6 +1,6 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { NamedTensor } from '../../../base/files/safetensors.ts'
-import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
+import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 
 /** An ensemble that predicts the mean of its trees. */
@@ -37,7 +37,8 @@ export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest
   const { trees, importances, error, centre } = state as Record<'trees' | 'importances', NamedTensor> &
     Record<string, NamedTensor | undefined>
   return {
-    trees: decodeTrees(trees.values as Uint8Array),
+    // The result of a run has a buffer of its own, and may be too large for a quick copy.
+    trees: (trees.values.byteLength === trees.values.buffer.byteLength ? treesIn : decodeTrees)(trees.values as Uint8Array),
     importances: importances.values as Float64Array,
     ...(error && { error: error.values[0] }),
     ...(centre && { centre: centre.values[0] }),
@@ -61,8 +62,8 @@ export class GrowingForest {
   }
 
   /** Adds an encoded tree. @param gains - The impurity decrease of each column */
-  add(tree: Uint8Array, gains: Float64Array): void {
-    this.#trees.add(tree)
+  add(tree: Uint8Array, gains: Float64Array, numLater = 0): void {
+    this.#trees.add(tree, numLater)
     for (const [f, share] of sharesOfSum(gains).entries()) this.#importances[f] = this.#importances[f] + share
   }
 

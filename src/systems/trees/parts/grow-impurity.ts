@@ -28,7 +28,7 @@ export function growTree(kernels: GrowthKernels, rows: CodedRows, classes: numbe
   const unit = rows.origin[1]
   return {
     feature: nodes.slice(2 * capacity, 2 * capacity + inner),
-    threshold: rows.lowest instanceof Float64Array ? thresholds.slice() : Float32Array.from(thresholds),
+    threshold: rows.lowest instanceof Float64Array ? thresholds.slice() : new Float32Array(thresholds),
     children: nodes.slice(3 * capacity, 3 * capacity + 2 * inner),
     leaves: classes > 0 ? held : held.map((value) => value / unit),
     outputs,

@@ -6,14 +6,16 @@ export class TreeBytes {
   #bytes: U8 = appendOnlyBytes(2 ** 12)
   #length = 0
 
-  add(tree: Uint8Array): void {
+  /** @param numLater - The number of trees that will follow. Room for them saves copies, and takes no memory until it is used. */
+  add(tree: Uint8Array, numLater = 0): void {
     const length = this.#length + tree.length
     if (length > this.#bytes.length) {
-      const larger = appendOnlyBytes(2 * length)
+      const larger = appendOnlyBytes(2 * length + Math.min(2 ** 30, Math.ceil(1.1 * numLater * tree.length)))
       larger.set(this.#bytes.subarray(0, this.#length))
       this.#bytes = larger
     }
-    this.#bytes.set(tree, this.#length)
+    // `set` would copy to shared memory byte by byte.
+    Buffer.from(this.#bytes.buffer).fill(tree, this.#length, length)
     this.#length = length
   }
 
