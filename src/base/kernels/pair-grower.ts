@@ -34,7 +34,7 @@ const growerWords = wordsOf(2 * numFloats, [
   ['packedBytes', 'boxBytes', 'outbox', 'inbox', 'sampleBins', 'sampleRows', 'numSampleRows', 'pairs', 'rows', 'spare'],
   ['nodes', 'histograms', 'histogramBytes', 'rules', 'scratch', 'counts', 'work', 'leaves', 'jobs', 'searched', 'features', 'thresholds'],
   ['children', 'sets', 'gains', 'values', 'numLeaves', 'numSets', 'numJobs', 'numSearched', 'numNodes', 'numHistograms'],
-  ['meeting', 'polls', 'numMessages', 'numWords'],
+  ['meeting', 'polls', 'numMessages', 'numWords', 'numArrivals', 'numFailures', 'awaited'],
 ])
 export const nodeWords = {
   finder: 17,
@@ -44,6 +44,7 @@ export const nodeWords = {
 }
 const nodeBytes = 168
 
+export const messageKinds = { sums: 1, splits: 2 } as const
 export const tasks = { sum: 0, split: 1, count: 2 } as const
 export const columnKinds = { ordered: 0, categories: 1, shared: 2 } as const
 
@@ -106,8 +107,7 @@ interface GrowerExports {
   finishPairTree(grower: Address, hasSteps: boolean, scores: Address): void
   writePairTree(grower: Address, gainUnit: number, record: Address): number
   growPairsInPlace(grower: Address): number
-  writePairJobs(grower: Address): number
-  readPairJobs(grower: Address): void
+  nextPairMessage(grower: Address): number
   writePairSplits(grower: Address): number
   readPairSplits(grower: Address): void
   partPairRows(grower: Address, node: Address, start: number, end: number): number

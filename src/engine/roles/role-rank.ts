@@ -123,7 +123,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
 /** Allocates the buffers for communication, in the communicator's segment. */
 function layOutBuffers(code: RoleCode, shape: RoleShape, allocate: Allocate) {
   return {
-    outbox: allocate('uint8', code.outboxBytes ?? 2 ** 20, 'outbox'),
+    outbox: allocate('uint8', code.sendsMessages?.(shape) === false ? 0 : (code.outboxBytes ?? 2 ** 20), 'outbox'),
     staging: allocate('uint8', stagingBytes, 'staging of sums'),
     requests: allocate('int32', 2, 'requests'),
     summed: allocate('float64', (code.statisticLength?.(shape) ?? 0) + 2, 'statistic'),

@@ -117,6 +117,8 @@ export interface Sums {
   sumOf(value: number): Task<number>
   /** Reduce-scatter: `values` has one block per worker, and each worker receives the sum of its block in `into`. It overwrites `values`. */
   sumBlocks(values: NumericArray, into: NumericArray): Task
+  /** For two workers: exchanges `length` bytes, which both must agree on. The arrays may be shorter. */
+  swap(sent: Uint8Array, received: Uint8Array, length: number): Task
   /** Returns the bytes of all workers, by rank. Their lengths may differ. */
   gather(bytes: Uint8Array): Task<readonly U8[]>
 }
@@ -305,6 +307,8 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   readonly takesCodes?: boolean
   /** The size of a worker's outbox, in bytes. With 0 there are no messages, which makes `sumStatistic` faster on `mpi` (default: 1 MiB). */
   readonly outboxBytes?: number
+  /** Whether a run of this shape needs its outbox (default: true). */
+  sendsMessages?(shape: RoleShape<O, Input>): boolean
 }
 
 /** Waits for a promise in a role, such as the next item of an async iterator. On `virtual`, the other workers wait, too. */

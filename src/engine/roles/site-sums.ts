@@ -54,6 +54,18 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
       yield* reduce(staged, block)
       into.set(block as never)
     },
+    *swap(sent, received, length): Task {
+      for (let start = 0; start < length; start += stagingBytes / 2) {
+        // V8 copies shared memory quickly only between multiples of 8 bytes.
+        const count = Math.min(stagingBytes / 2, length - start)
+        const size = 8 * Math.ceil(count / 8)
+        const data = staging.subarray(rank * size, (rank + 1) * size)
+        data.set(sent.subarray(start, start + count))
+        yield* together({ kind: 'allGather', data, into: staging.subarray(0, 2 * size) }, 'sum')
+        const part = received.subarray(start, start + count)
+        part.set(staging.subarray((1 - rank) * size, (1 - rank) * size + part.length))
+      }
+    },
     *gather(bytes): Task<readonly U8[]> {
       const lengths = new Int32Array(worldSize)
       yield* together({ kind: 'allGather', data: Int32Array.of(bytes.length), into: lengths }, 'gather')

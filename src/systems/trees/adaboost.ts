@@ -42,6 +42,7 @@ export const boostAdaboost = defineRoleSystem({
     }),
   },
   metric: { name: 'error', better: 'lower' },
+  outboxBytes: 0,
   layOutShared: layOutRounds,
   roles: {
     *site(site) {

@@ -13,7 +13,7 @@ import { defineRoleSystem, option } from '../define.ts'
  *            split by G_L²/(H_L+λ) + G_R²/(H_R+λ), best leaf first; the workers exchange their best splits
  *            F ← F − η·G/(H+λ) in every leaf
  *
- *   several classes     on small tables, a worker gets the bins of all rows, and grows the trees of some classes alone
+ *   small tables        a worker gets the bins of all rows, and grows the trees of some classes, or searches some columns
  *   parallel: columns   a worker has some columns of all rows, so no histogram is sent;
  *                       the owner of the best split sends one bit per row: left or right
  *   parallel: voting    a worker votes for the k features that split its own rows best;
@@ -38,7 +38,7 @@ export const gbtHist = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the mean loss of the training rows, or of the held-out rows',
   bytesPerStep:
-    'about K·leaves·d·256·8·(p−1)/p for K outputs, or twice that for two workers and few features; by classes, 12·K·rows·(p−1)/p²; ' +
+    'about K·leaves·d·256·8·(p−1)/p for K outputs, or twice that for two workers and few features; on small tables, up to 12·K·rows·(p−1)/p²; ' +
     'by columns, K·(r/8 + 8(leaves−1))·(p−1)/p, where r is the sum of the rows of all split nodes; ' +
     'with k votes, K·(2·leaves−3)·(256·8·⌈2k/p⌉ + 8k)·(p−1); each plus the best splits',
   faultOutcome: 2,
@@ -103,6 +103,7 @@ export const gbtHist = defineRoleSystem({
     ),
   },
   metric: { name: 'loss', better: 'lower' },
+  sendsMessages: ({ worldSize, options }) => worldSize > 2 || options.parallel === 'columns',
   layOut: layOutPairs,
   roles: {
     *site(site) {

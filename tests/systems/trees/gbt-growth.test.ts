@@ -95,7 +95,7 @@ it.each([
   const table = datasetOf(tableOf(rows, width, 7), target)
   const run = await fitted({ system: 'gbt-hist', data: table, fabric: 'threads', workers, maxSteps: 3, systemOptions: options })
   expect(run.traffic.links.some(({ phase, bytes }) => phase === 'meet' && bytes > 0)).toBe(true)
-  expect(run.state).toEqual((await learn(table, 1, options)).state)
+  for (const simulated of [1, workers]) expect((await learn(table, simulated, options)).state).toEqual(run.state)
 })
 
 it.each([

@@ -26,7 +26,7 @@ function meet(g: Grower): bool {
 }
 
 /** Reads the awaited messages, and writes the next one. Returns its length, or -1 if the tree is finished. */
-function nextMessage(g: Grower): isize {
+export function nextPairMessage(g: Grower): isize {
   if (g.awaited == Message.splits) readPairSplits(g)
   if (g.awaited == Message.sums) readPairJobs(g)
   if (g.awaited != Message.sums || g.blocks == 1) {
@@ -42,7 +42,7 @@ function nextMessage(g: Grower): isize {
 /** Returns whether the tree is finished. If not, the caller must wait for the other threads, and call it again. */
 export function growPairsInPlace(g: Grower): bool {
   if (g.awaited == Message.none) g.numMessages = g.numWords = 0
-  for (let length = nextMessage(g); length >= 0; length = nextMessage(g)) {
+  for (let length = nextPairMessage(g); length >= 0; length = nextPairMessage(g)) {
     if (length == 0) continue
     g.numMessages++
     g.numWords += (length >> 2) as i32

@@ -4,9 +4,9 @@
 import { philox } from './philox'
 
 export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree, writePairTree } from './pair-growth'
-export { readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
+export { readPairSplits, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'
-export { growPairsInPlace } from './pair-threads'
+export { growPairsInPlace, nextPairMessage } from './pair-threads'
 export { raiseWrong, stumpError } from './reweight'
 
 /** Adds to a bin of each of four columns. The bins are the bytes of `bins`. */
@@ -169,10 +169,12 @@ export function transposeBins(bins: usize, width: usize, start: usize, end: usiz
   }
 }
 
-/** The next position in a table of cuts: `cuts` entries after `at` if the last of them is below x. Written without a branch, which would be mispredicted half of the time. */
+/** Skips up to three runs of `cuts` cuts that are below x. The comparisons do not wait for each other, and there is no branch to mispredict. */
 @inline
 function pastCuts<T>(at: usize, cuts: usize, x: T): usize {
-  return at + cuts * sizeof<T>() * ((load<T>(at + (cuts - 1) * sizeof<T>()) < x) as usize)
+  const run = cuts * sizeof<T>()
+  const last = at + run - sizeof<T>()
+  return at + run * (((load<T>(last) < x) as usize) + ((load<T>(last + run) < x) as usize) + ((load<T>(last + 2 * run) < x) as usize))
 }
 
 /**
@@ -197,13 +199,9 @@ function binRows<T>(x: usize, d: usize, count: usize, cuts: usize, places: usize
         store<u8>(own, flag as u8)
         continue
       }
-      let at = pastCuts<T>(table, 128, value)
-      at = pastCuts<T>(at, 64, value)
-      at = pastCuts<T>(at, 32, value)
+      let at = pastCuts<T>(table, 64, value)
       at = pastCuts<T>(at, 16, value)
-      at = pastCuts<T>(at, 8, value)
       at = pastCuts<T>(at, 4, value)
-      at = pastCuts<T>(at, 2, value)
       at = pastCuts<T>(at, 1, value)
       store<u8>(own, (value == value ? (at - table) / sizeof<T>() : 255) as u8)
     }

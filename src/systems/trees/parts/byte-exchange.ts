@@ -5,9 +5,6 @@ import type { Site, Task } from '../../../engine/roles/role.ts'
 
 const exchangeTag = 1
 
-/** Three blocks of this size fit into the staging buffer of `site.sumBlocks`. */
-const blockBytes = 5 * 2 ** 16
-
 /** The arguments of an all-to-all. */
 export interface Parcel {
   readonly sent: readonly Uint8Array[]
@@ -18,8 +15,6 @@ export interface Parcel {
 /** Exchanges bytes between all workers, with one message for each pair and direction. */
 export class ByteExchange {
   readonly #site: Site
-  /** The blocks of ranks 0 and 1, which meet in the middle, and the received block. The block of this worker stays 0. */
-  readonly #blocks = new Uint8Array(3 * blockBytes)
 
   constructor(site: Site) {
     this.#site = site
@@ -31,7 +26,7 @@ export class ByteExchange {
    */
   allToAll(sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
     const { rank, worldSize } = this.#site
-    return worldSize === 2 ? this.#swap(sent[1 - rank], received[1 - rank], length) : this.#post(sent, received, length)
+    return worldSize === 2 ? this.#site.swap(sent[1 - rank], received[1 - rank], length) : this.#post(sent, received, length)
   }
 
   /**
@@ -65,20 +60,6 @@ export class ByteExchange {
     parts[rank].set(bytes)
     yield* this.allToAll(Array(worldSize).fill(bytes), parts, Math.max(...lengths))
     return parts
-  }
-
-  /** Two workers use a reduce-scatter, which needs no queue of messages. */
-  *#swap(sent: Uint8Array, received: Uint8Array, length: number): Task {
-    const { buffer } = this.#blocks
-    for (let start = 0; start < length; start += blockBytes) {
-      const end = Math.min(length, start + blockBytes)
-      // V8 copies shared memory quickly only between multiples of 8 bytes.
-      const size = 8 * Math.ceil((end - start) / 8)
-      this.#blocks.set(sent.subarray(start, end), blockBytes - this.#site.rank * size)
-      yield* this.#site.sumBlocks(new Int32Array(buffer, blockBytes - size, size / 2), new Int32Array(buffer, 2 * blockBytes, size / 4))
-      const part = received.subarray(start, end)
-      part.set(new Uint8Array(buffer, 2 * blockBytes, part.length))
-    }
   }
 
   *#post(sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {

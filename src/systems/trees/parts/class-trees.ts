@@ -1,7 +1,7 @@
 /**
  * Divides the trees of a round by class, for tables whose gradients are smaller than their histograms. Every worker gets the bins of all rows
  * once. In a round, it gets the pairs of its classes, grows their trees alone, and returns the value of each row to the row's worker.
- * If a single tree is left, as with two classes, threads divide its columns.
+ * If a single tree is left, as with two classes, threads or two processes divide its columns.
  */
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
 import { type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
@@ -23,7 +23,7 @@ const mostCopiedBytes = 2 ** 27
 /** With fewer rows per worker, the workers gain nothing by growing one tree together. */
 const leastSharedRows = 10_000
 
-/** If threads divide the columns, each parts all rows. That pays while they part at most this many in total, per column and leaf. */
+/** If workers divide the columns, each parts all rows. That pays while they part at most this many in total, per column and leaf. */
 const mostPartedRows = 200
 
 export type ClassMemory = NonNullable<ReturnType<typeof layOutClasses>>
@@ -43,7 +43,7 @@ export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: Gr
     pairs: allocate('int32', 2 * rows, 'gradients of a class'),
     values: allocate('float32', rows, 'values of a tree'),
   })
-  // The kernels sum four columns at a time, so the last thread may write past the last column.
+  // The kernels sum four columns at a time, so the last worker may write past the last column.
   const ofLast = { width: width + 4, maxLeaves, maxJobs: options.features < 1 ? 1 : maxJobs, worldSize: p, blocks: 0 }
   return {
     numDealt,
@@ -68,7 +68,8 @@ interface ClassTrees {
 export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory): Task<ClassTrees | undefined> {
   const { site, kernels, loss, records } = of
   const { rank, worldSize: p, blocks } = site
-  const last = site.inPlace && memory.last
+  // Between processes, the messages of such a tree cost more than an uneven division of classes.
+  const last = site.inPlace || (p === 2 && memory.numDealt % 2 === 0) ? memory.last : undefined
   const numDealt = last ? loss.prior.length - 1 : memory.numDealt
   if (numDealt === 0 && !last) return undefined
   const others = new ByteExchange(site)

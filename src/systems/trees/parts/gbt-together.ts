@@ -1,6 +1,7 @@
 /** The messages with which the workers of `gbt-hist` grow a tree, for each value of its option `parallel`. */
-import { nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
+import { messageKinds, nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
 import type { Bins } from '../../../base/kernels/trees.ts'
+import type { I32 } from '../../../base/memory/dtype.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { Task } from '../../../engine/roles/role.ts'
@@ -26,31 +27,46 @@ export function alone(grower: PairGrower): Together {
   }
 }
 
-/** Threads that all have the whole table sum and search different columns, and exchange only their best splits. */
+/** Workers that all have the whole table sum and search different columns, and exchange only their best splits. */
 export function byOwnColumns(site: GbtSite, grower: PairGrower): Together {
   const { rank, worldSize } = site
   const [first, end] = [rank, rank + 1].map((each) => Math.floor((each * grower.get('numColumns')) / worldSize))
-  // A thread without a column still needs the totals of the root.
+  // A worker without a column still needs the totals of the root.
   grower.set({ firstColumn: first, endColumn: end, firstSummed: first, numSummed: Math.max(1, end - first), maxFailures: 1 })
-  return { split: onThreads(site, grower), *sum() {} }
+  return { split: inKernels(site, grower), *sum() {} }
 }
 
 /** The kernel polls this often for the other threads, which takes about 0.1 ms. The fabric does longer waits, and measures them. */
 const polls = 100_000
 
-function onThreads({ inPlace, worldSize }: GbtSite, grower: PairGrower): Together['split'] {
-  const { stride, meet } = inPlace as NonNullable<typeof inPlace>
-  grower.set({ stride, polls: worldSize > availableCores() ? 0 : polls })
+/** Exchanges the messages that the kernels write, until the tree is finished. */
+function inKernels(site: GbtSite, grower: PairGrower): Together['split'] {
+  const { wasm, at } = grower
+  if (site.inPlace) {
+    const { stride, meet } = site.inPlace
+    grower.set({ stride, polls: site.worldSize > availableCores() ? 0 : polls })
+    return function* () {
+      while (!wasm.growPairsInPlace(at)) meet(0, 0)
+      meet(4 * grower.get('numWords'), grower.get('numMessages'))
+    }
+  }
+  const [exchangeSums, exchangeSplits] = [exchangeOf(site, grower, grower.memory.blocks || 1), exchangeOf(site, grower, 1)]
   return function* () {
-    while (!grower.wasm.growPairsInPlace(grower.at)) meet(0, 0)
-    meet(4 * grower.get('numWords'), grower.get('numMessages'))
+    for (let length = wasm.nextPairMessage(at); length >= 0; length = wasm.nextPairMessage(at))
+      yield* grower.get('awaited') === messageKinds.sums ? exchangeSums(length) : exchangeSplits(length)
   }
 }
 
-/** Repeats a pass, which does the planned jobs, until the tree is finished. */
-function inPasses({ wasm, at }: PairGrower, pass: () => Task): Together['split'] {
+/** Does the job of one node and exchanges the best splits, until the tree is finished. */
+function inPasses(site: GbtSite, grower: PairGrower, doJob: (node: I32) => Task): Together['split'] {
+  const { wasm, at, memory } = grower
+  const exchangeSplits = exchangeOf(site, grower, 1)
   return function* () {
-    while (wasm.planPairJobs(at) > 0) yield* pass()
+    while (wasm.planPairJobs(at) > 0) {
+      yield* doJob(grower.view(memory.jobs[0]))
+      yield* exchangeSplits(wasm.writePairSplits(at))
+      wasm.readPairSplits(at)
+    }
   }
 }
 
@@ -64,7 +80,6 @@ function exchangeOf(site: GbtSite, { memory }: PairGrower, blocks: number): (len
 }
 
 function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> {
-  const { wasm, at } = grower
   const { blocks } = grower.memory
   const startOf = (block: number): number => Math.floor((block * grower.get('numColumns')) / blocks)
   const packedBytesOf = (block: number): number =>
@@ -72,18 +87,7 @@ function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> 
   const own = site.rank % blocks
   grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1), packedBytes: Math.max(...upTo(blocks).map(packedBytesOf)) })
   grower.set({ ...site.memory.sample, numSampleRows: yield* shareSample(site, bins), maxFailures: 1 })
-  if (site.inPlace) return { sum: site.sum, split: onThreads(site, grower) }
-  const [exchangeSums, exchangeSplits] = [exchangeOf(site, grower, blocks), exchangeOf(site, grower, 1)]
-  return {
-    sum: site.sum,
-    split: inPasses(grower, function* () {
-      yield* exchangeSums(wasm.writePairJobs(at))
-      wasm.readPairJobs(at)
-      if (blocks === 1) return
-      yield* exchangeSplits(wasm.writePairSplits(at))
-      wasm.readPairSplits(at)
-    }),
-  }
+  return { sum: site.sum, split: inKernels(site, grower) }
 }
 
 /** Gives all workers the bins of the same evenly spaced rows, and returns their number. */
@@ -105,9 +109,8 @@ const sidesTag = 0
 const { task, start, middle, end, otherStart, otherMiddle, otherEnd } = nodeWords
 
 function byColumns(site: GbtSite, grower: PairGrower): Together {
-  const { wasm, at, memory } = grower
+  const { wasm, at } = grower
   const sides = new RowSides(site.rows)
-  const exchangeSplits = exchangeOf(site, grower, 1)
   /** Parts a range of the listed rows, and returns its middle. Only the worker that found the split has its column. */
   function* part(node: Int32Array, from: number, to: number): Task<number> {
     const [owner, rows] = [node[nodeWords.finder], site.memory.rows.subarray(from, to)]
@@ -120,16 +123,13 @@ function byColumns(site: GbtSite, grower: PairGrower): Together {
   return {
     // Every worker has all rows, so its sums are complete.
     *sum() {},
-    split: inPasses(grower, function* () {
-      const node = grower.view(memory.jobs[0])
+    split: inPasses(site, grower, function* (node) {
       if (node[task] === tasks.split) {
         node[middle] = yield* part(node, node[start], node[end])
         node[otherMiddle] = yield* part(node, node[otherStart], node[otherEnd])
       }
       wasm.settleOwnJob(at, node.byteOffset, node[middle] - node[start])
       if (node[task] === tasks.sum) wasm.searchPairNode(at, node.byteOffset, 0)
-      yield* exchangeSplits(wasm.writePairSplits(at))
-      wasm.readPairSplits(at)
     }),
   }
 }
@@ -137,13 +137,11 @@ function byColumns(site: GbtSite, grower: PairGrower): Together {
 function byVoting(site: GbtSite, grower: PairGrower): Together {
   const { wasm, at, memory } = grower
   const elect = ballotOf(site, grower)
-  const exchangeSplits = exchangeOf(site, grower, 1)
   // The kernel only lists the nodes to search, because their columns are elected afterwards.
   grower.set({ endColumn: 0 })
   return {
     sum: site.sum,
-    split: inPasses(grower, function* () {
-      const node = grower.view(memory.jobs[0])
+    split: inPasses(site, grower, function* (node) {
       const job = node[task]
       if (job === tasks.split) {
         node[middle] = wasm.partPairRows(at, node.byteOffset, node[start], node[end])
@@ -155,8 +153,6 @@ function byVoting(site: GbtSite, grower: PairGrower): Together {
         wasm.searchPairNode(at, node.byteOffset, 0)
       }
       for (const searched of memory.searched.subarray(0, grower.get('numSearched'))) yield* elect(searched, job === tasks.count)
-      yield* exchangeSplits(wasm.writePairSplits(at))
-      wasm.readPairSplits(at)
     }),
   }
 }
