@@ -17,7 +17,7 @@ interface Case {
   readonly workers: number
 }
 
-/** Large cases have fewer boosting rounds, so that the benchmark takes about three minutes. */
+/** Large cases have fewer boosting rounds, so that the benchmark takes about four minutes. */
 const cases: readonly Case[] = [
   { rows: 15_000, classes: 2, maxIter: 100, workers: 2 },
   { rows: 15_000, classes: 7, maxIter: 50, workers: 2 },

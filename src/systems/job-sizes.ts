@@ -28,7 +28,7 @@ interface Sized {
 }
 
 /** `cells` counts the stored values. `outputs` is 1 for values and for two classes. `k` counts clusters, components or factors. */
-type Shape = Readonly<Record<'rows' | 'width' | 'cells' | 'outputs' | 'steps' | 'k', number>>
+type Shape = Readonly<Record<'rows' | 'width' | 'cells' | 'classes' | 'outputs' | 'steps' | 'k', number>>
 type SizeOf = (shape: Shape, options: Readonly<Record<string, unknown>>) => JobSize | undefined
 
 /** Most iterative fits converge after about this many steps. */
@@ -51,9 +51,14 @@ export const systemSizes: Readonly<Record<string, SizeOf>> = {
   'gbt-hist': ({ rows, width, cells, outputs, steps }, { parallel }) =>
     parallel === 'voting'
       ? undefined
-      : { seconds: steps * outputs * (2e-8 * rows + 2e-9 * cells + 1e-5 * width), syncSeconds: 1e-3 * steps },
+      : { seconds: steps * outputs * (2e-8 * rows + 2e-9 * cells + 1e-5 * width), syncSeconds: 0.05 + 5e-4 * steps },
   'rf-dist': ({ rows, width, steps }) => ({ seconds: 2.5e-7 * steps * rows * Math.sqrt(width), parts: steps }),
-  'boost-adaboost': ({ cells, steps }, { depth }) => ({ seconds: 8e-9 * steps * cells * Number(depth), syncSeconds: 3e-3 * steps }),
+  // Workers divide only the search for stumps of classes.
+  'boost-adaboost': ({ cells, width, classes, steps }, { depth }) => ({
+    seconds: 8e-9 * steps * cells * Number(depth),
+    syncSeconds: 2e-3 * steps,
+    parts: depth === 1 && classes > 0 ? width : 1,
+  }),
   'svm-smo': ({ rows, cells }) => ({ seconds: rows * (5e-9 * rows + 1e-10 * cells), syncSeconds: 1e-5 * rows }),
   'knn-search': ({ rows, cells }, { questions }) => ({ seconds: (Number(questions) || rows / 10) * (2e-9 * rows + 3e-11 * cells) }),
   'dbscan-pds': ({ rows, cells, width }) => ({ seconds: 4e-6 * rows + 3e-11 * cells * Math.min(rows, 2 ** width) }),
@@ -90,7 +95,10 @@ export function fitSize({ system: named, systemOptions = {}, data, maxSteps: ste
   const width = widthOf(data)
   const cells = (lazyOf(features) ? undefined : sparseOf(features)?.values.length) ?? rows * width
   const k = Number(options['k'] ?? options['components'] ?? options['factors'])
-  return systemSizes[system.id]?.({ rows, width, cells, outputs: classes.length > 2 ? classes.length : 1, steps, k }, options)
+  return systemSizes[system.id]?.(
+    { rows, width, cells, classes: classes.length, outputs: classes.length > 2 ? classes.length : 1, steps, k },
+    options,
+  )
 }
 
 /** The size of a run of a network. Batch norm uses each worker's own rows, so its result depends on their number. */

@@ -129,7 +129,8 @@ function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, first: number, w
   const Stored = own.constructor as ValueKind
   const parts = (yield* gather(new Uint8Array(own.buffer))).map(({ buffer }) => new Stored(buffer))
   const features = concatenate<Values>(Stored, parts)
-  return pick({ ...data, features, window: undefined, scale: 1, shift: 0 }, upTo(features.length / data.width), first, width)
+  const { window: _, ...inMemory } = data
+  return pick({ ...inMemory, features, scale: 1, shift: 0 }, upTo(features.length / data.width), first, width)
 }
 
 function drawRows(words: Uint32Array, n: number, { firstRow = 0, weight }: PlacedRows, range: Site['range']): number[] {

@@ -32,6 +32,6 @@ function encode({ tree, gains }: Grown): Uint8Array {
   return concatenate(Uint8Array, [bytesOf(gains), tree])
 }
 
-function decode(bytes: Uint8Array, d: number): Grown {
+function decode(bytes: Grown['tree'], d: number): Grown {
   return { gains: new Float64Array(bytes.slice(0, 8 * d).buffer), tree: bytes.subarray(8 * d) }
 }

@@ -14,6 +14,7 @@ export interface RankedValues {
  * Gathers the values of groups of rows from all workers, by group. Rows with weight 0 are left out.
  * @param weights - Undefined if the listed rows of all workers weigh 1
  * @param Kind - The precision of the values
+ * @param rank - If given, the workers divide the groups, and those of the others are empty
  */
 export function* rankValues(
   { gather }: Pick<Site, 'gather'>,
@@ -21,6 +22,7 @@ export function* rankValues(
   valueAt: (row: number) => number,
   weights: Float32Array | undefined,
   Kind: ValueKind = Float32Array,
+  rank?: number,
 ): Task<readonly RankedValues[]> {
   // The message holds the length of each group, then all values, then all weights.
   const own = new Kind(groups.length + (weights ? 2 : 1) * groups.reduce((sum, { length }) => sum + length, 0))
@@ -42,6 +44,7 @@ export function* rankValues(
       const behind = start + (part.length - groups.length) / 2
       return [part.subarray(start, start + length), part.subarray(behind, behind + length)] as const
     })
+    if (rank !== undefined && (g - rank) % parts.length !== 0) return { values: new Kind(0) }
     const values = joined(ofRanks.map(([each]) => each))
     return weights ? inOrder(values, joined(ofRanks.map(([, each]) => each))) : { values }
   })

@@ -204,10 +204,13 @@ export function* openRowLoss(
         }
       : {
           *steps(leaves) {
-            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -scores[i], weights)
-            return Float64Array.from(ofLeaves, (left) =>
+            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -scores[i], weights, Float32Array, site.rank)
+            const steps = Float64Array.from(ofLeaves, (left) =>
               name === 'huber' ? huberStep(left, limit) : quantileOf(left, quantile, isWeighted || isEven),
             )
+            // The steps of the others' leaves are 0. A sum of the bits keeps every value as it is.
+            yield* site.sum(new Int32Array(steps.buffer))
+            return steps
           },
         }),
   }
