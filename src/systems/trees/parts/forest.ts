@@ -37,7 +37,7 @@ export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest
   const { trees, importances, error, centre } = state as Record<'trees' | 'importances', NamedTensor> &
     Record<string, NamedTensor | undefined>
   return {
-    // The result of a run has a buffer of its own, and may be too large for a quick copy.
+    // The result of a run has its own buffer, and may be too large for a quick copy.
     trees: (trees.values.byteLength === trees.values.buffer.byteLength ? treesIn : decodeTrees)(trees.values as Uint8Array),
     importances: importances.values as Float64Array,
     ...(error && { error: error.values[0] }),
