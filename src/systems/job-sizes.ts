@@ -77,7 +77,7 @@ export const systemSizes: Readonly<Record<string, SizeOf>> = {
   'fcm-dist': centres,
   'lin-ols': products,
   'pca-dist': products,
-  'ar-pfp': itemsets,
+  'ar-pfp': ({ cells }) => ({ seconds: 1e-7 * cells }),
   'ar-count': itemsets,
   'lin-dual': perOutput,
   'lin-sgd': perOutput,
