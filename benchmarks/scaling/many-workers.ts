@@ -5,7 +5,9 @@ import { figure } from './second-worker.ts'
 
 export async function manyWorkers({ dir }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
   // All steps of a network send about the same. Its batch needs a row for each worker.
-  const short = flags.replace(/--steps \d+/, '--steps 3 --global-batch-size 64')
+  const steps = flags.replace(/--steps \d+/, '--steps 3 --global-batch-size 64')
+  // Simulating the messages of all trees would take too long.
+  const short = flags.includes('gbt-hist') ? `${flags} --steps 2` : steps
   const rows: BenchRow[] = []
   for (const workers of [8, 32]) {
     const { roundsPerWorkerStep, bytesPerWorkerStep } = await freshRun(dir, `${short} --workers ${workers} --fabric virtual`)
