@@ -4,12 +4,13 @@ import { freshRun } from './fresh-run.ts'
 import { figure } from './second-worker.ts'
 
 export async function manyWorkers({ dir }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
-  // All steps of a network send about the same. Its batch needs a row for each worker.
-  const steps = flags.replace(/--steps \d+/, '--steps 3 --global-batch-size 64')
+  // All steps of a network send about the same.
+  const steps = flags.replace(/--steps \d+/, '--steps 3')
   // Simulating the messages of all trees would take too long.
   const short = flags.includes('gbt-hist') ? `${flags} --steps 2` : steps
   const rows: BenchRow[] = []
-  for (const workers of [8, 32]) {
+  // A batch of this text has only 20 streams.
+  for (const workers of flags.includes('/ptb') ? [8] : [8, 32]) {
     const { roundsPerWorkerStep, bytesPerWorkerStep } = await freshRun(dir, `${short} --workers ${workers} --fabric virtual`)
     rows.push(
       figure(`${name}: ${workers} workers`, 'operations per worker and step', roundsPerWorkerStep),
