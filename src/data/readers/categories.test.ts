@@ -2,6 +2,11 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sorted } from './categories.ts'
 
+it('sorts many ids', () => {
+  const texts = Array.from({ length: 20_000 }, (_, i) => `id ${Math.imul(i % 19_000, 0x9e3779b1).toString(i % 2 ? 36 : 4)}`)
+  expect(sorted(texts).words).toEqual([...new Set(texts)].sort())
+})
+
 it('sorts like Array.sort, and merges equal texts', () => {
   const unit = fc.constantFrom('a', 'b', ' ', '~', '\0', '\n', '\x7F', 'é', '😀', '\uFFFD', 'a long prefix', 'a long prefix')
   fc.assert(

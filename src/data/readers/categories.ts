@@ -68,6 +68,22 @@ function sortedKeys(texts: readonly string[], places: Int32Array): Int32Array {
     keys[2 * i] = (key << 24) | places[i]
     keys[2 * i + 1] = key / 256
   }
-  new BigUint64Array(keys.buffer).sort()
-  return keys
+  if (places.length < 2 ** 14) return new Int32Array(new BigUint64Array(keys.buffer).sort().buffer)
+  const other = new Int32Array(keys.length)
+  sortByDigit(keys, other, 0, 24)
+  sortByDigit(other, keys, 1, 0)
+  sortByDigit(keys, other, 1, 16)
+  return other
+}
+
+/** One pass of a radix sort, by up to 16 bits of one word of the keys. */
+function sortByDigit(keys: Int32Array, into: Int32Array, word: number, shift: number): void {
+  const starts = new Int32Array(2 ** 16 + 1)
+  for (let at = word; at < keys.length; at += 2) starts[((keys[at] >>> shift) & 0xffff) + 1] += 2
+  for (let digit = 1; digit < starts.length; digit++) starts[digit] += starts[digit - 1]
+  for (let at = 0; at < keys.length; at += 2) {
+    const digit = (keys[at + word] >>> shift) & 0xffff
+    into[starts[digit]++] = keys[at]
+    into[starts[digit]++] = keys[at + 1]
+  }
 }

@@ -5,7 +5,9 @@ import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { fewRows } from '../row-id.ts'
 import type { Parts } from './parts.ts'
+import { remembered } from './remembered.ts'
 import { findColumns, mayBeIndex, named, nameOfColumn, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
@@ -88,9 +90,36 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<
 
 /** The first values of column `c`, whether they are cells or not. */
 export function firstValues({ columns, cells, texts, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
-  const valueAt = (cell: number): unknown =>
-    cells!.pooled?.has(c) && cells!.words[2 * cell] > 0 ? texts!.at(cells!.words[2 * cell]) : cells!.cells[cell]
-  return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : valueAt(c * cells!.columnStep + r)))
+  const values = new Array<unknown>(Math.min(rows, most))
+  const [column, first] = [columns[c], c * (cells?.columnStep ?? 0)]
+  if (column) for (let r = 0; r < values.length; r++) values[r] = column[r]
+  else if (cells!.pooled?.has(c)) {
+    const textAt = remembered((id: number) => (id > 0 ? texts!.at(id) : Number.NaN))
+    for (let r = 0; r < values.length; r++) values[r] = textAt(cells!.words[2 * (first + r)])
+  } else return numbersIn(cells!.cells.subarray(first, first + values.length))
+  return values
+}
+
+/** V8 stores these numbers without boxes, because this function never sees a text. */
+function numbersIn(cells: Float64Array): number[] {
+  const numbers = new Array<number>(cells.length)
+  for (let r = 0; r < cells.length; r++) numbers[r] = cells[r]
+  return numbers
+}
+
+/** Shortens a sample of small numbers to those that decide its type: the first few, one that is no flag, and one that is no code. */
+function decisiveValues(values: readonly unknown[]): readonly unknown[] {
+  const kept: number[] = []
+  let [areFlags, areCodes] = [true, true]
+  for (const value of values) {
+    if (typeof value !== 'number' || Math.abs(value) >= 1e7) return values
+    if (Number.isNaN(value)) continue
+    const [isFlag, isCode] = [value === 0 || value === 1, Number.isInteger(value) && value >= 0]
+    if (kept.length < fewRows || (areFlags && !isFlag) || (areCodes && !isCode)) kept.push(value)
+    areFlags &&= isFlag
+    areCodes &&= isCode
+  }
+  return kept
 }
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
@@ -100,14 +129,16 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
   const areNumbers = !texts && columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
-  const judged = sample ?? columns.map((_, c) => late?.get(c)?.values ?? blocks.flatMap((block) => firstValues(block, c, length)))
-  // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
-  const textAt = (r: number, c: number): string => {
-    const value = judged[c][r]
-    return (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY ? undefined : textOf(value, days?.get(c))) ?? ''
-  }
-  const rows = Array.from({ length }, (_, r) => columns.map((_, c) => textAt(r, c)))
-  return findColumns({ area, path, width: columns.length, names, rows, lineOf: (row) => line + row, point: '.', days }, options)
+  const fields = columns.map((_, c) => {
+    const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.get(c)]
+    const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
+    const values = parts[0].concat(...parts.slice(1)).slice(0, length)
+    // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
+    const fieldOf = remembered((value) => (value === Infinity || value === -Infinity ? '' : (textOf(value, order) ?? '')))
+    return (c === 0 || order || options.missingValues ? values : decisiveValues(values)).map(fieldOf)
+  })
+  const lineOf = (row: number): number => line + row
+  return findColumns({ area, path, width: columns.length, names, rows: [], columns: fields, lineOf, point: '.', days }, options)
 }
 
 /** Reads columns of typed values into a dataset, with the same result as for a CSV file with the same options. */

@@ -1,6 +1,7 @@
 import { type DateOrder, daysOf, isDate, likelyOrder, readDates } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { excerpt } from '../files/file-fault.ts'
+import { remembered } from './remembered.ts'
 import type { TableOptions } from './table-options.ts'
 
 /** The result of parsing a column that looks like dates. `order` and `days` are absent if the column stays categorical. */
@@ -16,7 +17,8 @@ export interface DateColumn {
 /** Whether more than half of some texts are dates. */
 export function areMostlyDates(texts: readonly string[]): boolean {
   let others = 0
-  return texts.length > 0 && texts.every((text) => isDate(text) || 2 * ++others < texts.length)
+  const isKnownDate = remembered(isDate)
+  return texts.length > 0 && texts.every((text) => isKnownDate(text) || 2 * ++others < texts.length)
 }
 
 /** Whether a text is a date with a time other than midnight. */

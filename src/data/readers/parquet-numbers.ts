@@ -87,6 +87,7 @@ export class ParquetNumbers {
     this.#end = this.#next + Number(chunk.total_compressed_size)
     this.#reader.offset = this.#reader.view.byteLength
     this.#left = 0
+    this.#pages.takeDictionary(this.#dictionary, 0)
   }
 
   /** Writes the next `count` values to the cells from `at` on. @throws {Error} if the column is damaged */

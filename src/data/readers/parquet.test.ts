@@ -42,6 +42,18 @@ it.each(files)('reads %s', async (name) => {
   expect([...some.features.values]).toEqual(whole.slice(0, 20).flatMap((row) => row.slice(0, 5)))
 })
 
+it('keeps tables with equal types apart, in a series and at the same time', async () => {
+  const check = async (n: number): Promise<void> => {
+    const path = join(folder, `series-${n}.parquet`)
+    const data = Array.from({ length: 1200 }, (_, k) => `word ${n} ${(k + n) % 3}`)
+    await writeFile(path, new Uint8Array(parquetWriteBuffer({ columnData: [{ name: 's', type: 'STRING', data }] })))
+    const { features, categories } = await parquet.read(path, { target: 'none' })
+    expect(Array.from(features.values, (code) => categories![0]![code])).toEqual(data)
+  }
+  for (const n of [1, 2, 3, 4]) await check(n)
+  await Promise.all([5, 6, 7].map(check))
+})
+
 it('reads columns that are longer than the read buffer', async () => {
   const path = join(folder, 'long.parquet')
   const packed =

@@ -32,6 +32,8 @@ export interface TableSample {
   readonly names: readonly string[] | undefined
   /** The first rows, as trimmed text. */
   readonly rows: readonly (readonly string[])[]
+  /** Replaces `rows`. All columns but the first may leave out fields that do not affect their type. */
+  readonly columns?: readonly (readonly string[])[]
   /** The line of one of these rows, for messages. */
   readonly lineOf: (row: number) => number
   readonly point: DecimalPoint
@@ -119,6 +121,9 @@ const milliseconds = /^1\d{12}$/
 /** A number that needs no note: it has no leading zeros, and is too small for `milliseconds`. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
+/** A text that is no number, amount or number with a unit. */
+const ordinaryText = /^(?:[^\d\p{Sc}%]*|[A-Z]?[a-z][^\p{Sc}%]*)$/u
+
 const isWord = (text: string): boolean => !/\d/.test(text)
 
 const isFlag = (text: string): boolean => text === '0' || text === '1' || text === '0.0' || text === '1.0' || truthOf(text) !== undefined
@@ -142,11 +147,11 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const missing = new Set(options.missingValues ?? missingWords)
   const columnOf = (column: string | number): number => columnIndex(area, column, width, names)
   const listed = (columns: readonly (string | number)[] | undefined): ReadonlySet<number> => new Set((columns ?? []).map(columnOf))
-  const columns = Array.from({ length: width }, (_, column) => rows.map((row) => row[column] ?? ''))
+  const columns = sample.columns ?? Array.from({ length: width }, (_, column) => rows.map((row) => row[column] ?? ''))
   const dropped = new Set<number>()
   for (
     let last = width - 1;
-    last > 0 && rows.length > 0 && (names?.[last] ?? '') === '' && columns[last].every((text) => text === '');
+    last > 0 && columns[0].length > 0 && (names?.[last] ?? '') === '' && columns[last].every((text) => text === '');
     last--
   )
     dropped.add(last)
@@ -158,7 +163,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   if (twice !== undefined)
     throw new ConfigError(faultText(`${area}: column ${twice} has two types`, 'numeric or text', 'both', 'choose one'))
   const isClosed = categorical !== 'auto' && (categorical.length === 0 || options.markers !== undefined)
-  const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
+  const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === columns[0].length
   if (isIndex && namedLabel !== 0 && !words.has(0) && !numeric.has(0)) {
     dropped.add(0)
     assumed.push({ kind: 'index', column: 0, text: 'the first column has no name and unique values: it was left out as an index' })
@@ -293,6 +298,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
         present,
         present.filter((text) => Number.isNaN(amountOf(text, point))),
       )
+    if (!isClosed && present.length > 0 && [...new Set(present)].every((text) => ordinaryText.test(text))) return 'categorical'
     const [values, markers] = [present.filter((text) => !isWord(text)), present.filter(isWord)]
     const hasMarkers = values.length > markers.length && !isClosed && strayRule(values.length, markers, options)
     if (arePercents(column, hasMarkers ? values : present)) return asNumbers(column, present, markers)

@@ -1,0 +1,13 @@
+const mostResults = 256
+
+/** Keeps the first results of a function, because the fields of a column often repeat. */
+export function remembered<Key, Result>(compute: (key: Key) => Result): (key: Key) => Result {
+  const results = new Map<Key, Result>()
+  return (key) => {
+    const known = results.get(key)
+    if (known !== undefined) return known
+    const result = compute(key)
+    if (results.size < mostResults) results.set(key, result)
+    return result
+  }
+}
