@@ -48,7 +48,8 @@ export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray
     const count = countOf(some)
     const part = into.subarray(from * width, (from + count) * width)
     const rows = places ? part.slice() : part
-    copyTensor(lazy.read(span.start - first, span.end - first), some, rows, span.start)
+    if (lazy.copyFew && first === 0 && some instanceof Int32Array && 64 * count < countOf(span)) lazy.copyFew(some, rows)
+    else copyTensor(lazy.read(span.start - first, span.end - first), some, rows, span.start)
     for (let i = 0; places && i < count; i++) into.set(rows.subarray(i * width, (i + 1) * width), places[from + i] * width)
     from += count
   }

@@ -27,6 +27,8 @@ export interface LazyRows extends TensorType {
   readonly isSparse?: boolean
   /** How another process gets the same rows. Without a recipe, they are first written to a scratch file. */
   readonly recipe?: Recipe | undefined
+  /** Copies a few dense rows without building their blocks. */
+  readonly copyFew?: ((numbers: Int32Array, into: NumericArray) => void) | undefined
   /** Returns rows `[start, end)` in memory. The next call may overwrite them. */
   read(start: number, end: number): Tensor
 }

@@ -69,6 +69,7 @@ export class RowSet {
     }
     const rows = denseRows(type, (start, end, into) => copyLazy(all, this.numbers(start, end, numbers), into), recipe)
     const numbers = new Int32Array(rows.blockRows)
-    return rows
+    const numberAt = (place: number): number => this.numbers(place, place + 1, numbers)[0]
+    return { ...rows, copyFew: (places, into) => copyLazy(all, places.map(numberAt), into) }
   }
 }

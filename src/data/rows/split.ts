@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
-import { word } from '../../base/rng.ts'
+import { rowWords } from '../../base/kernels/row-words.ts'
 import type { Dataset } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
 import { drawRows, type Groups } from './draw-rows.ts'
@@ -43,7 +43,7 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
     )
   }
   const groups = stratify ? classesOf(dataset, n, testRows) : { counts: [testRows], ...(isPartly && { labels: dataset.target! }) }
-  const chosen = drawRows(dataset.rows, groups, (row) => word(seed, splitStream, row, 0))
+  const chosen = drawRows(dataset.rows, groups, rowWords(seed, splitStream, dataset.rows))
   const plain = { test: size, stratify, seed }
   const test = changeDataset(takeSet(dataset, chosen), {
     name: `${dataset.name} test`,

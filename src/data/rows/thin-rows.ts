@@ -33,5 +33,5 @@ export function thinRows(data: Dataset): Dataset {
 
 function thinLazy(lazy: LazyRows, thinned: (block: Tensor) => Tensor): LazyRows {
   const read = (start: number, end: number): Tensor => thinned(lazy.read(start, end))
-  return { ...lazy, dtype: read(0, 1).dtype, isSparse: true, recipe: undefined, read }
+  return { ...lazy, dtype: read(0, 1).dtype, isSparse: true, recipe: undefined, copyFew: undefined, read }
 }

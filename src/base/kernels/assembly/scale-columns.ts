@@ -4,35 +4,69 @@
 
 const recordBytes: usize = 64
 
+/** Two columns of this many rows are processed at a time. An odd last column is paired with itself. */
+const tileRows: usize = 32
+
 @inline
-function shifted(row: usize, record: usize): f64 {
-  const value = load<f32>(row + ((load<u32>(record) as usize) << 2)) as f64
-  return (value != value ? load<f64>(record, 8) : value) - load<f64>(record, 16)
+function fields(a: usize, b: usize, offset: usize): v128 {
+  return v128.load_lane<u64>(b + offset, v128.load64_zero(a + offset), 1)
 }
 
-/** Writes `[n, columns]` results. Returns false at the first one that is infinite. */
+@inline
+function shifted(row: usize, a: usize, b: usize, fillers: v128, shifts: v128): v128 {
+  const two = f64x2.promote_low_f32x4(v128.load_lane<u32>(row + (load<u32>(b) << 2), v128.load32_zero(row + (load<u32>(a) << 2)), 1))
+  return f64x2.sub(v128.bitselect(two, fillers, f64x2.eq(two, two)), shifts)
+}
+
+/** Writes `[n, columns]` results. Returns false if one is infinite. */
 export function scaleColumns(rows: usize, n: usize, width: usize, records: usize, columns: usize, into: usize): bool {
-  const last = records + columns * recordBytes
-  for (; n > 0; n--, rows += width << 2) {
-    for (let record = records; record < last; record += recordBytes, into += 4) {
-      const value = shifted(rows, record)
-      if (abs<f64>(value) == Infinity) return false
-      store<f32>(into, (value / load<f64>(record, 24)) as f32)
+  let largest = f64x2.splat(0)
+  for (let first: usize = 0; first < n; first += tileRows) {
+    const end = rows + ((min(n, first + tileRows) * width) << 2)
+    for (let column: usize = 0; column < columns; column += 2) {
+      const step = (column + 1 < columns) as usize
+      const a = records + column * recordBytes
+      const b = a + step * recordBytes
+      const fillers = fields(a, b, 8)
+      const shifts = fields(a, b, 16)
+      const divisors = fields(a, b, 24)
+      let to = into + ((first * columns + column) << 2)
+      for (let row = rows + ((first * width) << 2); row < end; row += width << 2, to += columns << 2) {
+        const two = shifted(row, a, b, fillers, shifts)
+        largest = f64x2.pmax(largest, f64x2.abs(two))
+        const results = f32x4.demote_f64x2_zero(f64x2.div(two, divisors))
+        if (step) v128.store_lane<u64>(to, results, 0)
+        else v128.store_lane<u32>(to, results, 0)
+      }
     }
   }
-  return true
+  return i64x2.all_true(f64x2.lt(largest, f64x2.splat(Infinity)))
 }
 
 /** Adds the shifted values that are not missing to the sums of their records. */
 export function sumColumns(rows: usize, n: usize, width: usize, records: usize, columns: usize): void {
-  const last = records + columns * recordBytes
-  for (; n > 0; n--, rows += width << 2) {
-    for (let record = records; record < last; record += recordBytes) {
-      const value = shifted(rows, record)
-      if (value != value) continue
-      store<f64>(record, load<f64>(record, 32) + 1, 32)
-      store<f64>(record, load<f64>(record, 40) + value, 40)
-      store<f64>(record, load<f64>(record, 48) + value * value, 48)
+  const last = records + (columns - 1) * recordBytes
+  for (let first: usize = 0; first < n; first += tileRows) {
+    const end = rows + ((min(n, first + tileRows) * width) << 2)
+    for (let a = records; a <= last; a += 2 * recordBytes) {
+      const b = min(a + recordBytes, last)
+      const fillers = fields(a, b, 8)
+      const shifts = fields(a, b, 16)
+      let counts = i64x2.splat(0)
+      let sums = fields(a, b, 40)
+      let squares = fields(a, b, 48)
+      for (let row = rows + ((first * width) << 2); row < end; row += width << 2) {
+        const two = shifted(row, a, b, fillers, shifts)
+        const present = v128.and(two, f64x2.eq(two, two))
+        counts = i64x2.sub(counts, f64x2.eq(two, two))
+        sums = f64x2.add(sums, present)
+        squares = f64x2.add(squares, f64x2.mul(present, present))
+      }
+      counts = f64x2.add(fields(a, b, 32), f64x2.convert_low_i32x4_s(v128.shuffle<i32>(counts, counts, 0, 2, 0, 2)))
+      v128.store_lane<u64>(a, counts, 0, 32)
+      v128.store_lane<u64>(b, counts, 1, 32)
+      v128.store(a, v128.shuffle<i64>(sums, squares, 0, 2), 40)
+      v128.store(b, v128.shuffle<i64>(sums, squares, 1, 3), 40)
     }
   }
 }
