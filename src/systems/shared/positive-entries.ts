@@ -1,3 +1,5 @@
+import { exportsOn } from '../../base/kernels/kernel-memory.ts'
+import { Segment } from '../../base/memory/segment.ts'
 import { GrowableArray } from '../../data/growable-array.ts'
 import type { RowRange } from '../../data/rows/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
@@ -8,7 +10,8 @@ export function positiveEntries({ sparse, features, width, scale, shift }: Place
   const starts = new Int32Array(end - start + 1)
   if (sparse && scale === 1 && shift === 0) {
     const [first, last] = [sparse.starts[start], sparse.starts[end]]
-    for (let row = start; row <= end; row++) starts[row - start] = sparse.starts[row] - first
+    starts.set(sparse.starts.subarray(start, end + 1))
+    if (first > 0) for (let row = end - start; row >= 0; row--) starts[row] -= first
     if (arePositive(sparse.values.subarray(first, last)))
       return { starts, columns: sparse.columns.subarray(first, last), values: sparse.values.subarray(first, last) }
   }
@@ -29,6 +32,7 @@ export function positiveEntries({ sparse, features, width, scale, shift }: Place
 }
 
 function arePositive(values: ArrayLike<number>): boolean {
+  if (values instanceof Float32Array && Segment.of(values)) return exportsOn(values).arePositive(values.byteOffset, values.length) === 1
   let at = 0
   while (at < values.length && values[at] > 0) at++
   return at === values.length

@@ -12,6 +12,7 @@ import {
   frequentItemsets,
   loadEstimator,
 } from '../../../dist/index.js'
+import { rng } from '../../../src/base/rng.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
@@ -192,4 +193,14 @@ it('the estimator saves and loads its items, and reads dense rows', async () => 
   await expect(model.fit([['a']], { system: 'km-lloyd' })).rejects.toThrow(
     /expected a system that learns itemsets \(try (ar-\w+(, )?){4}\)$/,
   )
+})
+
+it('counts pairs correctly if many baskets share almost no prefixes', () => {
+  const random = rng(1)
+  const many = Array.from({ length: 8000 }, () => Array.from({ length: 12 }, (_, column) => 10 * column + random.integer(10)))
+  const counts = new Int32Array(120 * 120)
+  for (const basket of many) for (const a of basket) for (const b of basket) if (a < b) counts[120 * a + b]!++
+  const pairs = frequentItemsets(many, { minSupport: 100 / 8000 }).filter(({ items }) => items.length === 2)
+  const found = pairs.map(({ items, support }) => [120 * Math.min(...items) + Math.max(...items), Math.round(support * 8000)] as const)
+  expect(new Map(found)).toEqual(new Map([...counts.entries()].filter(([, count]) => count >= 100)))
 })

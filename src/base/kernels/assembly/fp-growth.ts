@@ -4,7 +4,7 @@
 // All arrays are int32. The sets that were found grow from the start of the free memory, and the stack of trees grows from its end. A set is
 // stored as [length, count, newest item, all items in ascending order].
 
-export { copyPrefixes, encodePaths } from './fp-paths'
+export { arePositive, copyPrefixes, encodePaths, tallyItems } from './fp-paths'
 
 @unmanaged
 class Tree {
@@ -34,6 +34,11 @@ let least = 0
 let maxLength = 0
 // For each rank, first its count above the current rank, and then its rank in the conditional tree plus 1. It is 0 between two uses.
 let tally: usize = 0
+// How many more nodes the recent paths have added than shared. If that is large, the search for a prefix costs more than it saves, and
+// every group repeats it. Then only every 16th path searches, and the others become branches of the root.
+let surplus = 0
+let unshared: u32 = 0
+const LARGE_SURPLUS = 2 ** 15
 
 @inline
 function get(array: usize, at: i32): i32 {
@@ -87,24 +92,31 @@ function childOf(tree: Tree, parent: i32, at: i32): i32 {
   return at
 }
 
-// Inserts the path that has been written after the stored ones, up to `end`.
-function insert(tree: Tree, end: i32, count: i32): void {
+// Stores the path that has been written after the stored ones, with new nodes at [at, end).
+@inline
+function addNodes(tree: Tree, at: i32, end: i32, count: i32): void {
+  for (const ranks = tree.ranks, counts = tree.counts, nodes = tree.nodes; at < end; at++) {
+    put(counts, at, count)
+    put(nodes, get(ranks, at), get(nodes, get(ranks, at)) + 1)
+  }
+  put(tree.ranks, end, -1)
+  put(tree.counts, end, 0)
+  tree.end = end + 1
+}
+
+// Inserts the path that has been written after the stored ones, up to `end`. Returns the number of new nodes.
+function insert(tree: Tree, end: i32, count: i32): i32 {
   const counts = tree.counts
   for (let at = tree.end, node = 0; at < end; at++) {
     node = childOf(tree, node, at)
     if (node == at) {
-      for (; at < end; at++) {
-        put(counts, at, count)
-        put(tree.nodes, get(tree.ranks, at), get(tree.nodes, get(tree.ranks, at)) + 1)
-      }
-      put(tree.ranks, end, -1)
-      put(counts, end, 0)
-      tree.end = end + 1
-      return
+      addNodes(tree, at, end, count)
+      return end - at
     }
     put(counts, node, get(counts, node) + count)
     put(counts, at, 0)
   }
+  return 0
 }
 
 // Inserts the encoded path at `bytes`, and returns the next one. The export prevents inlining: V8 optimises a function only between calls.
@@ -116,7 +128,9 @@ export function insertEncoded(tree: Tree, bytes: usize): usize {
     end += i32(byte < 128)
     shift = (shift + 7) * (byte >> 7)
   }
-  insert(tree, end, 1)
+  const length = end - tree.end
+  if (surplus > LARGE_SURPLUS && ++unshared % 16 != 0) addNodes(tree, tree.end, end, 1)
+  else surplus = max(0, min(LARGE_SURPLUS + 1024, surplus + 2 * insert(tree, end, 1) - length))
   return bytes
 }
 
@@ -232,6 +246,7 @@ export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group
   const bytes = order + (room << 2)
   stack = bytes
   isFull = false
+  surplus = 0
   least = count
   maxLength = length
   setsLeft = most

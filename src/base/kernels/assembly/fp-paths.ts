@@ -9,6 +9,21 @@ class Prefix {
   earlier: usize
 }
 
+// Whether n float32 values are all above 0.
+export function arePositive(values: usize, n: usize): bool {
+  for (; n >= 4 && i32x4.all_true(f32x4.gt(v128.load(values), f32x4.splat(0))); n -= 4) values += 16
+  for (; n > 0 && load<f32>(values) > 0; n--) values += 4
+  return n == 0
+}
+
+// Adds 1 to the count of each of n items.
+export function tallyItems(items: usize, n: usize, counts: usize): void {
+  for (const end = items + 4 * n; items < end; items += 4) {
+    const count = counts + 4 * load<usize>(items)
+    store<i32>(count, load<i32>(count) + 1)
+  }
+}
+
 // Sorts different values by counting the smaller ones, which needs no branches. It overwrites four values after them.
 function sortInto(values: usize, end: usize, sorted: usize): void {
   v128.store(end, i32x4.splat(i32.MAX_VALUE))

@@ -1,3 +1,5 @@
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import { GrowableArray } from '../../../data/growable-array.ts'
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
@@ -17,9 +19,16 @@ export function basketsOf(data: PlacedRows, range: RowRange): Baskets {
 
 /** The number of baskets that contain each item. */
 export function countItems({ items }: Baskets, width: number): Int32Array<ArrayBuffer> {
-  const counts = new Int32Array(width)
-  for (let at = 0; at < items.length; at++) counts[items[at]]++
-  return counts
+  const { block, counts } = workbench((allocate) => ({
+    block: allocate('int32', 2 ** 14, 'items'),
+    counts: allocate('int32', width, 'counts').fill(0),
+  }))
+  for (let first = 0; first < items.length; first += block.length) {
+    const some = items.subarray(first, first + block.length)
+    block.set(some)
+    exportsOn(block).tallyItems(block.byteOffset, some.length, counts.byteOffset)
+  }
+  return counts.slice()
 }
 
 /** Keeps only the `wanted` items, and only the baskets that have at least `fewest` of them. */
