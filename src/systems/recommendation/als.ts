@@ -1,6 +1,5 @@
 import { openAlternation, shareOf, solvingCost } from './parts/alternate.ts'
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from './parts/ratings.ts'
-import { rng } from '../../base/rng.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
@@ -69,7 +68,7 @@ export const als = defineRoleSystem({
       const n = options.factors + 1
       const alternation = openAlternation(byUser, byItem, mean, options)
       const { users: U, items: V } = alternation
-      drawFactors(V, n, site.seed)
+      alternation.drawItems(site.seed)
       if (resumed) U.set(resumed['users'].values as typeof U)
       if (resumed) V.set(resumed['items'].values as typeof V)
       const state = (): State => ({
@@ -88,9 +87,3 @@ export const als = defineRoleSystem({
     },
   },
 })
-
-/** Initialises the factors of each row with small random numbers, and its bias with 0. */
-function drawFactors(table: Float32Array, n: number, seed: number): void {
-  const random = rng(seed, 1)
-  for (let at = 0; at < table.length; at++) table[at] = at % n < n - 1 ? 0.1 * random.normal() : 0
-}

@@ -93,3 +93,18 @@ export function dropoutMask(
     for (; j < width; j++, into += 4) store<f32>(into, word(seed, stream, sample, 0, j, step) < threshold ? value : 0)
   }
 }
+
+// Sets the rows [start, end) of a float32 table to f normal numbers of `rng(seed, stream)`, times `scale`. words: room for f + 2 values.
+export function normalRows(start: u32, end: u32, table: usize, stride: u32, f: u32, scale: f64, seed: u32, stream: u32, words: usize): void {
+  for (let row = start; row < end; row++) {
+    // The numbers are drawn in pairs, and a row may start within one.
+    const odd = (row * f) & 1
+    philox(seed, stream, 0, 0, row * f - odd, words, f + 2)
+    for (let j: u32 = 0, into = table + 4 * (row * stride - odd); j < f + odd; j += 2, into += 8) {
+      const radius = Math.sqrt(-2 * Math.log((f64(load<u32>(words + 4 * j)) + 0.5) / 4294967296))
+      NativeMath.sincos((2 * Math.PI * (f64(load<u32>(words + 4 * j, 4)) + 0.5)) / 4294967296)
+      if (j >= odd) store<f32>(into, f32(scale * (radius * NativeMath.sincos_cos)))
+      if (j + 1 < f + odd) store<f32>(into, f32(scale * (radius * NativeMath.sincos_sin)), 4)
+    }
+  }
+}

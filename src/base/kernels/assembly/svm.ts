@@ -168,3 +168,19 @@ export function addKernelRows(rows: usize, factors: usize, count: usize, n: usiz
   if (size == 8) addRows<f64>(rows, factors, count, n, into)
   else addRows<f32>(rows, factors, count, n, into)
 }
+
+// Lists the bytes of some rows that are not 0, as columns and float32 values. `ends` gets the end of each row's entries, plus `before`.
+export function listBytes(rows: i32, width: i32, before: i32, bytes: usize, ends: usize, columns: usize, values: usize): i32 {
+  let count = 0
+  for (let row = 0; row < rows; row++, bytes += width) {
+    for (let first = 0; first < width; first += 16) {
+      let bits = i8x16.bitmask(i8x16.ne(v128.load(bytes + first), i8x16.splat(0))) & ((1 << min(16, width - first)) - 1)
+      for (; bits != 0; bits &= bits - 1, count++) {
+        store<i32>(columns + 4 * count, first + ctz(bits))
+        store<f32>(values + 4 * count, f32(load<u8>(bytes + first + ctz(bits))))
+      }
+    }
+    store<i32>(ends + 4 * row, before + count)
+  }
+  return count
+}

@@ -23,6 +23,8 @@ export interface Alternation {
   /** `[users, f + 1]` and `[items, f + 1]`: factors, then the bias. */
   readonly users: F32
   readonly items: F32
+  /** Initialises the factors of each item with small random numbers. */
+  drawItems(seed: number): void
   /**
    * Replaces the factors of a range of users (or items) by their ridge regression on the other side's factors. The rest become 0:
    *
@@ -39,6 +41,7 @@ export interface Alternation {
 }
 
 interface RegressExports {
+  normalRows(...of: number[]): void
   approachGroups(...of: number[]): void
   squaresOfGroups(...of: number[]): number
   regressGroups(...of: number[]): void
@@ -92,6 +95,11 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   return {
     users: users.table,
     items: items.table,
+    drawItems(seed) {
+      for (let first = 0, end = items.table.length / n; first < end; first += groupsOfCall)
+        wasm.normalRows(first, Math.min(end, first + groupsOfCall), items.table.byteOffset, n, f, 0.1, seed, 1, scratch.byteOffset)
+      scratch.fill(0)
+    },
     regress(side, { start, end }) {
       const [{ entries, weights, table: into }, { table: from }] = side === 'users' ? [users, items] : [items, users]
       into.fill(0, 0, start * n).fill(0, (goesAll ? start : end) * n)

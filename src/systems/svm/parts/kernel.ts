@@ -1,5 +1,8 @@
 import type { Dataset } from '../../../data/dataset.ts'
-import { sparseFeatures, sparseOf, widthOf, withoutZeros } from '../../../data/sparse.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { GrowableArray } from '../../../data/growable-array.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
+import { sparseFeatures, sparseOf, type SparseRows, widthOf, withoutZeros } from '../../../data/sparse.ts'
 import { dtypeOf, type F64 } from '../../../base/memory/dtype.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { dot } from '../../shared/dot.ts'
@@ -37,7 +40,33 @@ export function lighter(held: HeldRows): HeldRows {
   if (sparseOf(features) || normalize.shift !== 0) return held
   const looked = Array.from(features.values.subarray(0, 2 ** 12))
   if (2 * looked.filter((value) => value === 0).length < looked.length) return held
-  return { ...held, features: sparseFeatures(withoutZeros(features), widthOf({ features }), 'these rows') }
+  const width = widthOf({ features })
+  const sparse = features.values instanceof Uint8Array ? sparseBytes(features.values, held.rows, width) : withoutZeros(features)
+  return { ...held, features: sparseFeatures(sparse, width, 'these rows') }
+}
+
+/** A faster `withoutZeros` for bytes, such as pixels. Every worker converts all rows. */
+function sparseBytes(bytes: Uint8Array, rows: number, width: number): SparseRows {
+  const most = Math.ceil(2 ** 15 / (width + 1))
+  const block = workbench((allocate) => ({
+    bytes: allocate('uint8', most * width, 'rows'),
+    ends: allocate('int32', most, 'ends of rows'),
+    columns: allocate('int32', most * width, 'columns'),
+    values: allocate('float32', most * width, 'values'),
+  }))
+  const addresses = Object.values(block).map((array) => array.byteOffset)
+  const starts = new Int32Array(rows + 1)
+  const capacity = Math.ceil(bytes.length / 4)
+  const [columns, values] = [new GrowableArray('int32', capacity), new GrowableArray('float32', capacity)]
+  for (let first = 0; first < rows; first += most) {
+    const count = Math.min(most, rows - first)
+    block.bytes.set(bytes.subarray(first * width, (first + count) * width))
+    const entries = exportsOn(block.ends).listBytes(count, width, columns.length, ...addresses)
+    starts.set(block.ends.subarray(0, count), first + 1)
+    columns.append(block.columns.subarray(0, entries))
+    values.append(block.values.subarray(0, entries))
+  }
+  return { starts, columns: columns.view(), values: values.view() }
 }
 
 /** Reads rows as normalised, dense values: `[numbers, width]` (default: float64). */

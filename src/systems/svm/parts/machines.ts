@@ -100,7 +100,7 @@ export class Machines {
     const interceptOf = interceptsIn(this.#space)
     for (const machine of this.#own) {
       const { number, places, smo } = machine
-      for (let at = 0; at < places.length; at++) coef[places[at]] = smo.coef[at]
+      scatter(smo.coef, places, coef)
       intercepts[number] = interceptOf(machine)
       if (smo.isUnfinished) intercepts[this.#count]++
     }
@@ -109,6 +109,11 @@ export class Machines {
     if (this.#site.rank > 0) return {}
     return learnedMachines(this.#site, this.#space, { coef, intercepts: intercepts.slice(0, -1), unfinished: intercepts[this.#count] })
   }
+}
+
+/** This loop is a function of its own, so that V8 need not compile its caller. */
+function scatter(values: Float64Array, places: Int32Array, into: F64): void {
+  for (let at = 0; at < places.length; at++) into[places[at]] = values[at]
 }
 
 /** The results of all SVMs. */
