@@ -19,6 +19,8 @@ export interface EigenKernels {
   reflectVectors(vectors: F64, n: number, u: F64, h: number): void
   /** Subtracts from x its projections onto unit vectors `[count, x.length]`. */
   takeParts(x: F64, vectors: F64): void
+  /** Normalises x to length 1, unless it is 0. @returns its former length */
+  unit(x: F64): number
   /** y ← Σ partᵢ·vectorᵢ of `[parts.length, y.length]`. */
   combine(parts: F64, vectors: F64, y: F64): void
   /** y ← Ax for the lower triangle of a matrix `[x.length, x.length]`. */
@@ -30,6 +32,7 @@ interface EigenExports {
   reflectMatrix(a: Address, stride: number, u: Address, p: Address, v: Address, h: number, q: Address, n: number): void
   reflectVectors(vectors: Address, stride: number, count: number, u: Address, h: number, n: number): void
   takeParts(x: Address, vectors: Address, count: number, n: number): void
+  unitVector(x: Address, n: number): number
   combine(parts: Address, vectors: Address, y: Address, count: number, n: number): void
   multiplySymmetric(a: Address, x: Address, y: Address, n: number): void
 }
@@ -42,6 +45,7 @@ export function eigenKernels(array: F64): EigenKernels {
       wasm.reflectMatrix(a.byteOffset, n, before.u.byteOffset, before.p.byteOffset, u.byteOffset, h, p.byteOffset, u.length),
     reflectVectors: (vectors, n, u, h) => wasm.reflectVectors(vectors.byteOffset, n, vectors.length / n, u.byteOffset, h, u.length),
     takeParts: (x, vectors) => wasm.takeParts(x.byteOffset, vectors.byteOffset, vectors.length / x.length, x.length),
+    unit: (x) => wasm.unitVector(x.byteOffset, x.length),
     combine: (parts, vectors, y) => wasm.combine(parts.byteOffset, vectors.byteOffset, y.byteOffset, parts.length, y.length),
     multiply: (a, x, y) => wasm.multiplySymmetric(a.byteOffset, x.byteOffset, y.byteOffset, x.length),
   }

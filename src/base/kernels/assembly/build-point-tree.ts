@@ -40,37 +40,34 @@ function swap<T>(array: usize, i: usize, j: usize): void {
   store<T>(array + j * sizeof<T>(), held)
 }
 
-let left = 0
-let right = 0
-
-// Continues to partition [left, right]. V8 optimises a function only between calls, so this one returns soon, and the export prevents inlining.
-export function swapSome(keys: usize, order: usize, pivot: f64): void {
-  let i = left
-  let j = right
-  for (const pause = i + 1024; i <= min(j, pause); ) {
-    while (load<f64>(keys + (i << 3)) < pivot) i++
-    while (load<f64>(keys + (j << 3)) > pivot) j--
-    if (i > j) break
-    swap<f64>(keys, i, j)
-    swap<i32>(order, i++, j--)
+// Continues to partition without branches: moves the smaller keys of [at, end) to `left`, and returns their new end.
+// V8 optimises a function only between calls, so the calls are short, and the export prevents inlining.
+export function swapSome(keys: usize, order: usize, pivot: f64, takesEqual: i32, left: i32, at: i32, end: i32): i32 {
+  for (; at < end; at++) {
+    const key = load<f64>(keys + (at << 3))
+    swap<u64>(keys, at, left)
+    swap<i32>(order, at, left)
+    left += i32(key < pivot) | (takesEqual & i32(!(key > pivot)))
   }
-  left = i
-  right = j
+  return left
 }
 
 export function copyKeys(rows: usize, d: usize, order: usize, column: usize, keys: usize, at: i32, end: i32): void {
   for (; at < end; at++) store<f64>(keys + (at << 3), valueAt(rows, d, order, at, column))
 }
 
-// Hoare's selection: reorders [low, high] of both arrays, so that no key before `place` is larger than a key from `place` on.
+// Quickselect: reorders [low, high] of both arrays, so that no key before `place` is larger than a key from `place` on.
 function selectKey(keys: usize, order: usize, low: i32, high: i32, place: i32): void {
   for (let draw: u32 = 1; low < high; draw = draw * 1664525 + 1013904223) {
     const pivot = load<f64>(keys + ((draw == 1 ? place : low + ((draw % ((high - low + 1) as u32)) as i32)) << 3))
-    left = low
-    right = high
-    while (left <= right) swapSome(keys, order, pivot)
-    if (right < place) low = left
-    if (place < left) high = right
+    let left = low
+    // If no key is smaller than the pivot, a second pass splits off the equal ones.
+    for (let takesEqual = 0; left == low; takesEqual = 1) {
+      for (let at = low; at <= high; at += 1024) left = swapSome(keys, order, pivot, takesEqual, left, at, min(at + 1024, high + 1))
+      if (left == place || (takesEqual && place < left)) return
+    }
+    if (place < left) high = left - 1
+    else low = left
   }
 }
 

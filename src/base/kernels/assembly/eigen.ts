@@ -141,3 +141,16 @@ export function combine(parts: usize, vectors: usize, y: usize, count: usize, n:
   memory.fill(y, 0, n << 3)
   for (const end = parts + (count << 3); parts < end; parts += 8, vectors += n << 3) take(-load<f64>(parts), vectors, y, n)
 }
+
+// Normalises x to length 1, unless it is 0. Returns its former length.
+export function unitVector(x: usize, n: usize): f64 {
+  const end = x + (n << 3)
+  let most: f64 = 0
+  let squares: f64 = 0
+  for (let at = x; at < end; at += 8) if (abs(load<f64>(at)) > most) most = abs(load<f64>(at))
+  if (most == 0) return 0
+  for (let at = x; at < end; at += 8) squares += (load<f64>(at) / most) * (load<f64>(at) / most)
+  const length = most * sqrt(squares)
+  for (let at = x; at < end; at += 8) store<f64>(at, load<f64>(at) / length)
+  return length
+}

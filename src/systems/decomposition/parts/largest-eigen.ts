@@ -12,7 +12,7 @@ import { rng } from '../../../base/rng.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { dot } from '../../shared/dot.ts'
 import { type Eigen, type EigenMemory, turn } from './symmetric-eigen.ts'
-import { eigenvalues, findVectors, unit } from './tridiagonal-eigen.ts'
+import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
 
 /** With fewer rows in total, or fewer per wanted vector, Householder reflections are faster. */
 const leastRows = 256
@@ -38,6 +38,9 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
     const steps = diagonal.length
     if (steps < 2 * count) return false
     values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
+    // The last vector usually converges last, so the others are only computed if it is close.
+    findVectors(diagonal, beside, values.subarray(count - 1), inner.subarray(0, steps), kernels)
+    if (left * Math.abs(inner[steps - 1]) > 100 * precision * values[0]) return false
     const parts = inner.subarray(0, count * steps)
     findVectors(diagonal, beside, values, parts, kernels)
     return upTo(count).every((v) => left * Math.abs(parts[(v + 1) * steps - 1]) <= precision * values[0])
@@ -46,7 +49,7 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
   for (let v = 0; v < count; v++) {
     const vector = vectors.subarray(v * n, (v + 1) * n)
     kernels.combine(inner.subarray(v * found, (v + 1) * found), path, vector)
-    unit(vector)
+    kernels.unit(vector)
     turn(vector)
   }
   // Eigenvalues below the rounding error count as 0.
@@ -108,15 +111,13 @@ function follow(matrix: F64, path: F64, apart: F64, kernels: EigenKernels, isEno
 function straighten(x: F64, apart: F64, before: F64, kernels: EigenKernels): number {
   // Without rounding errors, only the last two vectors would have a part in x.
   kernels.takeParts(x, before.subarray(Math.max(0, before.length - 2 * x.length)))
-  let length = Math.sqrt(dot(x, x))
-  unit(x)
+  let length = kernels.unit(x)
   // A round that removes much leaves rounding errors of its own, which a second one removes.
   for (let round = 0, kept = 0; round < 2 && kept < 0.9; round++) {
     kernels.takeParts(x, apart)
     kernels.takeParts(x, before)
-    kept = Math.sqrt(dot(x, x))
+    kept = kernels.unit(x)
     length *= kept
-    unit(x)
   }
   return length
 }

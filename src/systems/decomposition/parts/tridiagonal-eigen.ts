@@ -75,10 +75,10 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
     for (let j = 0; j < n; j++) x[j] = draws.uniform() - 0.5
     for (let round = 0; round < 3; round++) {
       if (round < 2) solve(x)
-      unit(x)
+      kernels.unit(x)
       kernels.takeParts(x, others)
     }
-    unit(x)
+    kernels.unit(x)
   }
 }
 
@@ -121,15 +121,4 @@ function solver(diagonal: Float64Array, beside: Float64Array, value: number, lea
       after = x[i]
     }
   }
-}
-
-/** Normalises a vector to length 1, unless it is 0. */
-export function unit(x: Float64Array): void {
-  let most = 0
-  let squares = 0
-  for (let j = 0; j < x.length; j++) if (Math.abs(x[j]) > most) most = Math.abs(x[j])
-  if (!(most > 0)) return
-  for (let j = 0; j < x.length; j++) squares += (x[j] / most) * (x[j] / most)
-  const length = most * Math.sqrt(squares)
-  for (let j = 0; j < x.length; j++) x[j] = x[j] / length
 }
