@@ -20,7 +20,7 @@ test('help, value and parser of a flag come from the declaration of the option',
   expect(rows.fault.doc).toBe('make a worker fail after n communications: crash, throw; may be repeated')
   expect(rows.intraOpThreads).toMatchObject({ value: 'n|auto' })
   expect(['auto', '2'].map((text) => rows.intraOpThreads.parse(text))).toEqual(['auto', 2])
-  expect(() => rows.intraOpThreads.parse('0')).toThrow("expected an integer of at least 1, got '0'")
+  expect(() => rows.intraOpThreads.parse('0')).toThrow("expected an integer of at least 1, or auto, got '0'")
 })
 
 test('inLibrary renames settings, and drops those without a library option', () => {

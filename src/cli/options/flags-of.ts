@@ -76,7 +76,16 @@ function readerOf({ kind, words }: OptionRow): { readonly value?: string; parse?
   const other = ofKind[kind as keyof typeof ofKind] as { readonly value?: string; parse(text: string): unknown } | undefined
   if (words === undefined) return other ?? {}
   const value = [...(other?.value === undefined ? [] : [other.value]), ...words].join('|')
-  return { value, parse: (text) => (other === undefined || words.includes(text) ? parseOneOf(words)(text) : other.parse(text)) }
+  const parse = (text: string): unknown => {
+    if (other === undefined || words.includes(text)) return parseOneOf(words)(text)
+    try {
+      return other.parse(text)
+    } catch (error) {
+      if (error instanceof Error) error.message = error.message.replace(', got ', `, or ${words.join(' | ')}, got `)
+      throw error
+    }
+  }
+  return { value, parse }
 }
 
 /** The help of a flag: the first sentence of its option, the accepted values and the default. */

@@ -7,7 +7,7 @@ export const spreadOptions = {
   systemOptions: { doc: 'Options of the system, by name', kind: 'object' },
   fabric: { doc: 'Where workers run', default: 'threads' },
   workers: {
-    doc: 'Number of workers, or `auto` for the fastest number that does not change the result',
+    doc: 'Number of workers, or `auto` for the fastest number that changes only rounding errors',
     default: 1,
     words: ['auto'],
     kind: 'count',

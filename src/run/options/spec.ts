@@ -28,7 +28,7 @@ export interface SpreadOptions {
   readonly systemOptions?: Readonly<Record<string, unknown>>
   /** Where workers run. @default threads */
   readonly fabric?: FabricName
-  /** Number of workers, or `auto` for the fastest number that does not change the result. @default 1 */
+  /** Number of workers, or `auto` for the fastest number that changes only rounding errors. @default 1 */
   readonly workers?: Count | 'auto'
   /** Worker threads in each process, for the fabric `hybrid`. @default one process per host, and at least two processes */
   readonly threadsPerProcess?: Count

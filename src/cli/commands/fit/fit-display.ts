@@ -70,7 +70,7 @@ export class FitDisplay implements WorkflowListener, Disposable {
       case 'score': {
         if (estimator === undefined) return
         const fitted = `fitted on ${formatCount(stage.rows)} rows`
-        if (!output.json) output.note(`saved ${stage.path}, ${fitted}; scoring it`)
+        if (!output.json) output.note(`saved ${stage.path}, ${fitted}; scoring it (if you stop now, continue with --resume)`)
         // The scores can be computed again from the saved model.
         await this.#stop.close()
         if (this.#stop.signal.aborted)

@@ -52,7 +52,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
     throw display.stage === 'score' ? error : withResumeHint(error, dir)
   })
   display.close()
-  if (fit.failure !== undefined && isLarge) output.note(resumeHint(dir))
+  if (fit.failure !== undefined && (isLarge || exitCodeOf(fit.failure) === exitCodes.interrupted)) output.note(resumeHint(dir))
   printFit(fit, dir, output)
   // This comes last, because some estimators cannot be saved as ONNX, and the scores should be printed anyway.
   const [file, copy] = [fit.files!.model, flags.save === undefined ? undefined : new FittedFile(flags.save)]
