@@ -24,7 +24,7 @@ import { largest, pageType, ParquetNumbers } from './parquet-numbers.ts'
 import { checkedPages, startOf } from './parquet-pages.ts'
 
 /** Number of values to read at once, per column and in total. Blocks are large, because the values of a column share a dictionary. */
-const columnValues = 2 ** 14
+const columnValues = 2 ** 15
 const blockValues = 2 ** 20
 /** Number of rows to decode at once for columns without a kernel. Typical row groups are not longer. */
 const valueRows = 2 ** 20
