@@ -35,6 +35,7 @@ export const arPfp = defineRoleSystem({
   deviations: [
     'It finds all frequent itemsets. The paper keeps the K most frequent ones for each item, and joins those lists in a third job.',
     'The master also runs tasks.',
+    'If baskets share few prefixes, most become separate branches of the FP-tree, which is faster.',
     'Items are assigned to the groups in turn, which balances them better than blocks of the F-list.',
   ],
   tuning: 'More workers help most at a low `minSupport`. More `groups` make each FP-tree smaller, but increase the traffic.',

@@ -201,6 +201,7 @@ it('counts pairs correctly if many baskets share almost no prefixes', () => {
   const counts = new Int32Array(120 * 120)
   for (const basket of many) for (const a of basket) for (const b of basket) if (a < b) counts[120 * a + b]!++
   const pairs = frequentItemsets(many, { minSupport: 100 / 8000 }).filter(({ items }) => items.length === 2)
-  const found = pairs.map(({ items, support }) => [120 * Math.min(...items) + Math.max(...items), Math.round(support * 8000)] as const)
+  const placeOf = (pair: number[]): number => 120 * Math.min(...pair) + Math.max(...pair)
+  const found = pairs.map(({ items, support }) => [placeOf(items.map(Number)), Math.round(support * 8000)] as const)
   expect(new Map(found)).toEqual(new Map([...counts.entries()].filter(([, count]) => count >= 100)))
 })

@@ -135,33 +135,41 @@ export function insertEncoded(tree: Tree, bytes: usize): usize {
 }
 
 // Adds the nodes at [at, end) to the header table. Takes and returns the start of the current path. It is exported like `insertEncoded`.
-export function listNodes(tree: Tree, at: i32, end: i32, start: i32, unused: i32): i32 {
-  for (const ranks = tree.ranks, counts = tree.counts, heads = tree.heads, header = tree.header; at < end; at++) {
-    // Other positions, including those of −1, write to an unused entry, because a branch would often be mispredicted.
-    const rank = get(ranks, at)
-    const length = get(tally, rank) * i32(get(counts, at) > 0)
-    const entry = select(get(heads, rank + 1), unused, length > 0)
-    put(heads, rank + 1, get(heads, rank + 1) + length)
-    put(header, entry, start)
-    put(header, entry + 1, at)
-    put(header, entry + 2, get(counts, at))
-    start = select(at + 1, start, rank < 0)
+export function listNodes(tree: Tree, first: i32, end: i32, start: i32): i32 {
+  for (const ranks = tree.ranks, counts = tree.counts, heads = tree.heads, header = tree.header, totals = tally; first < end; first += 32) {
+    // A bit for each position avoids mispredicted branches, so the nodes of other groups cost little.
+    let wanted = 0
+    let ends = 0
+    for (let at = min(first + 32, end) - 1; at >= first; at--) {
+      wanted = 2 * wanted + (get(totals, get(ranks, at)) & i32(get(counts, at) > 0))
+      ends = 2 * ends + (get(ranks, at) >>> 31)
+    }
+    for (; wanted != 0; wanted &= wanted - 1) {
+      const at = first + ctz(wanted)
+      const earlierEnds = ends & (wanted ^ (wanted - 1))
+      const entry = get(heads, get(ranks, at) + 1)
+      put(heads, get(ranks, at) + 1, entry + 3)
+      put(header, entry, select(first + 32 - clz(earlierEnds), start, earlierEnds != 0))
+      put(header, entry + 1, at)
+      put(header, entry + 2, get(counts, at))
+    }
+    if (ends != 0) start = first + 32 - clz(ends)
   }
   return start
 }
 
 // Builds the header table of every `step`-th rank from `first` on, in place of the hash table, and finds the sets of these ranks.
 function growRanks(tree: Tree, first: i32, step: i32): void {
-  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 3)
-  let unused = 0
+  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 1)
+  let length = 0
   for (let rank = 0; rank < tree.size; rank++) {
-    put(tree.heads, rank + 1, unused)
-    unused += get(tally, rank) * get(tree.nodes, rank)
+    put(tree.heads, rank + 1, length)
+    length += 3 * get(tally, rank) * get(tree.nodes, rank)
   }
   stack = tree.heads
-  if (!fits(unused + 3)) return
-  tree.header = push(unused + 3)
-  for (let at = 2, start = 2; at < tree.end; at += 4096) start = listNodes(tree, at, min(at + 4096, tree.end), start, unused)
+  if (!fits(length)) return
+  tree.header = push(length)
+  for (let at = 2, start = 2; at < tree.end; at += 4096) start = listNodes(tree, at, min(at + 4096, tree.end), start)
   memory.fill(tally, 0, tree.size << 2)
   for (let rank = first; rank < tree.size && setsLeft >= 0 && !isFull; rank += step) {
     grow(tree, rank)

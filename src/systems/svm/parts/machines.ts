@@ -111,7 +111,7 @@ export class Machines {
   }
 }
 
-/** This loop is a function of its own, so that V8 need not compile its caller. */
+/** This loop is a separate function, so that V8 need not compile its caller. */
 function scatter(values: Float64Array, places: Int32Array, into: F64): void {
   for (let at = 0; at < places.length; at++) into[places[at]] = values[at]
 }
