@@ -26,7 +26,7 @@ it('fit trains in passes if the rows exceed --memory, reports it, and saves the 
 it('fit --resume continues after a lost worker', slow, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)
-  const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=8 --workers 2 --fabric threads'
+  const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=40 --workers 2 --fabric threads'
   expect((await tutti(`${fit} --out cut --fault crash:1@60`)).exitCode).toBe(1)
   expect((await tutti('fit --resume cut --test 0.5')).stderr).toContain('--test differs from the first part')
   expect((await tutti('fit --resume cut')).exitCode).toBe(0)
