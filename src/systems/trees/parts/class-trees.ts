@@ -17,8 +17,8 @@ import { type Boosting, PairTrees } from './grow-pairs.ts'
 import type { GbtShape } from './pair-site.ts'
 import { outputsOf } from './losses.ts'
 
-/** The maximum size of the additional bins and histograms of all workers. */
-const mostCopiedBytes = 2 ** 27
+/** The additional bins and histograms must stay below one of these sizes. */
+const mostCopiedBytes = { inAll: 2 ** 27, perWorker: 2 ** 23 }
 
 /** With fewer rows per worker, the workers gain nothing by growing one tree together. */
 const leastSharedRows = 10_000
@@ -32,7 +32,8 @@ export type ClassMemory = NonNullable<ReturnType<typeof layOutClasses>>
 export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: GrowerShape, allocate: Allocate) {
   const { rows, classes, worldSize: p, windowRows, options } = shape
   const histogramBytes = maxLeaves * shape.width * 2048
-  if (p === 1 || windowRows || options.parallel !== 'rows' || (2 * rows * shape.width + histogramBytes) * p > mostCopiedBytes)
+  const room = Math.max(mostCopiedBytes.inAll / p, mostCopiedBytes.perWorker)
+  if (p === 1 || windowRows || options.parallel !== 'rows' || 2 * rows * shape.width + histogramBytes > room)
     return undefined
   const isDealt = classes > 2 && (12 * rows) / p <= histogramBytes
   const numDealt = isDealt ? classes - (rows / p < leastSharedRows ? 0 : classes % p) : 0
