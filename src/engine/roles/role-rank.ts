@@ -1,4 +1,5 @@
 /** Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result. */
+import { compileLater } from '../job/compile-later.ts'
 import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
@@ -99,6 +100,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
   }
   yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))
+  using _ = code.worksInKernels ? compileLater(rank) : undefined
   clock.start()
   const outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
   clock.charge()

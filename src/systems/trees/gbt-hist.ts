@@ -104,6 +104,7 @@ export const gbtHist = defineRoleSystem({
   },
   metric: { name: 'loss', better: 'lower' },
   sendsMessages: ({ worldSize, options }) => worldSize > 2 || options.parallel === 'columns',
+  worksInKernels: true,
   layOut: layOutPairs,
   roles: {
     *site(site) {

@@ -70,7 +70,10 @@ export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory
   const { site, kernels, loss, records } = of
   const { rank, worldSize: p, blocks } = site
   // Between processes, the messages of such a tree cost more than an uneven division of classes.
-  const last = site.inPlace || (p === 2 && memory.numDealt % 2 === 0) ? memory.last : undefined
+  const isCheap = site.inPlace !== undefined || (p === 2 && memory.numDealt % 2 === 0)
+  // Columns of categories have small histograms, and are summed several at once, so dividing the rows is faster.
+  const prefersRows = memory.numDealt === 0 && site.categories.some((count) => count > 0)
+  const last = isCheap && !prefersRows ? memory.last : undefined
   const numDealt = last ? loss.prior.length - 1 : memory.numDealt
   if (numDealt === 0 && !last) return undefined
   const others = new ByteExchange(site)
