@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about estimators and tables.
-import { comparison, factor, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
+import { comparison, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
 import { fromNote, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
 
 /** The title of a case, without the words that its baseline or its family already imply. */
@@ -12,7 +12,7 @@ const estimatorOf = (row) => shortTitle(row).split(', ')[0]
 
 /** The cases of the table: the usual estimators. The lists below it cover all cases. */
 const usual = [
-  /^(least squares|logistic regression|linear support vectors, a9a|SVC.*MNIST|forest of 100|PCA|three passes)/,
+  /^(least squares|logistic regression|linear support vectors, a9a|SVC.*(MNIST|rbf, \d+ classes)|forest of 100|PCA|three passes)/,
   /^(mini-batch )?k-means, .*1 M/,
   /^100 rounds.*(1 M|adult.*LightGBM)/,
 ]
@@ -23,13 +23,11 @@ export function classical() {
   const oneThread = select(results.classical, /1 thread/)
   const memory = oneThread.map((row) => ({ ...row, ratio: Number(fromNote(row, /(?:([\d.]+) of its memory)?$/)[0]) }))
   const large = memory.filter((row) => row.ratio > 2)
-  const once = oneThread.filter((row) => row.ratio >= 1).flatMap((row) => slower(row.older))
   return [
     source.caption,
     threadComparison(rows, { source, label: withBaseline }),
     [
       `- **Slower on one thread**, in ${slower(oneThread).length} of ${oneThread.length} comparisons, depending on options and data: ${listOf(slower(oneThread), estimatorOf)}.`,
-      `- **Also slower in an older run** on another processor: ${listOf(once, estimatorOf)}.`,
       `- **More than twice the baseline's memory**, in some cases: ${listOf(large, estimatorOf)}.`,
     ].join('\n'),
   ]
@@ -37,13 +35,7 @@ export function classical() {
 
 export function secondThread() {
   const clear = secondThreadGains().filter((row) => row.ratio < 0.8)
-  const row = only(results.classical, /^mini-batch.*2 threads/)
-  // Half of the rounds reach the median ratio, and half lie on each side of a median time. With an odd number of rounds, these sets overlap.
-  return [
-    `The largest losses, as the time on one thread divided by that on two, are in some cases of ${listOf(clear, estimatorOf)}.`,
-    `For mini-batch k-means on two threads, the median of the ratios is ${factor(row.ratio)}, but the ratio of the medians is ${factor(row.peer / row.ours)}. ` +
-      `So in one round tutti took at most ${number(row.peer / row.ratio / 1000, 2)} s, and in another scikit-learn took at least ${number((row.ours * row.ratio) / 1000, 2)} s.`,
-  ]
+  return [`The largest losses, as the time on one thread divided by that on two, are in some cases of ${listOf(clear, estimatorOf)}.`]
 }
 
 export function kmeans() {
@@ -57,11 +49,11 @@ export function kmeans() {
 }
 
 export function boosting() {
-  const [lightGbm, scikitLearn] = [/; LightGBM/, /; scikit-learn/].map((pattern) => range(select(results.boosting, pattern)))
-  return [
-    sourceOf(results.boosting).caption,
-    `One boosted tree on one thread has ratios of ${lightGbm} to LightGBM, and ${scikitLearn} to scikit-learn.`,
-  ]
+  const more = {
+    Rounds: (row) => fromNote(row, /after (\d+) rounds/)[0],
+    'Messages per tree': (row) => fromNote(row, /([\d.]+) messages per tree/)[0],
+  }
+  return [sourceOf(results.boosting).caption, comparison(results.boosting, { more })]
 }
 
 export function autofit() {

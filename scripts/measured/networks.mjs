@@ -32,7 +32,7 @@ export function otherModels() {
   const groups = {
     'steps, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => usual.has(titleOf(row))),
     'full-size image networks, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => !usual.has(titleOf(row))),
-    'both without oneDNN': select(steps, /1 thr, without/),
+    'these two groups, tutti without oneDNN': select(steps, /1 thr, without/),
     'steps, 2 threads': select(epyc, /2 thr, with oneDNN; ms\/step; PyTorch/),
     'peak memory': select(xeon, /^[\w-]+, peak memory, with oneDNN/),
     'steps against TensorFlow.js (Wasm)': select(xeon, /tfjs/),
@@ -54,16 +54,21 @@ export function precision() {
 
 export function pretrained() {
   const rows = results.pretrained
+  const source = sourceOf(rows)
   const steps = select(rows, /^step.*; PyTorch/).map((step) => {
     const title = step.case.replace('step of ', '')
-    return [title.replace(/, .*,/, ','), ...bothSides(step), ...bothSides(rows.find((row) => row.case === `memory of ${title}`))]
+    return [
+      title.replace(/, .*,/, ',') + source.mark(step),
+      ...bothSides(step),
+      ...bothSides(rows.find((row) => row.case === `memory of ${title}`)),
+    ]
   })
   const label = (row) =>
     row.case.replace(/from the start of the process to the | and its tokenizer| after one epoch|tokens per second of /, '')
   return [
-    sourceOf(rows).caption,
+    source.caption,
     table(['Against PyTorch', 'Step, s CPU', 'Ratio', 'Memory, MiB', 'Ratio'], steps),
-    comparison(select(rows, /; (transformers|all parameters)$/), { label }),
+    comparison(select(rows, /; (transformers|all parameters)$/), { label, source }),
   ]
 }
 

@@ -5,6 +5,7 @@ import { byRatio, faster, only, reports, results, secondThreadGains, select, slo
 const ratioOf = (rows, pattern) => factor(only(rows, pattern).ratio)
 const lowest = (rows) => factor(byRatio(rows)[0].ratio)
 const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
+const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length}: down to ${lowest(rows)}`)
 
 /** Ten lines, each with a task, the cases in which tutti is faster, and those in which it is slower. */
 export function summary() {
@@ -14,6 +15,7 @@ export function summary() {
   const withoutOneDnn = select(modelsOnXeon, /^[\w-]+, 1 thr, without; ms\/step/)
   const twoThreads = select(systems, /2 threads; .*; solo/)
   const estimators = select(classical, /1 thread/)
+  const jobs = select(scaling, /: 2 threads; s;/)
   const gains = secondThreadGains()
   const worstGain = byRatio(gains)[0]
   const lines = [
@@ -24,13 +26,13 @@ export function summary() {
     ],
     [
       '[Fine-tuning](#pretrained-models-pretrained), against PyTorch',
-      `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}`,
-      `loading RoBERTa: ${ratioOf(pretrained, /^loading RoBERTa/)}`,
+      `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; loading: ${range(select(pretrained, /^loading/))}`,
+      losses(select(pretrained, /; s.*; (PyTorch|transformers)$/)),
     ],
     [
       '[Two workers](#two-workers-scaling-busy), against one',
-      `LeNet-5 with twice the batch: ${ratioOf(scaling, /on threads;.*one worker/)}; an MLP with the same batch: ${ratioOf(twoThreads, /^bsp/)}`,
-      `${slower(twoThreads).length} of ${twoThreads.length} systems on that MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
+      `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads/).ours)}`,
+      `of these jobs, ${losses(jobs)}; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
     ],
     [
       '[Communication](#systems-systems)',
@@ -40,7 +42,7 @@ export function summary() {
     [
       '[Estimators](#estimators-classical-kmeans-boosting) on one thread, against scikit-learn and others',
       `${faster(estimators).length} of ${estimators.length} comparisons; the median of all is ${medianRatio(estimators)}`,
-      `${slower(estimators).length}, such as \`SVC\` with probabilities (${ratioOf(estimators, /^SVC with prob/)}) and \`Normalizer\` (${ratioOf(estimators, /Normalizer, 1 M/)})`,
+      losses(estimators),
     ],
     [
       '[Estimators on two threads](#when-a-second-thread-is-slower), against one',
@@ -49,8 +51,8 @@ export function summary() {
     ],
     [
       '[One prediction](#one-prediction-predict)',
-      `against scikit-learn: ${range(select(predict, /; scikit-learn$/))}`,
-      `a network with 784 inputs, against PyTorch: ${range(select(predict, /784/))}`,
+      `against scikit-learn: ${range(select(predict, /; scikit-learn$/))}; against PyTorch: ${range(select(predict, /; PyTorch$/))}`,
+      losses(predict),
     ],
     [
       '[Streams](#streams-streams), against river',
@@ -65,7 +67,7 @@ export function summary() {
     [
       '[Reading files](#reading-files-and-large-data-data-size), against pandas',
       `CSV: ${range(select(data, /^CSV.*rows\/s/))}`,
-      `Parquet: ${ratioOf(data, /^Parquet.*rows\/s/)}`,
+      `Parquet: ${range(select(data, /^Parquet.*rows\/s/))}`,
     ],
   ]
   return [table(['Task', 'tutti is faster', 'tutti is slower'], lines)]

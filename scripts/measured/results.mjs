@@ -17,8 +17,7 @@ const isSameCase = (a, b) => a.case === b.case && a.unit === b.unit && a.peerNam
 /** The rows of several files. The files have no dates, so list the newest first: its rows replace those of the same case. */
 function newestOf(benchmark, ...files) {
   const all = files.flatMap((file) => read(benchmark, file))
-  const newest = all.filter((row) => all.find((other) => isSameCase(row, other)) === row)
-  return newest.map((row) => ({ ...row, older: all.filter((other) => other !== row && isSameCase(row, other)) }))
+  return all.filter((row) => all.find((other) => isSameCase(row, other)) === row)
 }
 
 /** Add each new result file here. */
@@ -29,23 +28,24 @@ export const results = {
   autofitMixed: read('autofit', 'mixed-epyc-avx2'),
   boosting: read('boosting', 'epyc-avx2'),
   busy: read('busy', 'epyc-avx2'),
-  classical: newestOf('classical', 'epyc-avx512', 'skylake', 'epyc-avx2'),
-  data: newestOf('data', 'epyc-avx512', 'epyc-avx2'),
+  classical: newestOf('classical', 'v0.4-epyc-avx2', 'epyc-avx512', 'skylake', 'epyc-avx2'),
+  data: read('data', 'epyc-avx2'),
   faults: read('faults', 'epyc-avx2'),
   fit: read('fit', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
   kmeans: read('kmeans', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),
+  modelsCompiled: read('models', 'long-epyc-avx2'),
   modelsOnAvx2: read('models', 'epyc-avx2'),
   modelsOnXeon: read('models', 'cascade-lake'),
   plan: read('plan', 'epyc-avx2'),
   precision: read('precision', 'epyc-avx512'),
-  predict: read('predict', 'epyc-avx512'),
-  pretrained: read('pretrained', 'epyc-avx512'),
+  predict: read('predict', 'epyc-avx2'),
+  pretrained: newestOf('pretrained', 'epyc-avx2', 'epyc-avx512'),
   rl: read('rl', 'epyc'),
   rlSeeds: read('rl-seeds', 'epyc'),
-  scaling: read('scaling', 'epyc-avx512'),
-  size: read('size', 'epyc-avx2'),
+  scaling: read('scaling', 'epyc-avx2'),
+  size: newestOf('size', 'v0.4-epyc-avx2', 'epyc-avx2'),
   start: read('start', 'epyc-avx512'),
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),

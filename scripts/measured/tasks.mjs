@@ -58,19 +58,15 @@ export function rlSeeds() {
 export function data() {
   const rows = select(results.data, /rows\/s/)
   const memory = (row) => only(results.data, new RegExp(`^${row.case}; MiB`))
-  const more = {
-    'Memory, MiB': (row) => bothSides(memory(row))[0],
-    'Ratio in an older run': (row) => row.older.map((older) => `${bothSides(older)[1]}†`).join(', '),
-  }
-  const source = sourceOf([...rows, ...rows.flatMap((row) => row.older)])
-  return [source.caption, comparison(rows, { source, more })]
+  return [sourceOf(rows).caption, comparison(rows, { more: { 'Memory, MiB': (row) => bothSides(memory(row))[0] } })]
 }
 
 export function size() {
+  const { caption, mark } = sourceOf(results.size)
   const lines = select(results.size, /(1 worker|parts.*); CPU s|; s in all/).map((time) => {
     const memory = only(results.size, new RegExp(`^${time.case}; MiB`))
     const cells = (row) => (row.peer === null ? [number(row.ours), ''] : bothSides(row))
-    return [time.case, time.peer === null ? 'too large' : time.peerName, ...cells(time), ...cells(memory)]
+    return [time.case + mark(time), time.peer === null ? 'too large' : time.peerName, ...cells(time), ...cells(memory)]
   })
-  return [sourceOf(results.size).caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
+  return [caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
 }

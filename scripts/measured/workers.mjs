@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about several workers.
-import { bothSides, comparison, factor, groupComparison, number, percent, range, sourceOf, table } from './format.mjs'
+import { bothSides, comparison, factor, groupComparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
 import { median, only, results, select } from './results.mjs'
 
 export function systems() {
@@ -26,6 +26,35 @@ export function systems() {
     table(['System', 'Against `solo`, ms', 'Ratio', 'Against PyTorch, ms', 'Ratio', 'Strategy'], lines),
     'More cases against `solo`:',
     groupComparison(groups, source),
+  ]
+}
+
+export function secondWorker() {
+  const rows = results.scaling
+  const find = (job, part, unit = '') => rows.find((row) => row.case === `${job}: ${part}` && row.unit.startsWith(unit))
+  const sides = ['2 threads', '2 MPI processes', '2 independent processes']
+  const lines = select(rows, /: serial share/).map((share) => {
+    const [job] = share.case.split(': ')
+    const counts = (unit, divisor) =>
+      [8, 32]
+        .map((workers) => find(job, `${workers} workers`, unit))
+        .map((row) => (row ? number(row.ours / divisor) : '–'))
+        .join(' / ')
+    const speedUps = sides.map((side) => ratio(find(job, side)))
+    return [
+      job,
+      number(find(job, sides[0]).peer, 2),
+      ...speedUps,
+      percent(share.ours / 100),
+      counts('operations', 1),
+      counts('bytes', 1000),
+    ]
+  })
+  const [threads, mpi, apart] = sides.map((side) => factor(only(rows, new RegExp(`^geometric.*${side}`)).ours))
+  return [
+    sourceOf(rows).caption,
+    table(['Job', 'One worker, s', ...sides, 'Serial share', 'Operations', 'kB'], lines),
+    `The geometric means are ${threads} on threads, ${mpi} with MPI, and ${apart} for independent processes.`,
   ]
 }
 

@@ -45,7 +45,7 @@ export const association: Readonly<Record<string, readonly Claim[]>> = {
       text: 'the speed-up is virtually linear; the paper reaches 77 % of it on 2500 machines',
       source: 'abstract; speed-up on tags and web pages, which generated baskets replace here',
       explanation:
-        'One worker needs only 0.2 s for these baskets. Four workers spend over a quarter of their time on the links, which one worker does not use.',
+        'One worker needs only a fraction of a second for these baskets. Four workers spend over a quarter of their time on the links, which one worker does not use.',
       async measure(bench) {
         const trial = { systemOptions: { groups: 16, minSupport: 0.001 } }
         const [one, four] = [await fastest(bench, { ...trial, workers: 1 }, 3), await fastest(bench, { ...trial, workers: 4 }, 3)]
