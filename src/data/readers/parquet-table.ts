@@ -53,25 +53,9 @@ interface Decoders {
   readonly numbers: readonly (ParquetNumbers | undefined)[]
 }
 
-/** The column types of the table that was just read, and its decoders if they were kept. */
-let last: { readonly key: string; readonly decoders: Decoders | undefined; readonly timer: NodeJS.Timeout } | undefined
-const keptMs = 5000
-const mostKeptFileBytes = 2 ** 25
-
-function forgetLast(): void {
-  if (last?.decoders) freePages(last.decoders.cells.segment.buffer)
-  clearTimeout(last?.timer)
-  last = undefined
-}
-
-/** Reuses the decoders across the files of a table, and across a series of small tables with equal types, because new pages are slow. */
+/** Reuses the decoders across the files of a table, because new pages are slow. */
 export class ParquetBuffers implements Disposable {
   readonly #byTypes = new Map<string, Decoders>()
-  readonly #isSmall: boolean
-
-  constructor(fileBytes: number) {
-    this.#isSmall = fileBytes <= mostKeptFileBytes
-  }
 
   decodersFor(columns: readonly Column[], blockRows: number): Decoders {
     let [bytes, textBytes] = [0, 0]
@@ -85,11 +69,6 @@ export class ParquetBuffers implements Disposable {
       return type
     })
     const key = columns.map(({ element }, c) => `${types[c]} ${element.repetition_type}`).join()
-    if (last?.key === key && last.decoders && !this.#byTypes.has(key)) {
-      last.decoders.texts?.makeRoom(Number.POSITIVE_INFINITY)
-      this.#byTypes.set(key, last.decoders)
-      last = { ...last, decoders: undefined }
-    }
     const known = this.#byTypes.get(key)
     if (known?.numbers.every((column, c) => column?.fits(columns[c].chunks) !== false)) return known
     if (known) freePages(known.cells.segment.buffer)
@@ -108,12 +87,7 @@ export class ParquetBuffers implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const [key, decoders] of this.#byTypes) {
-      const isKept = this.#isSmall && last?.key === key
-      forgetLast()
-      if (!isKept) freePages(decoders.cells.segment.buffer)
-      last = { key, decoders: isKept ? decoders : undefined, timer: setTimeout(forgetLast, keptMs).unref() }
-    }
+    for (const { cells } of this.#byTypes.values()) freePages(cells.segment.buffer)
   }
 }
 

@@ -54,7 +54,7 @@ async function readParquet(
 ): Promise<Dataset> {
   // The decoder is loaded on demand, because other formats do not need it.
   const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
-  using buffers = new ParquetBuffers(totalBytes(parts.files))
+  using buffers = new ParquetBuffers()
   const check = (): void => throwIfAborted(context.signal, `data: reading ${basename(path)}`)
   const progress = { phase: 'read', name: basename(path), unit: 'bytes', total: totalBytes(parts.files) } as const
   let done = 0
