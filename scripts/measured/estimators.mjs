@@ -19,7 +19,7 @@ const usual = [
 
 export function classical() {
   const rows = usual.flatMap((pattern) => select(results.classical, pattern)).toSorted((a, b) => a.case.localeCompare(b.case, 'en'))
-  const source = sourceOf(rows)
+  const source = sourceOf(results.classical)
   const oneThread = select(results.classical, /1 thread/)
   const memory = oneThread.map((row) => ({ ...row, ratio: Number(fromNote(row, /(?:([\d.]+) of its memory)?$/)[0]) }))
   const large = memory.filter((row) => row.ratio > 2)
