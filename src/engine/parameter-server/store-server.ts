@@ -36,6 +36,8 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   const workers = upTo(worldSize)
   const pushes: (Request | undefined)[] = workers.map(nextPush)
   const words: (Request | undefined)[] = workers.map(nextWord)
+  /** The last reply to each worker. The server does not wait for it, because one slow link would then delay all workers. */
+  const replies: (Request | undefined)[] = []
   /** The number of pushes received from each worker. */
   const taken = new Int32Array(worldSize)
   /** The workers that wait for a reply, and their clocks. */
@@ -58,6 +60,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     else if (speaker >= 0) yield* takeWord(speaker)
     yield* answer()
   }
+  for (const reply of replies) yield* wait(reply)
 
   /**
    * After a stop, a worker must not wait for pushes that never come. If pushes are summed they do come, because all workers stop at the
@@ -85,7 +88,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     if (!isLate) memory.clocks[worker] = clock
     if (isSum && !isLate) return makeStep(clock)
     if (!isSum) update(values)
-    // With the `elastic` rule, the updated push is the reply, so its buffer stays in use until the reply is sent.
+    // With the `elastic` rule, the updated push is the reply, so its buffer stays in use until `answer` has copied it.
     if (rule.kind !== 'elastic') pushes[worker] = nextPush(worker)
   }
 
@@ -130,12 +133,13 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
       if (!isDue && !isReleased()) continue
       waiting.delete(worker)
       const isSpring = rule.kind === 'elastic' && pushes[worker] === undefined
-      const reply = (isSpring ? memory.inbox : memory.outbox)[worker] as Message
+      const reply = memory.outbox[worker] as Message
+      yield* wait(replies[worker])
       reply.head[0] = Math.max(0, clock - slowest)
       reply.head[1] = isSum ? applied : clock
       if (isSum) reply.values.set(tailSum, tailAt)
-      if (!isSpring) reply.values.set(memory.parameters, head)
-      yield* wait(mailbox.start({ kind: 'send', data: reply.values, to: worker, tag: tags.reply }, { phase: 'pull' }))
+      reply.values.set(isSpring ? (memory.inbox[worker] as Message).values.subarray(head) : memory.parameters, head)
+      replies[worker] = mailbox.start({ kind: 'send', data: reply.values, to: worker, tag: tags.reply }, { phase: 'pull' })
       if (isSpring) pushes[worker] = nextPush(worker)
     }
   }
