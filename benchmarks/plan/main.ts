@@ -2,8 +2,10 @@ import { systems } from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 import { fabricRequirements } from '../../dist/fabric/index.js'
 import { SimulatedHosts } from '../../tests/hosts/simulated-hosts.ts'
+import { queuedShare } from '../scaling/queued-share.ts'
+import { figure } from '../scaling/second-worker.ts'
 import { type Group, groups, titleOf } from './cases.ts'
-import { forecast, realStep } from './steps.ts'
+import { forecast, meanStep, realRun } from './steps.ts'
 
 const wanted = new RegExp(process.env['TUTTI_BENCH_CASES'] ?? '')
 const allSystems = Object.values(systems).flatMap(({ id, kind, isSerial, workloads }) =>
@@ -14,6 +16,8 @@ const allSystems = Object.values(systems).flatMap(({ id, kind, isSerial, workloa
 interface Found {
   readonly expected: number[]
   readonly taken: number[]
+  /** The share of each real run in which a worker had no core. */
+  readonly queued: number[]
   readonly learnsAsOne: boolean
 }
 
@@ -30,7 +34,10 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     }
     const found = await measure(group, ids, context)
     measured.push([...found.values()])
-    for (const [system, each] of found) yield rowOf(titleOf(group, system), each, `a run of ${system}`)
+    for (const [system, each] of found) {
+      yield rowOf(titleOf(group, system), each, `a run of ${system}`)
+      yield figure(titleOf(group, system), '% without a core', 100 * median(each.queued))
+    }
     const alike = [...found.values()].filter(({ learnsAsOne }) => learnsAsOne)
     if (alike.length < 2) continue
     const fastest = (by: 'expected' | 'taken') => alike.toSorted((a, b) => median(a[by]) - median(b[by]))[0]!.taken
@@ -50,10 +57,14 @@ async function measure(group: Group, ids: readonly string[], context: BenchConte
       for (const system of ids) {
         const planned = await forecast(group, system, context)
         if (!planned) continue
-        const seconds = await realStep(group, system, planned.steps, hosts, context)
+        const record = await realRun(group, system, planned.steps, hosts, context)
+        const seconds = meanStep(record)
         context.log(`plan: ${titleOf(group, system)}: forecast ${planned.seconds.toPrecision(3)} s, real ${seconds.toPrecision(3)} s`)
-        const { expected = [], taken = [] } = found.get(system) ?? {}
-        found.set(system, { expected: [...expected, planned.seconds], taken: [...taken, seconds], learnsAsOne: planned.learnsAsOne })
+        const each = found.get(system) ?? { expected: [], taken: [], queued: [], learnsAsOne: planned.learnsAsOne }
+        each.expected.push(planned.seconds)
+        each.taken.push(seconds)
+        each.queued.push(queuedShare(record))
+        found.set(system, each)
       }
     }
   } finally {

@@ -38,15 +38,15 @@ export async function forecast(group: Group, system: string, { quick, signal }: 
   return { seconds, steps: unit * Math.ceil((quick ? 0.7 : 1.2) / seconds / unit), learnsAsOne: ways.length > 0 }
 }
 
-export async function realStep(
+export async function realRun(
   { workload, workers }: Group,
   system: string,
   steps: number,
   hosts: SimulatedHosts | undefined,
   { dir, signal }: BenchContext,
-): Promise<number> {
+): Promise<Pick<RunRecord, 'ranks'>> {
   const options = { system, workers, until: { steps }, ...(workloads[workload]?.kind === 'deep' && { train: { evaluateEvery: steps } }) }
-  if (!hosts) return meanStep(await runWorkload(workload, options, { signal }))
+  if (!hosts) return runWorkload(workload, options, { signal })
   // The hosts do not know that they share their cores.
   const yielding = workers > availableParallelism() ? ['--mca', 'mpi_yield_when_idle', '1'] : []
   const spread = { ...options, fabric: 'mpi', hosts: hosts.addresses, mpirunArgs: [...hosts.mpirunArgs, ...yielding] }
@@ -59,11 +59,11 @@ export async function realStep(
     workload,
     JSON.stringify(spread),
   )
-  return meanStep(JSON.parse((await promisify(execFile)(...command, { signal, maxBuffer: 1e8 })).stdout))
+  return JSON.parse((await promisify(execFile)(...command, { signal, maxBuffer: 1e8 })).stdout)
 }
 
 /** The mean step of the slowest worker, after the first quarter of the run. A median would ignore work that only some steps do. */
-function meanStep({ ranks }: Pick<RunRecord, 'ranks'>): number {
+export function meanStep({ ranks }: Pick<RunRecord, 'ranks'>): number {
   const means = ranks.map(({ stepTimes }) => {
     const warm = stepTimes.slice(Math.floor(stepTimes.length / 4))
     return warm.reduce((sum, [, compute, communicate, wait]) => sum + compute + communicate + wait, 0) / Math.max(1, warm.length)

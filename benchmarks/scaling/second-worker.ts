@@ -1,5 +1,6 @@
 /** The training time of a job with two workers, against one. */
 import { type BenchContext, type BenchRow, mean, median, relativeSpread } from 'tutti/bench'
+import { coreLatency } from './core-latency.ts'
 import { freshRun } from './fresh-run.ts'
 
 const [threads, mpi, apart] = ['2 threads', '2 MPI processes', '2 independent processes']
@@ -8,7 +9,14 @@ export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: Bench
   const seconds = async (workers: string): Promise<number> => (await freshRun(dir, `${flags} --workers ${workers}`)).trainSeconds
   const side = (title: string, measure: () => Promise<number>) => ({ title, measure, times: [] as number[] })
   const one = side('one worker', () => seconds('1'))
-  const onThreads = side(threads, () => seconds('2'))
+  const profile = { queued: [] as number[], exchanging: [] as number[], latency: [] as number[] }
+  const onThreads = side(threads, async () => {
+    const run = await freshRun(dir, `${flags} --workers 2`)
+    profile.queued.push(run.queuedShare)
+    profile.exchanging.push(run.communicateShare + run.waitShare)
+    profile.latency.push(await coreLatency())
+    return run.trainSeconds
+  })
   // These processes finish two jobs, so one job takes half of their time.
   const limit = side(apart, async () => mean(await Promise.all([seconds('1'), seconds('1')])) / 2)
   const sides = [onThreads, one, side(mpi, () => seconds('2 --fabric mpi')), limit]
@@ -22,7 +30,13 @@ export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: Bench
   }
   // By Amdahl's law, two workers take 1 + s times the time of a perfect division, where s is the serial share.
   const serialShare = Math.max(0, median(onThreads.times) / median(limit.times) - 1)
-  return [...sides.filter((each) => each !== one).map(speedUp), figure(`${name}: serial share`, '%', 100 * serialShare)]
+  return [
+    ...sides.filter((each) => each !== one).map(speedUp),
+    figure(`${name}: serial share`, '%', 100 * serialShare),
+    figure(`${name}: without a core`, '%', 100 * median(profile.queued)),
+    figure(`${name}: exchanging or waiting`, '%', 100 * median(profile.exchanging)),
+    figure(`${name}: from core to core`, 'ns', median(profile.latency)),
+  ]
 }
 
 /** The geometric means of the speed-ups. */

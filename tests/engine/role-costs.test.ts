@@ -1,7 +1,8 @@
 /** The simulated time that systems with roles take on the `virtual` fabric. */
+import { availableParallelism } from 'node:os'
 import { expect, it } from 'vitest'
 import { runWhole } from '../../dist/experiments/workloads/run.js'
-import { fit as learn, systems } from '../../dist/index.js'
+import { fit as learn, runWorkload, systems } from '../../dist/index.js'
 import slow, { relay } from './slow-system.ts'
 
 const [steps, ms] = [4, 20]
@@ -22,6 +23,17 @@ it.each([
   expect(summary.trainSeconds).toBeGreaterThanOrEqual(seconds)
   expect(metrics[0]?.time).toBeGreaterThanOrEqual(seconds)
   for (const rank of ranks) expect(rank.computeSeconds).toBeGreaterThanOrEqual(0.02)
+})
+
+it.runIf(process.platform === 'linux' && availableParallelism() <= 8).each([
+  ['bsp', 'mlp/waveform'],
+  ['km-lloyd', 'kmeans/blobs-small'],
+])('%s: workers that outnumber the cores wait for one, except on virtual', async (system, workload) => {
+  const hasQueued = async (fabric: 'virtual' | 'threads') => {
+    const { ranks } = await runWorkload(workload, { system, fabric, workers: availableParallelism() + 1, rows: 600, until: { steps: 5 } })
+    return ranks.some(({ queuedSeconds }) => queuedSeconds! > 0)
+  }
+  expect([await hasQueued('virtual'), await hasQueued('threads')]).toEqual([false, true])
 })
 
 it('measured times do not change the order of the workers', async () => {

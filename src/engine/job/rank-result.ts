@@ -14,6 +14,7 @@ export interface RankResult {
   /** For a role: the part of `exchangeSeconds` in which it expected a message, or the work of others. */
   readonly idleSeconds?: number
   readonly otherSeconds: number
+  readonly queuedSeconds?: number
   /** The part of `otherSeconds` that checkpoints took. */
   readonly savingSeconds?: number
   /** [step, compute, exchange] of sampled steps, in seconds. */

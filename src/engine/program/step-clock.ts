@@ -1,3 +1,4 @@
+import { queuedSeconds } from '../../fabric/launchers/usage.ts'
 import type { TraceEvent } from '../records/record.ts'
 
 /** The kinds of time. The driver later splits `exchange` into communicating and waiting. */
@@ -22,12 +23,18 @@ export class StepClock {
   readonly trace: TraceEvent[] = []
   /** The number and the time of subgraph runs since the last {@link takeSpeed}. */
   #runs = { count: 0, seconds: 0 }
+  readonly #isReal: boolean
   #start = 0
+  #queuedBefore = 0
   #step = 0
   #isStopped = false
 
-  /** @param steps - The planned number of steps. It determines which are sampled, and five steps near a tenth of the run are traced. */
-  constructor(now: () => number, rank: number, steps: number) {
+  /**
+   * @param steps - The planned number of steps. It determines which are sampled, and five steps near a tenth of the run are traced.
+   * @param isReal - Whether the rank has a thread of its own
+   */
+  constructor(now: () => number, rank: number, steps: number, isReal = false) {
+    this.#isReal = isReal
     this.#now = now
     this.#rank = rank
     this.#sampleEvery = Math.max(1, Math.ceil(steps / maxSampledSteps))
@@ -37,6 +44,7 @@ export class StepClock {
 
   /** Starts the train clock. Earlier times, such as those of the setup, do not count. */
   start(): void {
+    if (this.#isReal) this.#queuedBefore = queuedSeconds()
     this.#start = this.#now()
     for (const times of [this.#total, this.#sinceReport]) times.compute = times.exchange = times.other = 0
   }
@@ -99,6 +107,11 @@ export class StepClock {
   /** Seconds on the train clock. */
   get trainSeconds(): number {
     return this.#now() - this.#start - this.#total.other
+  }
+
+  /** See `RankRecord.queuedSeconds`. */
+  get queuedSeconds(): number {
+    return this.#isReal ? queuedSeconds() - this.#queuedBefore : 0
   }
 
   get totals(): Readonly<Record<Activity, number>> {

@@ -128,6 +128,8 @@ export interface RankRecord {
   readonly waitSeconds: number
   /** Time for evaluation, checkpoints and everything else that the train clock excludes. */
   readonly otherSeconds: number
+  /** The part of `trainSeconds` and `otherSeconds` in which the worker was ready, but had no core. Only Linux reports it; elsewhere it is 0. */
+  readonly queuedSeconds?: number
   readonly cpuSeconds: number
   readonly peakRssBytes: number
   /** Histogram of the staleness (in updates) of the parameters that each gradient was computed on. */

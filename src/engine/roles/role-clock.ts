@@ -56,7 +56,7 @@ export class RoleClock extends StepClock {
   /** @param steps - The number of steps that the run plans */
   constructor(rank: Rank, steps: number) {
     const charged = { seconds: 0 }
-    super(() => rank.now() + charged.seconds, rank.rank, steps)
+    super(() => rank.now() + charged.seconds, rank.rank, steps, !rank.isVirtual)
     this.#charged = charged
     this.#rank = rank
     if (rank.isVirtual && rank.life === 0) measurements.set(rank.segment, { isOn: true, sentAt: new Map(), enteredAt: [0, 0] })

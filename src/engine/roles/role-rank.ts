@@ -110,7 +110,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   clock.start()
   const outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
   clock.charge()
-  const { trainSeconds, totals, samples, trace } = clock
+  const { trainSeconds, queuedSeconds, totals, samples, trace } = clock
   yield* end()
   yield* wait(post?.leave(patienceSeconds))
   if (patienceSeconds) for (const straggler of site.lost) rank.dismiss(straggler)
@@ -121,6 +121,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     exchangeSeconds: totals.exchange,
     idleSeconds: clock.idleSeconds,
     otherSeconds: totals.other,
+    queuedSeconds,
     savingSeconds: saver.savingSeconds,
     stepTimes: samples,
     trace,

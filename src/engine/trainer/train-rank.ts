@@ -140,7 +140,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     isWhole: shard.isWhole,
     handedOn: own.handedOn,
   })
-  const clock = new StepClock(() => rank.now(), rank.rank, job.steps)
+  const clock = new StepClock(() => rank.now(), rank.rank, job.steps, !rank.isVirtual)
   const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
   const store = openStore(rank, job, shared.store, own.server)
   const summed = { gradients: buffers.gradients, messages: (shared.messages ?? own.messages)!, lists: own.lists, read: pieces.touched }

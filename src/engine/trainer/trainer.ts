@@ -370,6 +370,7 @@ export class Trainer implements Machine, WorkingRank {
       computeSeconds: compute,
       exchangeSeconds: exchange,
       otherSeconds: other,
+      queuedSeconds: this.clock.queuedSeconds,
       savingSeconds: this.saver.seconds,
       stepTimes: this.clock.samples,
       trace: this.clock.trace,

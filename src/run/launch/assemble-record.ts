@@ -56,6 +56,7 @@ export function assembleRecord(observed: Observed, launched: Launched): RunRecor
       communicateSeconds: (result?.exchangeSeconds ?? 0) * (times?.communicateShare ?? 0),
       waitSeconds: (result?.exchangeSeconds ?? 0) * (1 - (times?.communicateShare ?? 0)),
       otherSeconds: result?.otherSeconds ?? 0,
+      queuedSeconds: result?.queuedSeconds ?? 0,
       cpuSeconds: usage.cpuSeconds,
       peakRssBytes: usage.peakRssBytes,
       ...(result?.staleness ? { staleness: result.staleness } : {}),
