@@ -10,7 +10,7 @@ const secondsOf = (layers: readonly NetworkLayer[], workers: number, strategy: P
   stepOf(layers, { workers, types: [], ...speeds }, strategy).run()
 
 test('a device runs the task that is ready first, and breaks ties by the order of adding', () => {
-  const graph = new TaskGraph(2)
+  const graph = new TaskGraph()
   const first = graph.add(0, 1)
   const second = graph.add(0, 2)
   // These tasks are ready at times 3 and 1.
@@ -53,4 +53,11 @@ test('the search finds the same cost as an exhaustive search', () => {
     }),
     { seed: 1, numRuns: 20, endOnFailure: true },
   )
+})
+
+test('simulates data parallelism on 10,000 workers, and refuses far more', () => {
+  const workers = 10_000
+  const ring = 2 * (workers - 1) * (0.1 + 0.3 / workers)
+  expect(secondsOf(two.slice(1), workers, [{ rows: workers, units: 1, first: 0 }])).toBeCloseTo(3 / workers + ring, 6)
+  expect(() => spreadLayers('flex', two, { workers: 300_001 })).toThrow('expected at most 300000')
 })

@@ -2,7 +2,7 @@ import { rng as rngOf } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { NetworkLayer } from './network.ts'
 import type { Cut, Machines, Planner } from './plan.ts'
-import { type Task, TaskGraph } from './task-graph.ts'
+import { largestGraph, type Task, TaskGraph } from './task-graph.ts'
 
 /**
  * Splits a layer into `rows` × `units` equal parts, one per worker. The parts are assigned to consecutive ranks, starting at `first`, in
@@ -42,10 +42,10 @@ export const flex: Planner = (layers, machines) => {
   const choices = configurationsOf(workers)
   const any = (): Configuration => choices[rng.integer(choices.length)]
   const rowsOnly = layers.map(() => ({ rows: workers, units: 1, first: 0 }))
-  const rowsOnlyCost = stepOf(layers, machines, rowsOnly).run()
 
   const search = (start: readonly Configuration[]) => {
-    let now = { strategy: start, cost: stepOf(layers, machines, start).run() }
+    const startCost = stepOf(layers, machines, start).run()
+    let now = { strategy: start, cost: startCost }
     let best = now
     for (let step = 1, foundAt = 0, tasks = 0; step < Math.max(leastSteps, 2 * foundAt) && tasks < mostTasks; step++) {
       const strategy = now.strategy.with(rng.integer(layers.length), any())
@@ -58,10 +58,11 @@ export const flex: Planner = (layers, machines) => {
         foundAt = step
       }
     }
-    return best
+    return { ...best, startCost }
   }
   const starts = [rowsOnly, layers.map(() => ({ rows: 1, units: 1, first: 0 })), ...upTo(randomStarts).map(() => layers.map(any))]
-  const { strategy, cost } = starts.map(search).reduce((best, found) => (found.cost < best.cost ? found : best))
+  const chains = starts.map(search)
+  const { strategy, cost } = chains.reduce((best, found) => (found.cost < best.cost ? found : best))
   return {
     layers: strategy.map(({ rows, units, first }, l) => ({
       layer: layers[l].name,
@@ -69,7 +70,7 @@ export const flex: Planner = (layers, machines) => {
       cuts: [cut('rows', rows), cut('units', units)].filter(({ parts }) => parts > 1),
     })),
     cost,
-    rowsOnlyCost,
+    rowsOnlyCost: chains[0].startCost,
     unit: 'seconds',
   }
 }
@@ -95,7 +96,7 @@ export function configurationsOf(workers: number): Configuration[] {
  */
 export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machines>, strategy: readonly Configuration[]): TaskGraph {
   const { workers, operationsPerS, bandwidthBytesPerS, latencyMs } = machines
-  const graph = new TaskGraph(workers + workers * workers)
+  const graph = new TaskGraph()
   const send = (from: number, to: number, bytes: number, messages: number, after: readonly Task[]): Task =>
     graph.add(workers * (from + 1) + to, (messages * latencyMs) / 1000 + bytes / bandwidthBytesPerS, after)
 
@@ -112,7 +113,7 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
       const needed: Task[] = []
       // To compare the row ranges of both layers with integers, the batch is divided into own.rows · from.rows units.
       const [start, end] = [row * from.rows, (row + 1) * from.rows]
-      for (let n = Math.floor(start / own.rows) * from.units; n < earlier.length; n++) {
+      for (let n = Math.floor(start / own.rows) * from.units; n < earlier.length && graph.size <= largestGraph; n++) {
         const first = Math.floor(n / from.units) * own.rows
         if (first >= end) break
         const share = (Math.min(end, first + own.rows) - Math.max(start, first)) / (own.rows * from.rows)
@@ -124,10 +125,12 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
     before = l
     if (isForward || own.rows === 1) continue
     for (const unit of upTo(own.units)) {
-      const ring = done.filter((_, part) => part % own.units === unit)
+      const ring = upTo(own.rows).map((row) => done[row * own.units + unit])
+      // All messages wait for this empty task, because a dependency for each pair would take quadratic time.
+      const ready = [graph.add(-1, 0, ring)]
       const rounds = 2 * (own.rows - 1)
       for (const [n, { device }] of ring.entries())
-        send(device, ring[(n + 1) % own.rows].device, (rounds * weightBytes) / own.units / own.rows, rounds, ring)
+        send(device, ring[(n + 1) % own.rows].device, (rounds * weightBytes) / own.units / own.rows, rounds, ready)
     }
   }
   return graph

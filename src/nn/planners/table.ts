@@ -19,8 +19,8 @@ interface PlannerEntry {
   readonly plan: Planner
   /** The planner repeatedly halves the workers. */
   readonly needsPowerOfTwo?: true
-  /** The planner gives every worker at least one layer of its own. */
-  readonly needsLayerEach?: true
+  /** The largest number of workers for a number of layers, and the reason. */
+  readonly limit?: (layers: number) => readonly [number, string]
   /** The tutti system that runs the pipelines of this planner. */
   readonly pipeline?: string
 }
@@ -29,9 +29,9 @@ const planners = {
   hypar: { plan: hypar, needsPowerOfTwo: true },
   soyb: { plan: soyb, needsPowerOfTwo: true },
   pdream: { plan: pdream, pipeline: 'pdream' },
-  torchgpipe: { plan: torchgpipe, needsLayerEach: true, pipeline: 'gpipe' },
+  torchgpipe: { plan: torchgpipe, limit: (layers) => [layers, 'one per layer'], pipeline: 'gpipe' },
   gabra: { plan: gabra, pipeline: 'mpl' },
-  flex: { plan: flex, pipeline: 'mpl' },
+  flex: { plan: flex, limit: (layers) => [Math.floor(6e5 / layers), 'or 600000 ÷ layers'], pipeline: 'mpl' },
   hps: { plan: hps },
 } satisfies Record<string, PlannerEntry>
 
@@ -96,15 +96,14 @@ export function spreadLayers(planner: PlannerName, layers: readonly NetworkLayer
 
 /** @throws {ConfigError} if the planner is unknown or cannot use this number of workers */
 export function requireFit(planner: PlannerName, layers: readonly NetworkLayer[], workers: number): void {
-  const { needsPowerOfTwo, needsLayerEach } = entryOf(planner)
+  const { needsPowerOfTwo, limit } = entryOf(planner)
+  const [most, reason] = limit?.(layers.length) ?? [workers]
   if (needsPowerOfTwo && !Number.isInteger(Math.log2(workers)))
     throw new ConfigError(`${planner}: the number of workers is not a power of two — expected 2, 4, 8, …, got ${workers}`, {
       option: 'workers',
     })
-  if (needsLayerEach && layers.length < workers)
-    throw new ConfigError(`${planner}: too many workers — expected at most ${layers.length}, one per layer, got ${workers}`, {
-      option: 'workers',
-    })
+  if (workers > most)
+    throw new ConfigError(`${planner}: too many workers — expected at most ${most}, ${reason}, got ${workers}`, { option: 'workers' })
 }
 
 function entryOf(planner: PlannerName): PlannerEntry {

@@ -11,15 +11,12 @@ export interface Task {
   readyAt: number
 }
 
-/** Tasks with dependencies. Each device runs one task at a time, in the order in which they become ready. */
-export class TaskGraph {
-  readonly #devices: number
-  readonly #tasks: Task[] = []
+/** A graph with more tasks is not simulated, and counts as infinitely slow. */
+export const largestGraph = 2e6
 
-  /** @param devices - The number of devices; links count as devices too */
-  constructor(devices: number) {
-    this.#devices = devices
-  }
+/** Tasks with dependencies. Each device or link runs one task at a time, in the order in which they become ready. */
+export class TaskGraph {
+  readonly #tasks: Task[] = []
 
   get size(): number {
     return this.#tasks.length
@@ -35,14 +32,15 @@ export class TaskGraph {
 
   /** Simulates the graph. Call it only once. @returns The seconds until the last task has finished */
   run(): number {
-    const freeAt = new Float64Array(this.#devices)
+    if (this.size > largestGraph) return Number.POSITIVE_INFINITY
+    const freeAt = new Map<number, number>()
     const queue = new Heap(isBefore)
     for (const task of this.#tasks) if (task.waitsFor === 0) queue.push(task)
     let last = 0
     // A task never becomes ready before a task that it depends on, so tasks leave the queue in the order in which the devices run them.
     for (let task = queue.pop(); task !== undefined; task = queue.pop()) {
-      const end = Math.max(task.readyAt, freeAt[task.device]) + task.seconds
-      freeAt[task.device] = end
+      const end = Math.max(task.readyAt, freeAt.get(task.device) ?? 0) + task.seconds
+      freeAt.set(task.device, end)
       last = Math.max(last, end)
       for (const next of task.next) {
         next.readyAt = Math.max(next.readyAt, end)
