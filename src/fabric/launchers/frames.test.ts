@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FrameReader, frame } from './frames.ts'
+import { FrameReader, frame, frameParts } from './frames.ts'
 
 describe('frames', () => {
   it('are read back unchanged, however the stream is split', () => {
@@ -18,6 +18,16 @@ describe('frames', () => {
         expect(out).toEqual(values)
       }),
     )
+  })
+
+  it('do not copy large arrays', () => {
+    const large = new Float64Array(9000).map((_, at) => at)
+    const value = [large, 'ψ', new Uint8Array(large.buffer, 1), 'χ', Int32Array.of(7)]
+    const parts = frameParts(value)
+    expect(parts.filter(({ buffer }) => buffer === large.buffer)).toHaveLength(2)
+    const out: unknown[] = []
+    new FrameReader((each) => out.push(each)).push(Buffer.concat(parts))
+    expect(out).toEqual([value])
   })
 
   it('are rejected if they exceed the limit', () => {

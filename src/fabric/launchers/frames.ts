@@ -2,23 +2,40 @@
  * Packets on a byte stream: a length as u32 little-endian, then v8-serialised data. All connections to the driver use them.
  */
 import { Buffer } from 'node:buffer'
+import { randomBytes } from 'node:crypto'
 import { DefaultSerializer, deserialize } from 'node:v8'
 
 const headBytes = 4
 /** The largest length that the header can hold. */
 const maxFrameBytes = 2 ** 32 - 1
+/** Stands for a large array in the serialised data. */
+const mark = randomBytes(16)
 
 /** Encodes a value as one packet. */
-export function frame(value: unknown): Buffer {
-  const writer = new DefaultSerializer()
-  writer.writeRawBytes(new Uint8Array(headBytes))
+export const frame = (value: unknown): Buffer => Buffer.concat(frameParts(value))
+
+/** The same packet in parts. Its large arrays are not copied, so they must not change until they are sent. */
+export function frameParts(value: unknown): Uint8Array[] {
+  const [writer, large]: [DefaultSerializer, Uint8Array[]] = [new DefaultSerializer(), []]
+  const write = writer.writeRawBytes.bind(writer)
+  writer.writeRawBytes = (bytes: Uint8Array) => {
+    if (bytes.length < 2 ** 16) return write(bytes)
+    large.push(bytes)
+    write(mark)
+  }
+  write(new Uint8Array(headBytes))
   writer.writeHeader()
   writer.writeValue(value)
-  const bytes = writer.releaseBuffer()
-  const length = bytes.length - headBytes
+  let rest = writer.releaseBuffer()
+  const length = large.reduce((sum, bytes) => sum + bytes.length - mark.length, rest.length - headBytes)
   if (length > maxFrameBytes) throw new RangeError(`packet too large — expected at most ${maxFrameBytes} bytes, got ${length}`)
-  bytes.writeUInt32LE(length, 0)
-  return bytes
+  rest.writeUInt32LE(length, 0)
+  const parts = large.flatMap((bytes) => {
+    const before = rest.subarray(0, rest.indexOf(mark))
+    rest = rest.subarray(before.length + mark.length)
+    return [before, bytes]
+  })
+  return [...parts, rest]
 }
 
 /** Decodes packets from the chunks of a stream. */
@@ -63,19 +80,9 @@ export class FrameReader {
 
   #take(length: number): Buffer {
     const first = this.#chunks[0]
-    let taken: Buffer
-    if (first !== undefined && first.length > length) {
-      taken = first.subarray(0, length)
-      this.#chunks[0] = first.subarray(length)
-    } else if (first !== undefined && first.length === length) {
-      taken = first
-      this.#chunks.shift()
-    } else {
-      const all = Buffer.concat(this.#chunks)
-      taken = all.subarray(0, length)
-      this.#chunks = all.length > length ? [all.subarray(length)] : []
-    }
+    const all = first !== undefined && first.length >= length ? this.#chunks.shift()! : Buffer.concat(this.#chunks.splice(0))
+    if (all.length > length) this.#chunks.unshift(all.subarray(length))
     this.#size -= length
-    return taken
+    return all.subarray(0, length)
   }
 }

@@ -1,5 +1,6 @@
 import { deserialize, serialize } from 'node:v8'
 import { expect, it } from 'vitest'
+import { movable } from '../../base/memory/movable.ts'
 import { inSharedMemory, pack, type Packed, packResult, unpack } from './packed.ts'
 
 const large = new Float32Array(5000).map((_, at) => at)
@@ -20,4 +21,9 @@ it('gives a result arrays of its own', () => {
   const result = unpack(packResult(value)) as typeof value
   expect(result).toEqual(value)
   expect(result.large.buffer).not.toBe(large.buffer)
+})
+
+it('moves a movable buffer only once', () => {
+  movable.add(large.buffer)
+  expect(packResult(value).arrays.map(({ buffer }) => buffer === large.buffer)).toEqual([true, false])
 })

@@ -3,6 +3,7 @@
  * of float32 travel next to the serialised rest. The encoded trees of a result do too, viewed as float32.
  */
 import { DefaultDeserializer, DefaultSerializer } from 'node:v8'
+import { movable } from '../../base/memory/movable.ts'
 
 /** A serialised value. It can be posted to a thread, or serialised again. */
 export interface Packed {
@@ -71,11 +72,10 @@ export function inSharedMemory({ bytes, arrays }: Packed): Packed {
   return { bytes: copy, arrays: arrays.map((array) => (array.buffer instanceof SharedArrayBuffer ? array : sharedCopy(array))) }
 }
 
-/** Packs the result of a rank. Its arrays are always copied, because they may be in a segment that the next run uses. Post the
- * copies with `transfer`. */
+/** Packs the result of a rank for `transfer`. Arrays that are not `movable` are copied, because the next run may use their memory. */
 export function packResult(result: unknown): Packed {
   const { bytes, arrays } = pack(result, true)
-  return { bytes, arrays: arrays.map((array) => array.slice()) }
+  return { bytes, arrays: arrays.map((array) => (movable.delete(array.buffer) ? array : array.slice())) }
 }
 
 function sharedCopy(array: Float32Array): Float32Array {

@@ -12,7 +12,8 @@ import { hostname } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Worker } from 'node:worker_threads'
 import { CollectiveTimeoutError, ConfigError, errorFromJSON } from '../../base/errors.ts'
-import { frame, FrameReader } from '../launchers/frames.ts'
+import { packageVersion } from '../../base/files/versions.ts'
+import { frameParts, FrameReader } from '../launchers/frames.ts'
 import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, ToThread, UpMessage } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { ProcessHost } from '../launchers/process-host.ts'
@@ -85,7 +86,7 @@ export async function controlRun(
       silence = watchSilence(cutOffMs, driverGone)
       options.onPrepared?.()
     }
-    socket.write(frame(message))
+    for (const part of frameParts(message)) socket.write(part)
   }
   up({ type: 'hello', ranks, host: hostname(), pid: process.pid, token: job.token })
 
@@ -173,19 +174,6 @@ function identityOf(job: JobFrame, jobBytes: Uint8Array): string {
   const short = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex').slice(0, 12)
   const module = job.moduleUrl.startsWith('file:') ? short(readFileSync(fileURLToPath(job.moduleUrl))) : job.moduleUrl
   return `tutti ${packageVersion()}, Node ${process.version}, rank module ${module}, job ${short(jobBytes)}`
-}
-
-/** Version of this package, from the nearest package.json above this file. */
-function packageVersion(): string {
-  for (let directory = new URL('.', import.meta.url); ; directory = new URL('..', directory)) {
-    try {
-      const found = JSON.parse(readFileSync(new URL('package.json', directory), 'utf8')) as { version?: string }
-      if (found.version !== undefined) return found.version
-    } catch {
-      // Try the parent folder.
-    }
-    if (directory.pathname === '/' || directory.href === new URL('..', directory).href) return 'unknown'
-  }
 }
 
 /** Broadcasts a job to all processes, or waits for one. */

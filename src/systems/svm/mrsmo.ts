@@ -1,3 +1,4 @@
+import { movable } from '../../base/memory/movable.ts'
 import { upTo } from '../../base/up-to.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import type { Site } from '../../engine/roles/role.ts'
@@ -118,7 +119,9 @@ export const svmMrsmo = defineRoleSystem({
         const state = learnedMachines(labelled, spaceOf([]).space, solutions, (support, into) => readVectors(site, support, into))
         const objective = joined.reduce((sum, svm) => sum + svm.objective, 0)
         site.report(1, objective)
+        site.endIf(true)
         yield* site.save(state)
+        for (const { values } of Object.values(state)) movable.add(values.buffer)
         return { state }
       }
     },
