@@ -9,6 +9,7 @@
  *
  * The decisions depend only on the results and the times that the pool passes in, so a resumed search repeats them.
  */
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { byLoss, type Candidate } from '../../systems/search/parts/space.ts'
 import { suggestTpe } from '../../systems/search/parts/suggest-tpe.ts'
@@ -61,7 +62,7 @@ const isComplete = ({ score }: Entry): boolean => score !== undefined
 
 export function startSearch(site: SearchSite): Searcher {
   // Metrics warn about folds that lack a class. This affects only the thread of rank 0.
-  process.removeAllListeners('warning')
+  forwardWarnings(() => {})
   return new ModelSearch(site)
 }
 

@@ -1,4 +1,5 @@
 /** Runs the trials of a search on a worker. `systems/search/parts/trials.ts` describes them, and loads this file. */
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { type FoldRows, PreparedFolds } from '../automl/prepared-folds.ts'
 import { pick } from './rows.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -21,7 +22,7 @@ export function trialRunner(
   { names, labels, folds = 5, preparation, weights }: TrialSetup,
 ): (trial: Trial) => Promise<TrialResult> {
   // A search tries bad options on purpose, so their warnings would flood the terminal. This affects only the worker's own thread.
-  process.removeAllListeners('warning')
+  forwardWarnings(() => {})
   const data = siteRows(site, names)
   const { seed } = site
   const Kind = data.classes ? StratifiedKFold : KFold

@@ -29,6 +29,7 @@ export type ToCase = { readonly type: 'start'; readonly spec: CaseSpec } | { rea
 /** Messages from the child. Its last message is `ended`, `failed` or `broke`. */
 export type FromCase =
   | { readonly type: 'event'; readonly event: RunEvent }
+  | { readonly type: 'warning'; readonly text: string }
   /** The record is in the folder, whether the run succeeded or not. */
   | { readonly type: 'ended' }
   /** The run could not start, so there is no record. */

@@ -37,6 +37,7 @@ export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }:
   }
   child.on('message', (message: FromCase) => {
     if (message.type === 'event') listen(() => onEvent(message.event))
+    else if (message.type === 'warning') process.emitWarning(message.text, 'TuttiWarning')
     else if (message.type === 'ended') last = message
     else if (message.type === 'failed') last = { type: 'failed', error: errorFromJSON(message.error) }
     else last = { type: 'died', pid: child.pid, how: message.message }

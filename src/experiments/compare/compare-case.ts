@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs'
 import { errorToJSON } from '../../base/errors.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { exitNow } from '../../fabric/launchers/native-exit.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
@@ -17,6 +18,7 @@ const aloneMs = 10_000
 
 const controller = new AbortController()
 
+forwardWarnings((text) => say({ type: 'warning', text }))
 process.on('message', (message: ToCase) => {
   if (message.type === 'stop') controller.abort()
   else void runCase(message.spec)

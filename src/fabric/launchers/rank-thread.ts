@@ -4,6 +4,7 @@
  */
 import { parentPort } from 'node:worker_threads'
 import { errorToJSON } from '../../base/errors.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { inRunScope } from '../../base/memory/run-scope.ts'
 import type { FromThread, ToThread } from './messages.ts'
@@ -28,6 +29,7 @@ post({ type: 'loaded' })
 async function handle(message: ToThread): Promise<void> {
   switch (message.type) {
     case 'begin': {
+      forwardWarnings((text) => post({ type: 'warning', text }))
       const run = message.role === 'virtual' ? (await import('./run-virtual.ts')).runVirtual : (await import('./run-rank.ts')).runRank
       await inRunScope(() => run(message, post))
       closeUsage()
