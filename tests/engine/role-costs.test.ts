@@ -1,9 +1,10 @@
 /** The simulated time that systems with roles take on the `virtual` fabric. */
+import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { expect, it } from 'vitest'
 import { runWhole } from '../../dist/experiments/workloads/run.js'
 import { fit as learn, runWorkload, systems } from '../../dist/index.js'
-import slow, { relay } from './slow-system.ts'
+import slow, { errand, relay } from './slow-system.ts'
 
 const [steps, ms] = [4, 20]
 
@@ -24,6 +25,17 @@ it.each([
   expect(metrics[0]?.time).toBeGreaterThanOrEqual(seconds)
   for (const rank of ranks) expect(rank.computeSeconds).toBeGreaterThanOrEqual(0.02)
 })
+
+it.each([false, true])(
+  'the work of a worker that crashes takes time, and the driver gets the warning (stated cost: %s)',
+  async (states) => {
+    const warned = once(process, 'warning')
+    const faults = [{ rank: 1, kind: 'crash', afterOperations: 1 }] as const
+    const { summary } = await learn({ system: errand, systemOptions: { states }, fabric: 'virtual', workers: 2, faults })
+    expect(summary.trainSeconds).toBeGreaterThanOrEqual(0.05)
+    expect(await warned).toMatchObject([{ name: 'TuttiWarning', message: 'errand: no answer' }])
+  },
+)
 
 it.runIf(process.platform === 'linux' && availableParallelism() <= 8).each([
   ['bsp', 'mlp/waveform'],

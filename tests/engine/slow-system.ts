@@ -1,5 +1,5 @@
 import { cpuSeconds } from '../../dist/base/cpu-clock.js'
-import { defineRoleSystem, option } from '../../dist/systems/index.js'
+import { defineRoleSystem, lostTag, option } from '../../dist/systems/index.js'
 
 /**
  * Rank 1 computes for `ms` in every step, and the others do not. Everybody writes to rank 0, which notes who was first. No role states what its computing costs.
@@ -43,6 +43,27 @@ export const relay = defineRoleSystem({
       if (rank > 0) return
       yield* receive(1)
       report(1, 1)
+    },
+  },
+})
+
+/** Rank 1 computes for 50 ms before it answers. Rank 0 waits for the answer or the loss, and warns of a loss. */
+export const errand = defineRoleSystem({
+  id: 'errand',
+  module: import.meta.url,
+  rows: 'none',
+  mayLose: true,
+  metric: { name: 'steps', better: 'higher' },
+  options: { states: option.boolean({ default: false, doc: 'state the cost instead of computing' }) },
+  roles: {
+    *site({ rank, options, advance, send, receive, lost }) {
+      if (rank === 1) {
+        if (options.states) advance(0.05)
+        else compute(50)
+        return yield* send(0, 1, new Uint8Array(0))
+      }
+      yield* receive([1, lostTag])
+      if (lost.has(1)) process.emitWarning('errand: no answer', 'TuttiWarning')
     },
   },
 })

@@ -7,7 +7,7 @@
  * only stated costs count, and the times are the same in every run.
  */
 import { cpuSeconds } from '../../base/cpu-clock.ts'
-import type { Request } from '../../fabric/communicator.ts'
+import { lostTag, type Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Task } from './role.ts'
 import { StepClock } from '../program/step-clock.ts'
@@ -20,6 +20,8 @@ interface Measurement {
   isOn: boolean
   /** The sender's measured time for each unread message, by sender, receiver and tag. */
   readonly sentAt: Map<string, number[]>
+  /** The measured time of each rank. If its worker is lost, the report of the loss and the replacement start from there. */
+  readonly reached: number[]
   /** The latest measured time at which a worker entered a collective. No worker is two collectives ahead, so two slots take turns. */
   readonly enteredAt: [number, number]
 }
@@ -59,13 +61,14 @@ export class RoleClock extends StepClock {
     super(() => rank.now() + charged.seconds, rank.rank, steps, !rank.isVirtual)
     this.#charged = charged
     this.#rank = rank
-    if (rank.isVirtual && rank.life === 0) measurements.set(rank.segment, { isOn: true, sentAt: new Map(), enteredAt: [0, 0] })
+    if (rank.isVirtual && rank.life === 0) measurements.set(rank.segment, { isOn: true, sentAt: new Map(), reached: [], enteredAt: [0, 0] })
   }
 
   /** Call it after all workers have created their clocks. */
   override start(): void {
     super.start()
     this.#shared = measurements.get(this.#rank.segment)
+    this.#measured ||= this.#shared?.reached[this.#rank.rank] ?? 0
     this.#since = this.now()
     this.#turnAt = cpuSeconds()
   }
@@ -102,7 +105,8 @@ export class RoleClock extends StepClock {
   /** Moves the measured time forward to when a message was sent. */
   received(from: number, tag: number): void {
     if (!this.#shared?.isOn) return
-    this.#measured = Math.max(this.#measure(), this.#shared.sentAt.get(`${from} ${this.#rank.rank} ${tag}`)?.shift() ?? 0)
+    const at = tag === lostTag ? this.#shared.reached[from] : this.#shared.sentAt.get(`${from} ${this.#rank.rank} ${tag}`)?.shift()
+    this.#measured = Math.max(this.#measure(), at ?? 0)
   }
 
   /** Starts a request and waits for it, without booking the wait. On `virtual`, other workers compute in the meantime. */
@@ -188,6 +192,7 @@ export class RoleClock extends StepClock {
     this.#turnAt = now
     this.#computed += seconds
     this.#measured += seconds
+    this.#shared.reached[this.#rank.rank] = this.#measured
     return this.#measured
   }
 }
