@@ -1,5 +1,5 @@
 import type { F32 } from '../../base/memory/dtype.ts'
-import type { PrivacySpent, TraceEvent } from '../records/record.ts'
+import type { RoleFacts, TraceEvent } from '../records/record.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 
 /** The result that one rank returns to the driver. */
@@ -29,7 +29,7 @@ export interface RankResult {
   readonly best?: { readonly step: number; readonly metric: number; readonly parameters: F32 }
   /** The learned state of a classical system. Only rank 0 returns it. */
   readonly state?: Readonly<Record<string, NamedTensor>>
-  readonly privacy?: PrivacySpent
+  readonly facts?: RoleFacts
   /** Arrays with one value for each of this rank's rows. */
   readonly ofRows?: Readonly<Record<string, Int32Array | Uint8Array>>
 }

@@ -48,6 +48,7 @@ export class BackupScheduler {
   readonly #busy = new Map<number, Attempt>()
   readonly #lastStart = new Map<number, Phase['start']>()
   #workers: number[]
+  #backupTasks = 0
 
   constructor(site: Site) {
     if (site.worldSize < 3)
@@ -90,6 +91,7 @@ export class BackupScheduler {
   /** Ends {@link runBackedUpTasks} on the other workers. */
   *close(): Task {
     for (const to of this.#workers) yield* messages.on(this.#site).send(to, 'end')
+    this.#site.addToSummary({ backupTasks: this.#backupTasks })
     this.#site.leaveStragglers()
   }
 
@@ -106,6 +108,7 @@ export class BackupScheduler {
   }
 
   *#assign(worker: number, phase: Phase, task: number): Task {
+    if ([...this.#busy.values()].some((other) => other.phase === phase && other.task === task)) this.#backupTasks++
     const start = this.#lastStart.get(worker) === phase.start ? undefined : phase.start
     this.#lastStart.set(worker, phase.start)
     this.#busy.set(worker, { phase, task, since: this.#site.now(), unsent: serialize({ start, task, input: phase.inputs[task] }) })

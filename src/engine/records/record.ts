@@ -215,6 +215,8 @@ export interface RunSummary {
   readonly bleu?: number
   /** The number of clusters that a system chose with `k: 'auto'`. */
   readonly clusters?: number
+  /** The number of backup tasks of MapReduce since the workers last started. */
+  readonly backupTasks?: number
   /** Present if the system trained with differential privacy. */
   readonly privacy?: PrivacySpent
   /** The checkpoint from which `--resume` continues. */
@@ -262,3 +264,6 @@ export interface RunRecord {
   /** An animated SVG file of the trained agent, if its run had a folder. */
   readonly animation?: string
 }
+
+/** The fields of the summary that a role supplies. */
+export type RoleFacts = Pick<RunSummary, 'clusters' | 'backupTasks' | 'privacy'>

@@ -1,7 +1,7 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
 import { present } from '../../base/present.ts'
 import { scoreOfRun } from './run-score.ts'
-import type { MetricRow, PrivacySpent, Restart, RunConfig, RunRecord, RunSummary } from './record.ts'
+import type { MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
 import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
@@ -38,7 +38,8 @@ export interface RankShare {
 
 /** The summary of a run, which is one row of `results.json`. */
 export interface RunRow
-  extends Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
+  extends RoleFacts,
+    Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
     Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores'>,
     Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'> {
@@ -63,8 +64,6 @@ export interface RunRow
   readonly finalMetric?: number
   readonly finalLoss?: number
   readonly bleu?: number
-  readonly clusters?: number
-  readonly privacy?: PrivacySpent
   /** The score that the run's `until` asks for. */
   readonly target?: number
   /** The score that `reach` of a comparison asks for. It does not stop the run. */
@@ -133,7 +132,7 @@ export function summarizeRun(record: RunRecord): RunRow {
     better: config.metric.better,
     ...(finalMetric === undefined ? {} : { finalMetric }),
     ...(summary.finalLoss === undefined ? {} : { finalLoss: summary.finalLoss }),
-    ...present({ privacy: summary.privacy, bleu: summary.bleu, clusters: summary.clusters }),
+    ...present({ privacy: summary.privacy, bleu: summary.bleu, clusters: summary.clusters, backupTasks: summary.backupTasks }),
     ...(target === undefined ? {} : { target }),
     ...scoreOfRun(record),
     ...present({ slowed: slowdownOf(config), idleCores: summary.idleCores, reach: config.options.reach as number | undefined }),

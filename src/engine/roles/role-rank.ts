@@ -74,6 +74,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const post = outbox.length > 0 ? comm.openPost(outbox) : undefined
   const { reached, end, ...progress } = siteProgress(rank, code, { ...shape, rows: data.rows }, requests, summed, clock, saver)
   let patienceSeconds: number | undefined
+  const facts = {}
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
@@ -91,6 +92,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     leaveStragglers() {
       patienceSeconds = 1
     },
+    addToSummary: (more) => void Object.assign(facts, more),
     categories: job.rows.categories?.map((words) => words?.length ?? 0) ?? [],
     askDriver: (question) => clock.offClock('driver', waitFor(rank.ask(question))),
     memory: code.layOut?.(shape, (...of) => region.allocate(...of)),
@@ -126,7 +128,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     stepTimes: samples,
     trace,
     ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),
-    ...(outcome?.privacy && { privacy: outcome.privacy }),
+    facts: { ...facts, ...(outcome?.privacy && { privacy: outcome.privacy }) },
     ...(outcome?.ofRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),
   }
 }

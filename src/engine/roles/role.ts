@@ -20,7 +20,7 @@ import type { AllReduceAlgorithm, Letter, Tags } from '../../fabric/communicator
 import type { RankTask, Transfer } from '../../fabric/launch.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F64, NumericArray, U8 } from '../../base/memory/dtype.ts'
-import type { Acting, PrivacySpent } from '../records/record.ts'
+import type { Acting, PrivacySpent, RoleFacts } from '../records/record.ts'
 import type { Rng } from '../../base/rng.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
@@ -224,6 +224,8 @@ export interface Site<Memory = unknown, O extends Options = Options, Input = obj
   readonly readSplit: ReadSplit
   /** For rank 0: lets the run end without the workers that are still busy a second after its role. They count as lost. */
   leaveStragglers(): void
+  /** For rank 0: adds fields to the summary of the run. */
+  addToSummary(facts: RoleFacts): void
   /** The number of categories of each text column, and 0 for other columns. It is empty if the dataset has no text. */
   readonly categories: readonly number[]
   /** Sends plain data to the driver of `stream`, and waits for its answer. The wait has no timeout, and does not count as training. */

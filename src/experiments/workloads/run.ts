@@ -79,19 +79,10 @@ export async function runWorkload(
     const { scoreRun } = await import('./score-run.ts')
     const learned = { system: findSystem(systemOf(workload, options)), options: config.systemOptions, state, data: dataset }
     scored = await scoreRun(workload, { ...learned, finalMetric: summary.finalMetric, hasOtherData: !listedData.has(dataset) })
-    if (config.systemOptions['k'] === 'auto' && state['centers']) scored = { ...scored, clusters: state['centers'].shape[0]! }
-  }
-  // After a shorter run, translating would take longer than the training, and BLEU would be near 0.
-  if ((workload as Workload).data === 'multi30k' && summary.status === 'done' && summary.epochs >= 0.5 && listedData.has(dataset)) {
-    run.onEvent?.({ type: 'waiting', message: 'translating the test sentences for BLEU' })
-    const { scoreTranslations } = await import('./translate.ts')
+  } else if (workload.kind === 'deep' && workload.scoreModel && summary.status === 'done' && listedData.has(dataset)) {
     const values = Object.fromEntries(Object.entries(state).map(([name, tensor]) => [name, tensor.values as Float32Array]))
-    scored = await scoreTranslations(
-      new TrainedModel((workload as DeepWorkload).model(dataset), values),
-      dataset.test!,
-      options.out,
-      run.signal,
-    )
+    const model = new TrainedModel((workload as DeepWorkload).model(dataset), values)
+    scored = await workload.scoreModel(model, dataset.test!, { ...run, epochs: summary.epochs, out: options.out })
   }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
   return rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out)

@@ -6,10 +6,11 @@ import { seq2seq } from '../../nn/models/seq2seq.ts'
 import { transformerEncoder, transformerLm, transformerSeq2seq } from '../../nn/models/transformer.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { classesOf, deepWorkloads, type Recipe } from './workload.ts'
+import { classesOf, deepWorkloads, type Recipe, type ScoreModel } from './workload.ts'
 
 const adam = (learningRate: number) => optim.adam({ learningRate })
 const cosine = schedule.cosine()
+const bleu: ScoreModel = async (...given) => (await import('./translate.ts')).scoreTranslations(...given)
 
 /** The size of the vocabulary. */
 const words = ({ vocabulary = [] }: Dataset): number => vocabulary.length
@@ -53,6 +54,7 @@ export const textWorkloads = deepWorkloads([
       seq2seq({ sourceVocabulary: words(data), targetVocabulary: classesOf(data), sourceSteps: 41, targetSteps: 41, width: 128 }),
     recipe: { optimizer: adam(2e-3), schedule: cosine, globalBatchSize: 64, gradClipNorm: 1, loss: 'cross-entropy', metric: 'perplexity' },
     epochs: 6,
+    scoreModel: bleu,
     source: 'Luong, Pham, Manning 2015',
   },
   {
@@ -71,6 +73,7 @@ export const textWorkloads = deepWorkloads([
       metric: 'perplexity',
     },
     epochs: 6,
+    scoreModel: bleu,
     source: 'Vaswani et al. 2017',
   },
   {

@@ -10,11 +10,16 @@ import { joined } from '../../data/rows/row-numbers.ts'
 import { whereIs } from '../../data/registry/load.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { ScoreModel } from './workload.ts'
 
 const batchSize = 16
 
 /** The references come from the file, because the targets of the rows lack all words outside the vocabulary. */
-export async function scoreTranslations(model: TrainedModel, test: Dataset, dir: string | undefined, signal?: AbortSignal) {
+export const scoreTranslations: ScoreModel = async (model, test, { epochs, out: dir, signal, onEvent }) => {
+  // After a shorter run, translating would take longer than the training, and BLEU would be near 0.
+  const isShort = epochs < 0.5
+  onEvent?.({ type: 'scoring', message: isShort ? 'BLEU needs at least half an epoch' : 'translating the test sentences for BLEU' })
+  if (isShort) return {}
   const references = await readLines((await whereIs('multi30k')).paths.at(-1)!, {})
   // BLEU would count `<unknown>` as three words.
   const wordOf = (id: number): string => (id <= unknownId ? 'UNK' : test.classes![id]!)

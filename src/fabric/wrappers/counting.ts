@@ -79,21 +79,20 @@ export class PhaseCounter {
   }
 }
 
-/** The sum of two threads' counters: a rank and the service beside it. */
-export function mergeTraffic(a: TrafficCounters, b: TrafficCounters | undefined): TrafficCounters {
-  if (b === undefined) return a
+/** The sum of the counters of several threads. */
+export function mergeTraffic(...all: readonly (TrafficCounters | undefined)[]): TrafficCounters {
   const sum = new TrafficCounter()
-  for (const { from, to, phase, bytes, messages } of [...a.links, ...b.links]) {
+  for (const { from, to, phase, bytes, messages } of all.flatMap((each) => each?.links ?? [])) {
     const link = sum.link(from, to, phase)
     link.bytes += bytes
     link.messages += messages
   }
-  for (const [name, { rounds, waitSeconds, operations, algorithm }] of [...Object.entries(a.phases), ...Object.entries(b.phases)]) {
+  for (const [name, { rounds, waitSeconds, operations, algorithm }] of all.flatMap((each) => Object.entries(each?.phases ?? {}))) {
     const phase = sum.phase(name)
     phase.rounds += rounds
     phase.waitSeconds += waitSeconds
     phase.operations += operations
-    phase.algorithm ??= algorithm
+    phase.algorithm = algorithm ?? phase.algorithm
   }
   return sum.toJSON()
 }

@@ -1,5 +1,6 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { LaunchResult } from '../../fabric/launch.ts'
+import { mergeTraffic } from '../../fabric/wrappers/counting.ts'
 import type {
   MetricRow,
   RankRecord,
@@ -9,7 +10,6 @@ import type {
   RunRecord,
   RunSummary,
   TraceEvent,
-  TrafficRecord,
 } from '../../engine/records/record.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 
@@ -66,7 +66,7 @@ export function assembleRecord(observed: Observed, launched: Launched): RunRecor
     }
   })
   const trace = splitTrace(launched.results.map((result) => result?.trace ?? []))
-  const traffic = sumTraffic([...observed.earlier, launched].flatMap((each) => each.traffic))
+  const traffic = mergeTraffic(...[...observed.earlier, launched].flatMap((each) => each.traffic))
   return { config, summary: summarise(observed, launched), metrics, ranks, traffic, trace }
 }
 
@@ -137,32 +137,6 @@ function splitTrace(traces: readonly (readonly TraceEvent[])[]): TraceEvent[] {
   })
 }
 
-function sumTraffic(traffic: LaunchResult<unknown>['traffic']): TrafficRecord {
-  const links = new Map<string, TrafficRecord['links'][number]>()
-  const phases: Record<string, TrafficRecord['phases'][string]> = {}
-  for (const counters of traffic) {
-    for (const link of counters?.links ?? []) {
-      const key = `${link.from} ${link.to} ${link.phase}`
-      const known = links.get(key)
-      if (known === undefined) links.set(key, { ...link })
-      else {
-        known.bytes += link.bytes
-        known.messages += link.messages
-      }
-    }
-    for (const [phase, { rounds, waitSeconds, operations, ...named }] of Object.entries(counters?.phases ?? {})) {
-      const known = phases[phase] ?? { rounds: 0, waitSeconds: 0, operations: 0 }
-      phases[phase] = {
-        rounds: known.rounds + rounds,
-        waitSeconds: known.waitSeconds + waitSeconds,
-        operations: known.operations + operations,
-        ...named,
-      }
-    }
-  }
-  return { links: [...links.values()], phases }
-}
-
 function summarise(observed: Observed, launched: Launched): RunSummary {
   const done = launched.results.filter((result): result is RankResult => result !== undefined)
   const failed: ErrorJSON | undefined = observed.isInterrupted ? undefined : launched.error
@@ -179,7 +153,7 @@ function summarise(observed: Observed, launched: Launched): RunSummary {
   // A run without rows has no loss, because the steps of an agent report its return.
   const hasLoss = observed.config.rows > 0
   const finalLoss = score?.loss ?? (lastStep?.kind === 'step' && hasLoss ? lastStep.loss : undefined)
-  const { privacy, savingSeconds } = launched.results[0] ?? {}
+  const { facts, savingSeconds } = launched.results[0] ?? {}
   const samplesBefore = observed.metrics.filter(({ step }) => step <= before.step).at(-1)?.samples ?? 0
   const samples =
     observed.samplesPerStep === undefined ? (lastRow?.samples ?? 0) - samplesBefore : (steps - before.step) * observed.samplesPerStep
@@ -199,7 +173,7 @@ function summarise(observed: Observed, launched: Launched): RunSummary {
     ...(score ? { finalMetric: score.metric } : {}),
     ...(finalLoss === undefined || Number.isNaN(finalLoss) ? {} : { finalLoss }),
     ...(savingSeconds && observed.checkpoint !== undefined ? { savingSeconds } : {}),
-    ...(privacy && { privacy }),
+    ...facts,
     ...(observed.checkpoint === undefined ? {} : { checkpoint: observed.checkpoint }),
   }
 }

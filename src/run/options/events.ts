@@ -22,8 +22,10 @@ export type RunEvent =
   | ({ readonly type: 'replaced' } & Replacement)
   /** All workers have started again. */
   | ({ readonly type: 'restarted' } & Restart)
-  /** The run waits for more hosts, or for a slow score. `message` is a line for the user. */
+  /** The run waits for more hosts. `message` is a line for the user. */
   | { readonly type: 'waiting'; readonly message: string }
+  /** The training has ended, and a workload computes a slow score, or says why it does not. */
+  | { readonly type: 'scoring'; readonly message: string }
   /** A failure ends the run. */
   | { readonly type: 'lost'; readonly error: ErrorJSON }
 

@@ -143,6 +143,7 @@ export const fcmDist = defineRoleSystem({
       }
       if (site.rank === 0 && best().index > collapsed)
         warn('fcm-dist: centres coincide for every k, so the choice means nothing (try fuzziness=1.2)')
+      if (isAuto) site.addToSummary({ clusters: best().k })
       assign(best(), 0)
       return { state: model(best()), ofRows: { labels: memory.labels.slice(0, range.end - range.start) } }
     },

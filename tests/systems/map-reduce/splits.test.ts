@@ -42,6 +42,7 @@ it.each(specs)('$system learns the same with backups and a worker that hangs', s
   })
   expect(run.state).toEqual((await runSystem({ ...spec, ...alone })).state)
   expect(run.summary.trainSeconds, 'simulated seconds').toBeLessThan(500)
+  expect(run.summary.backupTasks).toBeGreaterThan(0)
 })
 
 it('counts a word that spans many rows and splits', async () => {

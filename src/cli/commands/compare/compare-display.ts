@@ -52,6 +52,7 @@ export class CompareDisplay implements Disposable {
         this.#output.note(`${title}: ${unsavedText(event)}`)
         return
       case 'waiting':
+      case 'scoring':
         this.#output.note(`${title}: ${event.message}`)
         return
       case 'restarted':

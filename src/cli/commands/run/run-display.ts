@@ -87,6 +87,7 @@ export class RunDisplay implements Disposable {
         this.#note(replacementText(event))
         return
       case 'waiting':
+      case 'scoring':
         this.#note(event.message)
         return
       case 'restarted':

@@ -34,7 +34,6 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
   const steps = row.steps < mostSteps ? `${formatCount(row.steps)} of at most ${formatCount(mostSteps)}` : formatCount(row.steps)
   const training = `${formatSeconds(row.trainSeconds)} for ${steps} ${Math.max(row.steps, mostSteps) === 1 ? 'step' : 'steps'}`
   const waiting = row.workers === 1 ? '' : `, waiting ${(row.waitShare * 100).toFixed(0)} % of the time`
-  const withoutBleu = row.workload.endsWith('seq2seq/multi30k') ? 'needs a finished run of at least half an epoch' : undefined
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
     ['began with', origin && originText(origin)],
@@ -43,8 +42,9 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
     ['backend', formatBackend(options)],
     ['score', row.score?.rows === undefined ? undefined : `${scoreText(row.score)} on ${formatCount(row.score.rows)} rows`],
     [metricName, score && row.score?.rows !== undefined ? `${score} (self-reported during training)` : score],
-    ['BLEU', row.bleu === undefined ? withoutBleu : `${row.bleu.toFixed(2)} (greedy decoding, lower case)`],
+    ['BLEU', row.bleu === undefined ? undefined : `${row.bleu.toFixed(2)} (greedy decoding, lower case)`],
     ['clusters', row.clusters?.toString()],
+    ['backup tasks', row.backupTasks?.toString()],
     ['privacy', row.privacy && formatPrivacy(row.privacy)],
     ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
     // On `virtual`, the time of a step is assumed, not measured.

@@ -165,7 +165,7 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   let isUnrecorded = false
   const onEvent = (event: RunEvent): void => {
     // Before the first step there is nothing to save.
-    if (event.type === 'preflight' || event.type === 'waiting') stop.listen()
+    if (event.type === 'preflight' || event.type === 'waiting' || event.type === 'scoring') stop.listen()
     else if (event.type !== 'chosen') stop.listen('a checkpoint at the next common step')
     hasStepped ||= event.type === 'step'
     // A resumed run may reject its checkpoint, or have nothing left to do. So the saved settings are replaced only after a new step.
