@@ -6,7 +6,6 @@
  */
 import { CheckpointError, ConfigError, ProtocolError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
-import { concatenate } from '../../base/memory/concatenate.ts'
 import { shown } from '../../base/option-checks.ts'
 import type { State } from './role.ts'
 
@@ -22,11 +21,13 @@ const arrays = {
 
 /** Numbers are converted in these 8 bytes, because creating an ArrayBuffer for each one would take longer than the rest. */
 const scratch = new Uint8Array(8)
+const halfScratch = scratch.subarray(0, 4)
 const scratchAs = {
   int32: new Int32Array(scratch.buffer),
   float32: new Float32Array(scratch.buffer),
   float64: new Float64Array(scratch.buffer),
 }
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })]
 
 /** The value of each type of field. */
 interface FieldValues extends Record<keyof typeof numbers, number> {
@@ -115,34 +116,50 @@ function checkFields(name: string, fields: Fields): void {
       )
 }
 
-function encode(name: string, fields: Fields, record: AnyRecord, isInList = false): Uint8Array {
-  const parts: Uint8Array[] = []
-  const entries = Object.entries(fields)
-  for (const [index, [field, type]] of entries.entries()) {
-    const value = record?.[field]
-    const bytes = encodeField(name, type, value)
-    if (bytes === undefined)
+function encode(name: string, fields: Fields, record: AnyRecord): Uint8Array {
+  const length = write(name, fields, record, undefined, 0)
+  const [first = '', second] = Object.keys(fields)
+  if (second === undefined && ArrayBuffer.isView(record?.[first])) return bytesOf(record[first] as Uint8Array)
+  const bytes = new Uint8Array(length)
+  write(name, fields, record, bytes, 0)
+  return bytes
+}
+
+/** Writes a record at the position `start`, and returns its end. Without `into`, it only checks and measures the record. */
+function write(name: string, fields: Fields, record: AnyRecord, into: Uint8Array | undefined, start: number, isInList = false): number {
+  const last = isInList ? undefined : Object.keys(fields).at(-1)
+  let at = start
+  for (const field in fields) {
+    const [type, value] = [fields[field]!, record?.[field]]
+    const from = isNumber(type) || type === 'boolean' || field === last ? at : at + 4
+    const end = writeField(name, type, value, into, from)
+    if (end === undefined)
       throw new ConfigError(
         `${name}: field ${field} has the wrong type — expected ${typeof type === 'string' ? type : 'a list'}, got ${shown(value)}`,
       )
-    if (!isNumber(type) && type !== 'boolean' && (isInList || index < entries.length - 1)) parts.push(numberBytes('int32', bytes.length))
-    parts.push(bytes)
+    if (from > at) writeField(name, 'int32', (end - from) | 0, into, at)
+    at = end
   }
-  return joined(parts)
+  return at
 }
 
 /** Returns undefined if the value does not have the type. */
-function encodeField(name: string, type: Fields[string], value: unknown): Uint8Array | undefined {
-  if (typeof type !== 'string') return Array.isArray(value) ? joined(value.map((each) => encode(name, type[0], each, true))) : undefined
-  if (type === 'boolean') return typeof value === 'boolean' ? Uint8Array.of(Number(value)) : undefined
-  if (type === 'text') return typeof value === 'string' ? new TextEncoder().encode(value) : undefined
-  if (!isNumber(type)) return value instanceof arrays[type] ? bytesOf(value) : undefined
-  return typeof value === 'number' && (type !== 'int32' || (value | 0) === value) ? numberBytes(type, value) : undefined
+function writeField(name: string, type: Fields[string], value: unknown, into: Uint8Array | undefined, at: number): number | undefined {
+  if (typeof type !== 'string')
+    return Array.isArray(value) ? value.reduce<number>((end, each) => write(name, type[0], each, into, end, true), at) : undefined
+  if (type === 'text' && typeof value === 'string')
+    return at + (into ? encoder.encodeInto(value, into.subarray(at, at + 3 * value.length)).written : Buffer.byteLength(value))
+  const bytes = type === 'text' ? undefined : valueBytes(type, value)
+  if (bytes) into?.set(bytes, at)
+  return bytes && at + bytes.length
 }
 
-function numberBytes(type: keyof typeof numbers, value: number): Uint8Array {
+function valueBytes(type: Exclude<keyof FieldValues, 'text'>, value: unknown): Uint8Array | undefined {
+  if (type === 'boolean') return typeof value === 'boolean' ? Uint8Array.of(Number(value)) : undefined
+  if (!isNumber(type)) return value instanceof arrays[type] ? bytesOf(value) : undefined
+  if (typeof value !== 'number' || (type === 'int32' && (value | 0) !== value)) return undefined
   scratchAs[type][0] = value
-  return scratch.slice(0, numbers[type].BYTES_PER_ELEMENT)
+  return type === 'float64' ? scratch : halfScratch
 }
 
 function decode(name: string, fields: Fields, bytes: Uint8Array, cursor?: { at: number }): AnyRecord {
@@ -155,22 +172,22 @@ function decode(name: string, fields: Fields, bytes: Uint8Array, cursor?: { at: 
     for (let i = 0; i < numbers[type].BYTES_PER_ELEMENT; i++) scratch[i] = next()
     return scratchAs[type][0] as number
   }
-  const entries = Object.entries(fields)
+  const last = cursor ? undefined : Object.keys(fields).at(-1)
   const record: Record<string, unknown> = {}
-  for (const [index, [field, type]] of entries.entries()) {
+  for (const field in fields) {
+    const type = fields[field]!
     if (isNumber(type) || type === 'boolean') {
       record[field] = type === 'boolean' ? next() === 1 : number(type)
       continue
     }
-    const length = cursor === undefined && index === entries.length - 1 ? bytes.length - place.at : number('int32') >>> 0
+    const length = field === last ? bytes.length - place.at : number('int32') >>> 0
     const own = bytes.subarray(place.at, place.at + length)
     place.at += own.length === length ? length : refuse()
     if (typeof type !== 'string') {
       const list: AnyRecord[] = []
       for (const inner = { at: 0 }; inner.at < length; ) list.push(decode(name, type[0], own, inner))
       record[field] = list
-    } else
-      record[field] = type === 'text' ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(own) : (viewAs(arrays[type], own) ?? refuse())
+    } else record[field] = type === 'text' ? decoder.decode(own) : (viewAs(arrays[type], own) ?? refuse())
   }
   return cursor === undefined && place.at < bytes.length ? refuse() : record
 }
@@ -181,8 +198,4 @@ function viewAs(Type: (typeof arrays)[keyof typeof arrays], bytes: Uint8Array): 
   if (bytes.length % size !== 0) return undefined
   const { buffer, byteOffset } = bytes.byteOffset % size === 0 ? bytes : new Uint8Array(bytes)
   return new Type(buffer as ArrayBuffer, byteOffset, bytes.length / size)
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return parts.length === 1 ? (parts[0] as Uint8Array) : concatenate(Uint8Array, parts)
 }
