@@ -7,7 +7,7 @@ let before = { thread: 0, process: 0 }
 
 /** Marks the end of a run on this thread, so that its CPU time does not count for the next run. */
 export function closeUsage(): void {
-  before = { thread: threadSeconds() ?? 0, process: processSeconds() }
+  before = { thread: scheduled(0) ?? 0, process: processSeconds() }
 }
 
 function processSeconds(): number {
@@ -21,17 +21,13 @@ function processSeconds(): number {
  * @param whole - Count the CPU time of the whole process, for a rank that is alone in it.
  */
 export function usageNow(whole: boolean): RankUsage {
-  const seconds = whole ? undefined : threadSeconds()
+  const seconds = whole ? undefined : scheduled(0)
   return {
     host: hostname(),
     pid: process.pid,
     cpuSeconds: seconds === undefined ? processSeconds() - before.process : seconds - before.thread,
     peakRssBytes: peakBytes(),
   }
-}
-
-function threadSeconds(): number | undefined {
-  return scheduled(0)
 }
 
 /** Seconds that this thread was runnable but had no core, because other programs used all of them. 0 if the system does not report it. */

@@ -10,7 +10,7 @@ const stepBytes = 2048
 export interface LoggedStep {
   readonly delivery: Promise<StepRows>
   bookmark?: Promise<string>
-  isTentative?: boolean
+  rows?: StepRows
   bytes: number
 }
 
@@ -35,7 +35,7 @@ export class StepLog {
     if (!this.#mayRestart || this.#bytes > 4 * fullBytes) this.forget(step)
     const delivery = deliver().then((rows) => {
       this.count(added, stepBytes + (rows ? rows.features.byteLength + rows.targets.byteLength : 0))
-      added.isTentative = rows?.isTentative === true
+      added.rows = rows
       return rows
     })
     const added: LoggedStep = { delivery, bytes: 0 }
@@ -52,7 +52,11 @@ export class StepLog {
   /** Drops the steps that the checkpoint of `step` contains. It never contains tentative rows. */
   forget(step: number): void {
     const first = this.#next - this.#steps.length
-    this.#steps = this.#steps.filter(({ isTentative }, at) => isTentative || first + at >= step)
+    const stays = ({ rows }: LoggedStep, at: number): boolean => rows?.isTentative || first + at >= step
+    const dropped = this.#steps.flatMap((each, at) => (each.rows && !stays(each, at) ? [each.rows.features, each.rows.targets] : []))
+    // A transfer frees the rows soon. V8 alone would keep up to 64 MiB of them.
+    if (this.#bytes > fullBytes / 4) structuredClone(null, { transfer: dropped.map(({ buffer }) => buffer as ArrayBuffer) })
+    this.#steps = this.#steps.filter(stays)
     this.#bytes = this.#steps.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
