@@ -210,17 +210,13 @@ export class CellBlock {
 
   /** Before `run`, replaces the pooled texts of a feature by their values. @param codeOf - Judges new texts, faster than `judge` */
   resolve(feature: number, codeOf?: (id: number) => number): void {
-    const [pass, { cells, words }] = [this.#pass, this]
+    const [pass, { buffer, byteOffset: list }] = [this.#pass, this.#numbers]
     if (pass[field.numGaps] > 0) return
-    const known = this.#kernels.resolvePooled(pass.byteOffset, feature)
-    if (!codeOf || known === pass[field.numRecords]) return
-    const first = (pass[field.cells] - cells.byteOffset) / 8 + this.#places[feature]
+    const ids = new Int32Array(buffer, list, this.#kernels.resolvePooled(pass.byteOffset, feature, list))
+    if (!codeOf || ids.length === 0) return
     const [meanings, offset] = [this.#meaningWords, pass[field.numMeanings] - firstPooled]
-    for (let cell = first + known, end = first + pass[field.numRecords]; cell < end; cell++) {
-      const id = words[2 * cell]
-      if (id >= firstPooled && meanings[2 * (id + offset) + 1] === 0) this.#remember(id + offset, codeOf(id))
-    }
-    this.#kernels.resolvePooled(pass.byteOffset, feature)
+    for (let i = 0; i < ids.length; i++) if (meanings[2 * (ids[i] + offset) + 1] === 0) this.#remember(ids[i] + offset, codeOf(ids[i]))
+    this.#kernels.resolvePooled(pass.byteOffset, feature, list)
   }
 
   #remember(meaning: number, value: number): void {

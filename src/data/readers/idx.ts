@@ -94,7 +94,7 @@ async function readLabels(
       mend: 'use the label file of the same dataset',
     })
   }
-  const column = new LabelColumn({ task: 'classification', ...options })
+  const column = new LabelColumn({ task: 'classification', ...options, dtype: 'float32' })
   for (let row = 0; row < rows; row++) {
     const expected = column.add(String(values[row]))
     if (expected === undefined) continue
@@ -109,7 +109,7 @@ async function readLabels(
       mend: 'fetch the file again, or correct classes',
     })
   }
-  return column.finish('float32')
+  return column.finish()
 }
 
 function labelFile(path: string, labels: string): string | undefined {

@@ -12,6 +12,8 @@ const distinctLimit = 1000
 /** Maximum number of classes. A column with more distinct values contains ids, which would fill the heap. */
 const mostClasses = 2_000_000
 
+type LabelOptions = Pick<ReadOptions, 'task' | 'classes'> & { readonly dtype?: 'float32' | 'float64' | undefined }
+
 /** The result of {@link LabelColumn.add} for a missing target. */
 export const noLabel = 'a value'
 
@@ -33,15 +35,15 @@ export class LabelColumn {
   /** Whether the targets could be regression values: all are numbers, and none has leading zeros. */
   #areNumbers: boolean
   /** The targets, once the task is known to be regression. */
-  readonly #values: RowWriter<'float64'>
+  readonly #values: RowWriter<'float32' | 'float64'>
   #rows = 0
 
   /**
    * @param read - Converts a target to a number, or to NaN if it is not one
    * @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive
    */
-  constructor(options: Pick<ReadOptions, 'task' | 'classes'>, read: (text: string) => number = numberOf, expectedRows = 1024) {
-    this.#values = new RowWriter('float64', expectedRows, 'target')
+  constructor(options: LabelOptions, read: (text: string) => number = numberOf, expectedRows = 1024) {
+    this.#values = new RowWriter(options.dtype ?? 'float32', expectedRows, 'target')
     this.#classNames = options.classes
     this.#read = read
     this.#task = options.classes ? 'classification' : (options.task ?? 'auto')
@@ -138,17 +140,11 @@ export class LabelColumn {
    * Returns the target of all rows, with the class names if the task is classification.
    * @param areGrades - Treat the numbers as regression values, even if they are a few distinct integers
    */
-  finish(dtype: 'float32' | 'float64', areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[] } {
+  finish(areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[] } {
     if (this.#fixed) return { target: this.#rowCodes!.finish([]), classes: this.#classNames! }
     const areFewAndWhole = !areGrades && this.#numbers.every(Number.isInteger) && new Set(this.#numbers).size <= autoClassLimit
     if (this.#codes && this.#areNumbers && !areFewAndWhole) this.#becomeValues()
-    if (!this.#codes) {
-      const exact = this.#values.finish([])
-      if (dtype === 'float64') return { target: exact }
-      const rounded = new RowWriter(dtype, this.#rows, 'target')
-      for (const values of storedValues(exact)) rounded.append(values)
-      return { target: rounded.finish([]) }
-    }
+    if (!this.#codes) return { target: this.#values.finish([]) }
     const found = [...this.#codes.keys()]
     const arePlain = found.every(isPlain)
     const names = arePlain ? found.map(canonical) : withOneSpelling(found)

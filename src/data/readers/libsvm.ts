@@ -92,8 +92,7 @@ async function readLibsvmText(
       mend: 'check the path and skipRows',
     })
   }
-  const dtype = options.dtype ?? 'float32'
-  const { target, classes } = rows.label?.finish(dtype, rows.hasQueries) ?? {}
+  const { target, classes } = rows.label?.finish(rows.hasQueries) ?? {}
   const name = options.name ?? basename(path)
   return makeDataset({
     name,

@@ -42,7 +42,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
   const expected = Math.max(0, Math.min(left, all - skip))
   requireRoomToStore(expected, width * bytesPerElement(dtype), `${basename(path)}, ${grouped(expected)} rows × ${width}`)
   const writer = new RowWriter(dtype, expected * width)
-  const labels = new LabelColumn(options)
+  const labels = new LabelColumn({ ...options, dtype: options.labelsDtype ?? options.dtype })
   let extremes: readonly number[] = []
   parts.restart()
   for (const name of parts.files) {
@@ -71,7 +71,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
   return makeDataset({
     name: options.name ?? basename(path),
     features: writer.finish(row.length > 0 ? row : [1]),
-    ...(first.labels && labels.finish(options.labelsDtype ?? options.dtype ?? 'float32')),
+    ...(first.labels && labels.finish()),
     normalize: options.normalize ?? { scale: dtype === 'uint8' && row.length > 1 ? 1 / 255 : 1, shift: 0 },
     // A range of rows may not reveal that float32 loses too much, so the source records the dtype.
     source: isExact
@@ -93,12 +93,12 @@ export async function sparseDataset(
   const end = Math.min(all, start + (options.rows ?? all))
   if (end <= start) throw noRows(path, matrix.shape)
   const some = end - start === all ? rows : takeSparse(rows, { start, end })
-  const column = new LabelColumn(options)
+  const column = new LabelColumn({ ...options, dtype: options.labelsDtype ?? options.dtype })
   if (labels) await addLabels(column, path, labels, all, { start, end })
   return makeDataset({
     name,
     features: sparseFeatures(options.dtype === 'float64' ? { ...some, values: Float64Array.from(some.values) } : some, width, name),
-    ...(labels && column.finish(options.labelsDtype ?? options.dtype ?? 'float32')),
+    ...(labels && column.finish()),
     normalize: options.normalize ?? { scale: 1, shift: 0 },
   })
 }

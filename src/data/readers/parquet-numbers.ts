@@ -35,39 +35,45 @@ export function pageType(element: SchemaElement, chunks: readonly ColumnMetaData
 }
 
 type Intern = (values: Uint8Array) => Uint8Array
+type StoredColumn = { readonly element: SchemaElement; readonly chunks: readonly ColumnMetaData[] }
+
+function roomIn(buffer: U8, sizeBytes: number): U8 {
+  requirePage(sizeBytes >= 0 && sizeBytes + slackBytes <= buffer.length)
+  return buffer.subarray(0, sizeBytes)
+}
 
 /** Decodes a column of numbers or texts. It reads the bytes from the file into a segment, and converts them to cells. */
 export class ParquetNumbers {
   readonly #isOptional: boolean
   readonly #packed: U8
-  readonly #unpacked: Uint8Array
-  readonly #dictionary: Uint8Array
+  readonly #window: U8
+  readonly #page: U8
+  readonly #dictionary: U8
   readonly #pages: NumberPages
   readonly #valueBytes: number
   readonly #asNumbers: Intern
   #file: FileBytes | undefined
   #codec: ColumnMetaData['codec'] = 'UNCOMPRESSED'
-  /** The next byte to read from the file, and the end of the column chunk. */
+  /** The position of the next page in the file, and the end of the column chunk. */
   #next = 0
   #end = 0
-  /** The bytes that were read from the file, and the position within them. */
-  #reader = { view: new DataView(new ArrayBuffer(0)), offset: 0 }
+  /** The bytes from `#next` on that were read already. */
+  #ahead: U8
   /** Number of unread values in the current page. */
   #left = 0
 
   /** The address space that a column needs, in bytes. */
   static sizeBytes(chunks: readonly ColumnMetaData[]): number {
-    const { packed, unpacked } = largest(chunks)
-    return packed + 2 * unpacked + 1024
+    return 2 * largest(chunks).unpacked + windowBytes + 1024
   }
 
-  /** @param intern - Replaces plain texts by their ids */
-  constructor(segment: KernelMemory, type: PageType, element: SchemaElement, chunks: readonly ColumnMetaData[], intern: Intern) {
-    const { packed, unpacked } = largest(chunks)
+  /** @param packed - A buffer for large compressed pages, which all columns share @param intern - Replaces plain texts by their ids */
+  constructor(segment: KernelMemory, type: PageType, { element, chunks }: StoredColumn, packed: U8, intern: Intern) {
     this.#isOptional = element.repetition_type !== 'REQUIRED'
-    this.#packed = segment.allocate('uint8', packed + slackBytes, 'packed')
-    this.#unpacked = segment.allocate('uint8', unpacked + slackBytes, 'unpacked')
-    this.#dictionary = segment.allocate('uint8', unpacked + slackBytes, 'dictionary')
+    this.#packed = packed
+    this.#window = this.#ahead = segment.allocate('uint8', windowBytes, 'window')
+    this.#page = segment.allocate('uint8', largest(chunks).unpacked + slackBytes, 'page')
+    this.#dictionary = segment.allocate('uint8', this.#page.length, 'dictionary')
     this.#pages = new NumberPages(segment, type)
     this.#valueBytes = type === 'float64' || type === 'int64' ? 8 : 4
     this.#asNumbers = type === 'text' ? intern : (values) => values
@@ -76,7 +82,7 @@ export class ParquetNumbers {
   /** Whether the buffers are large enough for a column of another file. */
   fits(chunks: readonly ColumnMetaData[]): boolean {
     const { packed, unpacked } = largest(chunks, 1)
-    return packed + slackBytes <= this.#packed.length && unpacked + slackBytes <= this.#unpacked.length
+    return packed <= this.#packed.length && unpacked + slackBytes <= this.#page.length
   }
 
   /** Continues with the column chunk of the next row group. */
@@ -85,7 +91,7 @@ export class ParquetNumbers {
     this.#codec = chunk.codec
     this.#next = startOf(chunk)
     this.#end = this.#next + Number(chunk.total_compressed_size)
-    this.#reader.offset = this.#reader.view.byteLength
+    this.#ahead = this.#window.subarray(0, 0)
     this.#left = 0
     this.#pages.takeDictionary(this.#dictionary, 0)
   }
@@ -102,53 +108,56 @@ export class ParquetNumbers {
     }
   }
 
-  /** Ensures that `sizeBytes` bytes are buffered, or all remaining bytes of the chunk. */
-  async #need(sizeBytes: number): Promise<void> {
-    const { view, offset } = this.#reader
-    const kept = view.byteLength - offset
-    const least = Math.min(sizeBytes, kept + this.#end - this.#next)
-    if (kept >= least) return
-    const start = view.byteOffset - this.#packed.byteOffset + offset
-    this.#packed.copyWithin(0, start, start + kept)
-    const more = Math.min(Math.max(least + headerBytes, windowBytes) - kept, this.#end - this.#next)
-    await this.#file!.read(this.#packed.subarray(kept, kept + more), this.#next)
-    this.#next += more
-    this.#reader = { view: new DataView(this.#packed.buffer, this.#packed.byteOffset, kept + more), offset: 0 }
+  /** Reads at least `sizeBytes` bytes from `#next` on, or all remaining bytes of the chunk. */
+  async #readAhead(sizeBytes: number): Promise<void> {
+    const buffer = sizeBytes <= windowBytes ? this.#window : this.#packed.subarray(0, sizeBytes)
+    this.#ahead = buffer.subarray(0, this.#end - this.#next)
+    await this.#file!.read(this.#ahead, this.#next)
   }
 
-  async #nextHeader(sizeBytes = headerBytes): Promise<ReturnType<typeof parquetHeader>> {
-    await this.#need(sizeBytes)
-    const { view, offset } = this.#reader
-    requirePage(offset < view.byteLength)
+  #skip(sizeBytes: number): void {
+    this.#next += sizeBytes
+    this.#ahead = this.#ahead.subarray(sizeBytes)
+  }
+
+  /** Returns undefined if `#ahead` is too short. */
+  #nextHeader(): ReturnType<typeof parquetHeader> | undefined {
+    requirePage(this.#next < this.#end)
+    const { buffer, byteOffset, length } = this.#ahead
+    if (length < Math.min(headerBytes, this.#end - this.#next)) return undefined
+    const [reader, isAll] = [{ view: new DataView(buffer, byteOffset, length), offset: 0 }, this.#next + length === this.#end]
     try {
-      const header = parquetHeader(this.#reader)
-      if (this.#reader.offset < view.byteLength || this.#next === this.#end) return header
+      const header = parquetHeader(reader)
+      if (reader.offset >= length && !isAll) return undefined
+      this.#skip(reader.offset)
+      return header
     } catch (error) {
-      if (this.#next === this.#end) throw error
+      if (isAll) throw error
+      return undefined
     }
-    this.#reader.offset = offset
-    return await this.#nextHeader(16 * sizeBytes)
   }
 
   async #nextPage(): Promise<void> {
-    const header = await this.#nextHeader()
+    const header = this.#nextHeader()
+    if (!header) return await this.#readAhead(16 * this.#ahead.length)
     const { uncompressed_page_size: size, compressed_page_size: packedSize, data_page_header: first, data_page_header_v2: second } = header
-    requirePage(packedSize >= 0)
-    await this.#need(packedSize)
-    const reader = this.#reader
-    requirePage(reader.offset + packedSize <= reader.view.byteLength)
-    const from = reader.view.byteOffset - this.#packed.byteOffset + reader.offset
-    const packed = this.#packed.subarray(from, from + packedSize)
-    reader.offset += packedSize
+    requirePage(packedSize >= 0 && this.#next + packedSize <= this.#end)
+    if (this.#ahead.length < packedSize) await this.#readAhead(packedSize + headerBytes)
+    const packed = this.#ahead.subarray(0, packedSize)
+    this.#skip(packedSize)
+    if (packed.byteOffset < this.#window.byteOffset) {
+      // The next column overwrites the shared buffer, which lies before the window.
+      const kept = this.#ahead.subarray(0, windowBytes)
+      this.#ahead = this.#window.subarray(0, kept.length)
+      this.#ahead.set(kept)
+    }
     if (header.type === 'DICTIONARY_PAGE') {
       const { num_values: count } = header.dictionary_page_header!
-      const values = this.#asNumbers(this.#unpack(packed, size, this.#dictionary))
+      const values = this.#asNumbers(this.#unpack(packed, roomIn(this.#dictionary, size)))
       requirePage(count >= 0 && count * this.#valueBytes <= values.length)
-      // An uncompressed dictionary is copied, because the next read overwrites the buffer.
-      if (this.#codec === 'UNCOMPRESSED') this.#dictionary.set(values)
-      this.#pages.takeDictionary(this.#dictionary, count)
+      this.#pages.takeDictionary(values, count)
     } else if (first) {
-      const page = this.#unpack(packed, size)
+      const page = this.#unpack(packed, roomIn(this.#page, size))
       const levelBytes = this.#isOptional ? new DataView(page.buffer, page.byteOffset).getUint32(0, true) : 0
       const start = this.#isOptional ? 4 + levelBytes : 0
       requirePage(start <= page.length)
@@ -156,11 +165,12 @@ export class ParquetNumbers {
       this.#takePage(levels, page.subarray(start), first)
     } else if (second) {
       const start = second.repetition_levels_byte_length + second.definition_levels_byte_length
-      requirePage(start <= packedSize)
-      const levels = this.#isOptional ? packed.subarray(second.repetition_levels_byte_length, start) : undefined
-      const rest = packed.subarray(start)
-      const page = second.is_compressed === false || size === start ? rest : this.#unpack(rest, size - start)
-      this.#takePage(levels, page, second)
+      requirePage(start >= 0 && start <= Math.min(size, packedSize))
+      const page = roomIn(this.#page, size)
+      page.set(packed.subarray(0, start))
+      const levels = this.#isOptional ? page.subarray(second.repetition_levels_byte_length, start) : undefined
+      const codec = second.is_compressed === false || size === start ? 'UNCOMPRESSED' : this.#codec
+      this.#takePage(levels, this.#unpack(packed.subarray(start), page.subarray(start), codec), second)
     }
   }
 
@@ -170,17 +180,16 @@ export class ParquetNumbers {
     this.#left = header.num_values
   }
 
-  #unpack(packed: Uint8Array, size: number, into = this.#unpacked): Uint8Array {
-    const codec = this.#codec
-    if (codec === 'UNCOMPRESSED') return packed
-    requirePage(size >= 0 && size <= into.length - slackBytes)
-    const page = into.subarray(0, size)
-    if (codec === 'SNAPPY') requirePage(this.#pages.unpackSnappy(packed, page))
+  #unpack(packed: Uint8Array, page: Uint8Array, codec = this.#codec): Uint8Array {
+    if (codec === 'UNCOMPRESSED') {
+      requirePage(packed.length >= page.length)
+      page.set(packed.subarray(0, page.length))
+    } else if (codec === 'SNAPPY') requirePage(this.#pages.unpackSnappy(packed, page))
     else if (codec === 'ZSTD') unpackZstd(packed, page)
     else {
       const unpack = pageCodecs[codec]
       if (!unpack) throw new Error(`the unsupported compression ${codec}`)
-      page.set(unpack(packed, size))
+      page.set(unpack(packed, page.length))
     }
     return page
   }

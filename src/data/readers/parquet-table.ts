@@ -23,8 +23,8 @@ import type { ColumnBlock, Wanted } from './column-table.ts'
 import { largest, pageType, ParquetNumbers } from './parquet-numbers.ts'
 import { checkedPages, startOf } from './parquet-pages.ts'
 
-/** Number of values to read at once, per column and in total. Blocks are large, because the values of a column share a dictionary. */
-const columnValues = 2 ** 15
+/** Number of values to read at once, per column and in total. A usual page has 20,000 values, and is decoded while it is in the cache. */
+const columnValues = 20_000
 const blockValues = 2 ** 20
 /** Number of rows to decode at once for columns without a kernel. Typical row groups are not longer. */
 const valueRows = 2 ** 20
@@ -58,13 +58,15 @@ export class ParquetBuffers implements Disposable {
   readonly #byTypes = new Map<string, Decoders>()
 
   decodersFor(columns: readonly Column[], blockRows: number): Decoders {
-    let [bytes, textBytes] = [0, 0]
+    let [bytes, textBytes, packedBytes] = [0, 0, 0]
     const types = columns.map(({ element, isFlat, timeUnit: unit, chunks }) => {
       const type = isFlat && !unit && chunks.length > 0 ? pageType(element, chunks) : undefined
       const more = type === undefined ? 0 : ParquetNumbers.sizeBytes(chunks)
       const moreText = type === 'text' ? largest(chunks).unpacked : 0
-      if (bytes + more + TextPool.sizes(textBytes + moreText).sizeBytes > mostNumberBytes) return undefined
+      const packed = Math.max(packedBytes, type ? largest(chunks).packed : 0)
+      if (bytes + more + packed + TextPool.sizes(textBytes + moreText).sizeBytes > mostNumberBytes) return undefined
       bytes += more
+      packedBytes = packed
       textBytes += moreText
       return type
     })
@@ -75,11 +77,17 @@ export class ParquetBuffers implements Disposable {
     const pooled = new Set([...types.keys()].filter((c) => types[c] === 'text'))
     if (pooled.size > 0) textBytes += keptTextBytes
     const { sizeBytes, numTexts } = TextPool.sizes(textBytes)
-    const cells = CellBlock.ofColumns(columns.length, blockRows, (own) => new ReservedMemory(own + bytes + sizeBytes), numTexts)
+    const cells = CellBlock.ofColumns(
+      columns.length,
+      blockRows,
+      (own) => new ReservedMemory(own + bytes + packedBytes + sizeBytes),
+      numTexts,
+    )
     cells.pooled = pooled
     const pool = new TextPool(cells.segment, textBytes)
+    const packed = cells.segment.allocate('uint8', packedBytes, 'packed')
     const numbers = columns.map(
-      ({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks, (page) => pool.intern(page, c)),
+      (column, c) => types[c] && new ParquetNumbers(cells.segment, types[c], column, packed, (page) => pool.intern(page, c)),
     )
     const decoders = { cells, numbers, texts: pooled.size > 0 ? pool : undefined }
     this.#byTypes.set(key, decoders)

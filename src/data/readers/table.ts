@@ -72,7 +72,7 @@ export class Table {
     this.#options = { ...options, dtype }
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
-    this.label = new LabelColumn(options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
+    this.label = new LabelColumn(this.#options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
     this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
     this.#longestMissing = [...this.#missing].reduce((most, { length }) => Math.max(most, length), 0)
@@ -170,7 +170,6 @@ export class Table {
   finish(assumed: readonly Assumption[]): Dataset {
     const { path, names, amounts, dates, point } = this.#columns
     const options = this.#options
-    const dtype = options.dtype ?? 'float32'
     const facts = this.#features.map((feature) => factsOf(feature, this.#columns, options))
     const features = this.#values.finish([this.width], codeReplacer(facts))
     const valueAt = valueReader(features)
@@ -185,7 +184,7 @@ export class Table {
     const textColumns = this.#features.flatMap(({ column }, i) => (facts[i].words ? column : []))
     const markers = this.#strays.texts
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
-    const labelled = this.label.rows > 0 ? this.label.finish(dtype, areGrades) : undefined
+    const labelled = this.label.rows > 0 ? this.label.finish(areGrades) : undefined
     const notes = [
       ...assumed,
       ...this.#unlabelled(labelled?.classes),

@@ -219,14 +219,9 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
  * Equal texts with different hashes get different ids.
  */
 export function textNumber(pass: TextTable, from: usize, length: u32, hash: u32): u32 {
-  let place = hash & pass.mask
-  while (true) {
-    const id = load<u32>(pass.table + (place << 2))
-    if (id == 0) break
-    const entry = (pass.entries + id * 12) as usize
-    if (load<u32>(entry, 8) == hash && load<u32>(entry, 4) == length && isSame(load<u32>(entry), from, length)) return id
-    place = (place + 1) & pass.mask
-  }
+  let place = placeOf(pass, hash, hash)
+  for (; idAt(pass, place) != 0; place = placeOf(pass, hash, place + 1))
+    if (isText(pass, idAt(pass, place), from, length, hash)) return idAt(pass, place)
   const id = pass.numEntries + 1
   if (id >= pass.maxEntries) return 0
   const entry = (pass.entries + id * 12) as usize
@@ -235,11 +230,26 @@ export function textNumber(pass: TextTable, from: usize, length: u32, hash: u32)
   store<u32>(entry, copy)
   store<u32>(entry, length, 4)
   store<u32>(entry, hash, 8)
-  store<u32>(pass.table + (place << 2), id)
+  store<u32>(pass.table + (place << 2), id | (hash & ~pass.mask))
   pass.numEntries = id
   pass.textBytes += (length + 7) & ~7
   if (id * 2 > pass.mask) widen(pass)
   return id
+}
+
+/** The next place whose slot is empty or may have this hash. Above its id, a slot has the bits of the hash that are outside the mask. */
+@inline
+export function placeOf(pass: TextTable, hash: u32, place: u32): u32 {
+  for (const mask = pass.mask; ; place++) {
+    const slot = load<u32>(pass.table + ((place & mask) << 2))
+    if (slot == 0 || (slot ^ hash) <= mask) break
+  }
+  return place & pass.mask
+}
+
+@inline
+export function idAt(pass: TextTable, place: u32): u32 {
+  return load<u32>(pass.table + (place << 2)) & pass.mask
 }
 
 /** The hash of a text, whatever bytes follow it. */
@@ -256,7 +266,10 @@ function firstBytes(at: usize, count: u32): u64 {
 }
 
 @inline
-function isSame(padded: usize, text: usize, length: u32): bool {
+export function isText(pass: TextTable, id: u32, text: usize, length: u32, hash: u32): bool {
+  const entry = (pass.entries + id * 12) as usize
+  if (load<u32>(entry, 8) != hash || load<u32>(entry, 4) != length) return false
+  const padded = load<u32>(entry)
   for (let i: u32 = 0; i < length; i += 8) if (load<u64>(padded + i) != firstBytes(text + i, length - i)) return false
   return true
 }
@@ -266,9 +279,10 @@ function widen(pass: TextTable): void {
   const mask = pass.mask * 2 + 1
   memory.fill(pass.table, 0, ((mask as usize) + 1) << 2)
   for (let id: u32 = 1; id <= pass.numEntries; id++) {
-    let place = load<u32>(pass.entries + id * 12, 8) & mask
+    const hash = load<u32>(pass.entries + id * 12, 8)
+    let place = hash & mask
     while (load<u32>(pass.table + (place << 2)) != 0) place = (place + 1) & mask
-    store<u32>(pass.table + (place << 2), id)
+    store<u32>(pass.table + (place << 2), id | (hash & ~mask))
   }
   pass.mask = mask
 }

@@ -42,7 +42,7 @@ export function readKnownTexts(pass: Pass, at: usize, cells: usize, kinds: usize
 function idOf(pass: Pass, text: v128, kept: v128, length: u32): u32 {
   let place = shortHash(i64x2.extract_lane(text, 0), i64x2.extract_lane(text, 1))
   while (true) {
-    const id = load<u32>(pass.table + ((place++ & pass.mask) << 2))
+    const id = load<u32>(pass.table + ((place++ & pass.mask) << 2)) & pass.mask
     if (id == 0) return 0
     const entry = (pass.entries + id * 12) as usize
     if (load<u32>(entry, 4) != length) continue

@@ -1,7 +1,7 @@
 // Decodes pages of a Parquet file into cells. A page has plain values, or indices into a dictionary.
 
 import { firstPooled, nanBits, TextTable } from './cell-pass'
-import { textHash, textNumber } from './cells'
+import { idAt, isText, placeOf, textHash, textNumber } from './cells'
 
 /** Run-length or bit-packed integers. Like NumberPage, it is mirrored by NumberPages in base/kernels/number-pages.ts. */
 @unmanaged
@@ -57,10 +57,12 @@ export function internTexts(pool: TextTable, start: u32, end: u32, column: u32):
   let count: u32 = 0
   let at = start
   for (let last = hashTexts(at, end, salt); last > places; last = hashTexts(at, end, salt)) {
-    if (pool.mask > 0x3fff) fetchTexts(pool, last)
+    guessIds(pool, last)
     for (let hash = places; hash < last; hash += 4, count++) {
       const length = load<u32>(at)
-      const id = pool.textBytes + length + 16 > pool.maxTextBytes ? 0 : textNumber(pool, at + 4, length, load<u32>(hash))
+      let id = load<u32>(hash, 512)
+      if (id == 0 || !isText(pool, id, at + 4, length, load<u32>(hash)))
+        id = pool.textBytes + length + 16 > pool.maxTextBytes ? 0 : textNumber(pool, at + 4, length, load<u32>(hash))
       if (id == 0) return count
       store<u32>(start + (count << 2), firstPooled + id)
       at += 4 + length
@@ -77,19 +79,13 @@ function hashTexts(at: u32, end: u32, salt: u32): usize {
   return last
 }
 
-/** Prefetches the slots of these hashes, then their entries, then their texts. These loads overlap, unlike those of a search. */
-function fetchTexts(pool: TextTable, last: usize): void {
+/** Writes the likely id of each hash 512 bytes after it, and prefetches its text. The loads of a loop overlap, unlike those of a search. */
+function guessIds(pool: TextTable, last: usize): void {
   let sum: u32 = 0
-  for (let at = places; at < last; at += 4) {
-    const slot = pool.table + ((load<u32>(at) & pool.mask) << 2)
-    store<u32>(at, load<u32>(slot), 512)
-    store<u32>(at, load<u32>(slot, 4), 1024)
-  }
-  for (let at = places; at < last; at += 4) {
-    store<u32>(at, load<u32>(pool.entries + 12 * load<u32>(at, 512)), 512)
-    sum += load<u32>(pool.entries + 12 * load<u32>(at, 1024), 8)
-  }
-  for (let at = places; at < last; at += 4) sum += load<u32>(load<u32>(at, 512), 8)
+  for (let at = places; at < last; at += 4) sum += idAt(pool, load<u32>(at) & pool.mask)
+  for (let at = places; at < last; at += 4) store<u32>(at, idAt(pool, placeOf(pool, load<u32>(at), load<u32>(at))), 512)
+  for (let at = places; at < last; at += 4) store<u32>(at, load<u32>(pool.entries + 12 * load<u32>(at, 512)), 1024)
+  for (let at = places; at < last; at += 4) sum += load<u32>(load<u32>(at, 1024)) + load<u32>(load<u32>(at, 1024), 16)
   fetched = sum
 }
 

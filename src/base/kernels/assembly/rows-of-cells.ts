@@ -1,6 +1,6 @@
 // Converts the cells of a table to rows of features. Numbers are copied, and texts are replaced by the numbers that they represent.
 
-import { firstPooled } from './cell-pass'
+import { firstPooled, nanBits } from './cell-pass'
 
 /** The input and state of one pass, mirrored by CellBlock in base/kernels/cell-block.ts. Fields are addresses and counts. */
 @unmanaged
@@ -110,38 +110,27 @@ export function rowsOfCells(pass: RowPass): i32 {
 function areSmallNumbers(pass: RowPass, first: u32): bool {
   const numRecords = min(tileRecords, pass.numRecords - first)
   const rowBytes = pass.width << 2
-  const limit = v128.load64_splat(exactLimit)
-  let areSmall = i64x2.splat(-1)
+  // Without their signs, the bits of floats have the order of their magnitudes, and NaN comes last.
+  let largest = i32x4.splat(0)
   const rows = pass.rows + first * rowBytes
   let i: u32 = 0
   for (; i < pass.width && pass.width >= 4; i += 4) {
     // The last four columns may overlap those before them.
     i = min(i, pass.width - 4)
     let into = rows + (i << 2)
-    let a = columnAt(pass, first, i)
-    let b = columnAt(pass, first, i + 1)
-    let c = columnAt(pass, first, i + 2)
-    let d = columnAt(pass, first, i + 3)
+    const a = columnAt(pass, first, i)
+    const b = columnAt(pass, first, i + 1)
+    const c = columnAt(pass, first, i + 2)
+    const d = columnAt(pass, first, i + 3)
     // There is room for one more record after the last.
-    for (let r: u32 = 0; r < numRecords; r += 2) {
-      const ofA = v128.load(a)
-      const ofB = v128.load(b)
-      const ofC = v128.load(c)
-      const ofD = v128.load(d)
-      const ab = v128.and(f64x2.le(f64x2.abs(ofA), limit), f64x2.le(f64x2.abs(ofB), limit))
-      const cd = v128.and(f64x2.le(f64x2.abs(ofC), limit), f64x2.le(f64x2.abs(ofD), limit))
-      areSmall = v128.and(areSmall, v128.and(ab, cd))
-      const left = v128.shuffle<i32>(f32x4.demote_f64x2_zero(ofA), f32x4.demote_f64x2_zero(ofB), 0, 4, 1, 5)
-      const right = v128.shuffle<i32>(f32x4.demote_f64x2_zero(ofC), f32x4.demote_f64x2_zero(ofD), 0, 4, 1, 5)
+    for (let at: u32 = 0; at < numRecords << 3; at += 16, into += rowBytes << 1) {
+      const left = v128.shuffle<i32>(f32x4.demote_f64x2_zero(v128.load(a + at)), f32x4.demote_f64x2_zero(v128.load(b + at)), 0, 4, 1, 5)
+      const right = v128.shuffle<i32>(f32x4.demote_f64x2_zero(v128.load(c + at)), f32x4.demote_f64x2_zero(v128.load(d + at)), 0, 4, 1, 5)
+      largest = i32x4.max_u(largest, i32x4.max_u(i32x4.add(left, left), i32x4.add(right, right)))
       v128.store(into, v128.shuffle<i64>(left, right, 0, 2))
       v128.store(into + rowBytes, v128.shuffle<i64>(left, right, 1, 3))
-      a += 16
-      b += 16
-      c += 16
-      d += 16
-      into += rowBytes << 1
     }
-    if (!i64x2.all_true(areSmall)) return false
+    if (v128.any_true(i32x4.ge_u(largest, i32x4.shl(f32x4.splat(16777216), 1)))) return false
   }
   for (; i < pass.width; i++) {
     let into = rows + (i << 2)
@@ -155,17 +144,18 @@ function areSmallNumbers(pass: RowPass, first: u32): bool {
   return true
 }
 
-/** Replaces the pooled texts of a feature by their meanings, if those are small numbers. Returns the first record with a new text. */
-export function resolvePooled(pass: RowPass, feature: u32): u32 {
-  const meanings = pass.meanings + (pass.numMeanings << 3)
-  const numRecords = pass.numRecords
-  for (let r: u32 = 0, cell = columnAt(pass, 0, feature); r < numRecords; r++, cell += 8) {
-    if (!isNaN(load<f64>(cell)) || load<u32>(cell) < firstPooled) continue
-    const bits = load<u64>(meanings + ((load<u32>(cell) - firstPooled) << 3))
-    if (bits == 0) return r
-    if (abs(reinterpret<f64>(~bits)) <= 16777216) store<u64>(cell, ~bits)
+/** Replaces the pooled texts of a feature by their meanings, if those are small numbers. Lists the ids without one, and counts them. */
+export function resolvePooled(pass: RowPass, feature: u32, unknown: usize): u32 {
+  const meanings = pass.meanings + ((pass.numMeanings - firstPooled) << 3)
+  let count: u32 = 0
+  for (let cell = columnAt(pass, 0, feature), end = cell + (pass.numRecords << 3); cell < end; cell += 8) {
+    const id = load<u64>(cell) - nanBits
+    if (id - firstPooled >= (firstPooled as u64)) continue
+    const bits = ~load<u64>(meanings + ((id as u32) << 3))
+    if (bits << 1 <= reinterpret<u64>(16777216.0) << 1) store<u64>(cell, bits)
+    else if (~bits == 0) store<u32>(unknown + (count++ << 2), id as u32)
   }
-  return numRecords
+  return count
 }
 
 /** Copies up to `count` cells that are `step` apart, and stops at one that is not a finite number. Returns the number copied. */
