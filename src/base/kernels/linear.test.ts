@@ -173,6 +173,18 @@ test.each(losses)('the slopes and curvatures of %s agree with finite differences
   }
 })
 
+test.each([0, 3, 60, 2000])('the logistic loss of many rows keeps its precision at margins near %s', (margin) => {
+  const all = Array.from({ length: 3000 }, (_, i) => ({ y: i % 3 ? 1 : -1, m: margin + Math.sin(i) / 10, weight: i < 2900 ? 2 : i % 4 }))
+  const column = (of: (row: (typeof all)[number]) => number) => here('float64', all.map(of))
+  const rows = { scores: column(({ y, m }) => y * m), targets: column(({ y }) => (y + 1) / 2), weights: column(({ weight }) => weight) }
+  const scored = { ...rows, offsets: here('float64', [0]), sums: here('float64', [0]) }
+  const loss = kernels.slopes({ loss: 'logistic', epsilon: 0, bend: 1 }, scored, all.length, 1, 1)
+  const isClose = (got: number, expected: number): boolean => Math.abs(got - expected) <= 1e-12 * Math.abs(expected)
+  const expected = all.reduce((sum, { m, weight }) => sum + weight * Math.log1p(Math.exp(-m)), 0)
+  expect(isClose(loss, expected)).toBe(true)
+  expect(all.filter(({ y, m, weight }, i) => !isClose(rows.scores[i], (-y * weight) / (1 + Math.exp(m))))).toEqual([])
+})
+
 test('adapt takes the step of AdaGrad, and never passes the target of a squared loss', () => {
   const shape = { loss: 'squared', epsilon: 0, bend: 1 } as const
   const stepAt = (rate: number, rows: DesignRows) => {

@@ -12,7 +12,9 @@ import { requireFinite } from '../require-finite.ts'
 import { split } from '../rows/split.ts'
 import { standardise } from '../standardise.ts'
 import { take } from '../rows/take.ts'
-import { lazyOf } from './lazy-tensor.ts'
+import { copiedRows } from './blocks.ts'
+import { denseRows, lazyOf, lazyTensor } from './lazy-tensor.ts'
+import { RowSet } from './row-set.ts'
 
 const folder = tempFolder('disk')
 afterEach(() => vi.unstubAllEnvs())
@@ -47,6 +49,16 @@ it.each(['0', '400000'])('a table on the disk equals the table in memory, with a
   expect(views(table).map(facts)).toEqual(views(inMemory).map(facts))
   expect(() => requireFinite(table)).toThrow('NaN in row 40000, column 0 (x)')
   expect([lazyOf(table.features), lazyOf(table.target)]).not.toContain(undefined)
+})
+
+it.each([1, 17, 1024, 1025])('a set selects lazy rows of %s bytes', (width) => {
+  const rows = Math.floor(600_000 / width)
+  const values = new Uint8Array(rows * width).map((_, at) => at % 251)
+  const all = { dtype: 'uint8', shape: [rows, width], values } as const
+  const lazy = denseRows(all, (start, end, into) => into.set(values.subarray(start * width, end * width)))
+  const numbers = new Int32Array(rows).map((_, row) => row).filter((row) => row > rows / 2 || row % 37 === 5)
+  const some = lazyTensor<typeof all>(RowSet.from(numbers, rows)!.of(lazy))
+  expect(Buffer.compare(some.values, copiedRows(all, numbers).values)).toBe(0)
 })
 
 it('reading values loads the rows, and later changes to them are kept', async () => {

@@ -36,7 +36,7 @@ export interface LazyRows extends TensorType {
 const lazyRows = new WeakMap<TensorType, LazyRows>()
 
 /** A block of this size fits into the CPU cache. */
-const blockBytes = 2 ** 18
+export const blockBytes = 2 ** 18
 
 /** Makes a tensor of rows that are not in memory. */
 export function lazyTensor<T extends Tensor = Dataset['features']>(rows: LazyRows): T {

@@ -1,10 +1,17 @@
-import type { I32 } from '../../base/memory/dtype.ts'
+import { exportsOn } from '../../base/kernels/kernel-memory.ts'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import type { I32, NumericArray, U8 } from '../../base/memory/dtype.ts'
+import { Segment } from '../../base/memory/segment.ts'
 import { joinSparse, sparseFeatures } from '../sparse.ts'
 import { copyLazy, sparseBlocks } from './blocks.ts'
-import { denseRows, type LazyRows, lazyTensor } from './lazy-tensor.ts'
+import { blockBytes, denseRows, type LazyRows, lazyTensor } from './lazy-tensor.ts'
 
 /** Words of `bits` between two entries of the index. */
-const indexWords = 32
+const indexWords = 8
+/** A kernel selects rows up to this size, because JavaScript takes longer to start a copy than to make it. */
+const shortRowBytes = 1024
+/** Memory for that kernel: a block, its selected rows, and their bits. */
+let room: U8 | undefined
 
 /** A subset of the rows of a dataset in their original order, stored as one bit per row. */
 export class RowSet {
@@ -67,9 +74,33 @@ export class RowSet {
         sparseFeatures(joinSparse(blocksOf(start, end), all.dtype as 'float32'), all.shape[1], 'these rows')
       return { ...all, ...type, recipe, read }
     }
-    const rows = denseRows(type, (start, end, into) => copyLazy(all, this.numbers(start, end, numbers), into), recipe)
-    const numbers = new Int32Array(rows.blockRows)
+    const numbers = new Int32Array(1)
     const numberAt = (place: number): number => this.numbers(place, place + 1, numbers)[0]
-    return { ...rows, copyFew: (places, into) => copyLazy(all, places.map(numberAt), into) }
+    const fill = (start: number, end: number, into: NumericArray): void => {
+      const [bytes, last] = [bytesOf(into), numberAt(end - 1)]
+      const rowBytes = bytes.length / (end - start)
+      if (rowBytes === 0 || rowBytes > shortRowBytes) return copyLazy(all, this.numbers(start, end), into)
+      for (let done = 0; done < bytes.length; ) {
+        const first = numberAt(start + done / rowBytes)
+        const count = Math.min(last + 1 - first, all.blockRows, Math.floor(blockBytes / rowBytes))
+        const kept = this.#among(bytesOf(all.read(first, first + count).values), first, count)
+        bytes.set(kept, done)
+        done += kept.length
+      }
+    }
+    return { ...denseRows(type, fill, recipe), copyFew: (places, into) => copyLazy(all, places.map(numberAt), into) }
+  }
+
+  /** The rows of the set within a block of `count` rows from `first` on. The next call overwrites them. */
+  #among(block: Uint8Array, first: number, count: number): Uint8Array {
+    room ??= Segment.create(3 * blockBytes, 'subset').allocate('uint8', 3 * blockBytes)
+    const [last, rowBytes, at] = [first + count - 1, block.length / count, room.byteOffset]
+    const bits = new Uint32Array(room.buffer, at + 2.5 * blockBytes, (last >> 5) - (first >> 5) + 1)
+    bits.set(this.bits.subarray(first >> 5, (last >> 5) + 1))
+    bits[0] &= -1 << (first & 31)
+    bits[bits.length - 1] &= -1 >>> (31 - (last & 31))
+    room.set(block)
+    const end = exportsOn(room).gatherMarked(at - (first & 31) * rowBytes, bits.byteOffset, bits.length, rowBytes, at + blockBytes)
+    return room.subarray(blockBytes, end - at)
   }
 }

@@ -58,8 +58,8 @@ export function pairsOf(who: string, truth: Truth, predictions: ArrayLike<Label>
   ) as [Map<Label, number>, Map<Label, number>]
   return {
     labels,
-    truth: Int32Array.from(right, (value) => ownNumbers.get(value)!),
-    predictions: Int32Array.from(predictions, (value) => theirNumbers.get(value)!),
+    truth: new Int32Array(right.length).map((_, row) => ownNumbers.get(right[row]!)!),
+    predictions: new Int32Array(right.length).map((_, row) => theirNumbers.get(predictions[row]!)!),
     weightOf: (row) => weightAt(sampleWeight, row),
   }
 }

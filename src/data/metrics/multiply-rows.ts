@@ -69,7 +69,7 @@ export function multiplyRows(
     } else memory.features.set(stored.subarray(first * width, end * width))
     kernels.multiply(0, end - first, memory.origin, factors, into, memory.scratch)
     if (k === padded(k)) answers.set(into.subarray(0, (end - first) * k), first * k)
-    else for (let row = first, at = 0; row < end; row++, at += padded(k)) answers.set(into.subarray(at, at + k), row * k)
+    else for (let row = first, at = 0; row < end; row++, at += padded(k)) for (let o = 0; o < k; o++) answers[row * k + o] = into[at + o]
   }
   return answers
 }

@@ -47,7 +47,10 @@ export function countFilled(pieces: readonly Piece[]): number {
   let filled = 0
   for (const piece of pieces) {
     if ('places' in piece) for (const place of piece.places) filled += place < 0 ? 0 : 1
-    else for (const value of 'matrix' in piece ? piece.matrix : piece.values) filled += value === 0 ? 0 : 1
+    else {
+      const values = 'matrix' in piece ? piece.matrix : piece.values
+      for (let at = 0; at < values.length; at++) filled += values[at] === 0 ? 0 : 1
+    }
   }
   return filled
 }

@@ -20,7 +20,8 @@ export function drawRows(rows: number, { labels, counts }: Groups, keyOf: (row: 
     for (const { first, block } of labels ? tensorBlocks(labels) : [{ first: 0, block: undefined }]) {
       const groups = block?.values
       for (let i = 0; i < (groups?.length ?? rows); i++) {
-        const group = groups ? Math.min(groups[i], counts.length - 1) : 0
+        // Shifts replace the comparisons, here and below, because the processor cannot predict those.
+        const group = groups ? groups[i] >> (counts.length > 1 ? 0 : 31) : 0
         if (group >= 0) visit(first + i, group, keyOf(first + i) >>> (32 - bucketBits))
       }
     }
@@ -33,13 +34,13 @@ export function drawRows(rows: number, { labels, counts }: Groups, keyOf: (row: 
     return { bucket, missing, candidates: [] as number[] }
   })
   const bits = new Uint32Array(Math.ceil(rows / 32))
-  const draw = (row: number): void => {
-    bits[row >> 5] |= 1 << (row & 31)
+  const draw = (row: number, bit = 1): void => {
+    bits[row >> 5] |= bit << (row & 31)
   }
   eachRow((row, group, bucket) => {
     const limit = limits[group]
-    if (bucket < limit.bucket) draw(row)
-    else if (bucket === limit.bucket) limit.candidates.push(row)
+    draw(row, (bucket - limit.bucket) >>> 31)
+    if (bucket === limit.bucket) limit.candidates.push(row)
   })
   for (const { candidates, missing } of limits)
     for (const row of candidates.sort((a, b) => keyOf(a) - keyOf(b)).slice(0, missing)) draw(row)

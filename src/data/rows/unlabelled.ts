@@ -2,16 +2,22 @@
 import { DataError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
+import { lazyOf, type LazyRows } from '../disk/lazy-tensor.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { take } from './take.ts'
 
 /** The class number of a row without a label. */
 export const unlabelled = -1
+/** Targets on the disk that have all their labels. They cannot change, so they are searched only once. */
+const complete = new WeakSet<LazyRows>()
 
 /** Whether a dataset has one class per row, and some rows have no label. */
 export function hasUnlabelled({ target, classes }: Pick<Dataset, 'target' | 'classes'>): boolean {
   if (!classes || target?.dtype !== 'int32' || target.shape.length !== 1) return false
+  const lazy = lazyOf(target)
+  if (lazy && complete.has(lazy)) return false
   for (const values of storedValues(target)) if (values.includes(unlabelled)) return true
+  if (lazy) complete.add(lazy)
   return false
 }
 

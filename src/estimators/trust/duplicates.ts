@@ -23,32 +23,31 @@ function mixed(hash: number, value: number): number {
   return product ^ (product >>> 15)
 }
 
-/** Hashes the target and some features of each row. @param orders - For each of `columns`, the row that its value is taken from */
-function hashes(data: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array {
-  const [{ values }, targets, width] = [data.features, data.target?.values, widthOf(data)]
-  const found = new Int32Array(data.rows)
-  for (let row = 0; row < found.length; row++) {
-    let hash = mixed(1, targets?.[row] ?? 0)
-    for (let at = 0; at < columns.length; at++) hash = mixed(hash, values[(orders ? orders[at][row] : row) * width + columns[at]])
-    found[row] = hash
-  }
-  return found
+/** Hashes the target and some features of a row. @param orders - For each of `columns`, the row that its value is taken from */
+function hashOf({ features, target }: Dataset, row: number, columns: readonly number[], orders?: readonly ArrayLike<number>[]): number {
+  const { values, shape } = features
+  let hash = mixed(1, target?.values[row] ?? 0)
+  for (let at = 0; at < columns.length; at++) hash = mixed(hash, values[(orders ? orders[at][row] : row) * shape[1] + columns[at]])
+  return hash
 }
+
+const hashes = (data: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array =>
+  new Int32Array(data.rows).map((_, row) => hashOf(data, row, columns, orders))
 
 /** Warns if many held-out rows are copies of training rows. @param columns - The positions of the features to compare */
 export function duplicateWarnings(train: Dataset, test: Dataset, columns: readonly number[]): Warning[] {
   if (columns.length === 0) return []
   const some = evenSample(test, sampledRows)
   const real = hashes(some, columns)
-  const shuffled = hashes(
-    some,
-    columns,
-    columns.map((at) => permutation(1, shuffleStream, some.rows, at)),
-  )
+  const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
+  const shuffled = hashes(some, columns, orders)
   const unseen = new Set([...real, ...shuffled])
+  // Most rows differ from all of these in their first columns already, so their other columns need no hash.
+  const [head, mayMatch] = [columns.slice(0, 2), new Uint8Array(2 ** 18)]
+  for (const hash of [...hashes(some, head), ...hashes(some, head, orders)]) mayMatch[hash >>> 14] = 1
   const compared = Math.min(train.rows, Math.ceil(mostValues / widthOf(train)))
   for (const { block } of datasetBlocks(compared < train.rows ? take(train, compared) : train))
-    for (const hash of hashes(block, columns)) unseen.delete(hash)
+    for (let row = 0; row < block.rows; row++) if (mayMatch[hashOf(block, row, head) >>> 14]) unseen.delete(hashOf(block, row, columns))
   const [copies, byChance] = [real, shuffled].map((rows) => rows.filter((hash) => !unseen.has(hash)).length)
   if (copies < Math.max(fewestCopies, smallestShare * some.rows, aboveChance * byChance)) return []
   const share = `${compared < train.rows ? 'At least' : some.rows < test.rows ? 'About' : ''} ${formatShare(copies / some.rows)}`.trim()

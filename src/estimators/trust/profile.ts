@@ -97,17 +97,20 @@ function rangesOf(data: Dataset): (readonly [number, number])[] {
   const width = widthOf(data)
   const least = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
   const most = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
-  for (const { block } of tensorBlocks(data.features)) {
-    const { values } = block
-    for (let at = 0; at < values.length; )
-      for (let column = 0; column < width; column++) {
-        const value = values[at++]
-        if (value < least[column] && Number.isFinite(value)) least[column] = value
-        if (value > most[column] && Number.isFinite(value)) most[column] = value
-      }
-  }
+  for (const { block } of tensorBlocks(data.features)) widenRanges(block.values, least, most)
   const { scale, shift } = data.normalize
   return Array.from(least, (value, at) => [value * scale + shift, most[at] * scale + shift])
+}
+
+/** Visits 128 rows at a time, column by column, so that the limits stay in registers. */
+function widenRanges(values: ArrayLike<number>, least: Float64Array, most: Float64Array): void {
+  for (let first = 0, width = least.length; first < values.length; first += 128 * width)
+    for (let column = 0, end = Math.min(values.length, first + 128 * width); column < width; column++)
+      for (let at = first + column, low = least[column], high = most[column]; at < end; at += width) {
+        const value = values[at]
+        if (value < low && Number.isFinite(value)) least[column] = low = value
+        if (value > high && Number.isFinite(value)) most[column] = high = value
+      }
 }
 
 /** Writes a profile to a run folder. */

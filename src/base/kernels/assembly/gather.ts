@@ -53,3 +53,13 @@ export function gatherByteWords(source: usize, rows: usize, n: usize, width: usi
     for (const end = from + width; from < end; from++, into += 4) store<i32>(into, load<u8>(from))
   }
 }
+
+/** Copies the rows whose bits are set, and returns the end of the copies. May write 16 bytes past it. */
+export function gatherMarked(source: usize, bits: usize, numWords: usize, rowBytes: usize, into: usize): usize {
+  for (const last = bits + (numWords << 2); bits < last; bits += 4, source += rowBytes << 5)
+    for (let word = load<u32>(bits); word != 0; word &= word - 1, into += rowBytes) {
+      const from = source + (ctz(word) as usize) * rowBytes
+      for (let i: usize = 0; i < rowBytes; i += 16) v128.store(into + i, v128.load(from + i))
+    }
+  return into
+}

@@ -89,3 +89,22 @@ export function gramFloat64(
 ): void {
   gramOf<f64>(rows, targets, start, end, d, gram, sums, scratch)
 }
+
+/**
+ * Centres `n` ascending columns of rows of floats, and multiplies each row by the root of its weight, which replaces that weight.
+ * Leaves out the rows without weight, and returns the number of the others. `into` may be `x`.
+ */
+export function weighRows(x: usize, bytes: u32, d: u32, count: u32, n: u32, columns: usize, means: usize, weights: usize, into: usize): u32 {
+  let filled: u32 = 0
+  for (let row: u32 = 0; row < count; row++, x += d * bytes) {
+    const root = sqrt(load<f64>(weights + (row << 3)))
+    if (root == 0) continue
+    for (let at = columns; at < columns + (n << 2); at += 4, into += 8) {
+      const j = load<u32>(at)
+      const value = bytes == 4 ? f64x2.promote_low_f32x4(v128.load32_zero(x + (j << 2))) : v128.load64_zero(x + (j << 3))
+      store<f64>(into, root * (f64x2.extract_lane(value, 0) - load<f64>(means + (j << 3))))
+    }
+    store<f64>(weights + (filled++ << 3), root)
+  }
+  return filled
+}

@@ -102,7 +102,7 @@ function horner(sum: v128, r: v128, coefficient: f64): v128 {
 
 // eˣ for x from −700 to 0, as 2ⁿ·eʳ with |r| ≤ ln 2 / 2. The Taylor series of eʳ has a relative error below 1e-14.
 @inline
-function expOfPair(x: v128): v128 {
+export function expOfPair(x: v128): v128 {
   const rounding = f64x2.splat(6755399441055744)
   const rounded = f64x2.add(f64x2.mul(x, f64x2.splat(Math.LOG2E)), rounding)
   const r = f64x2.sub(x, f64x2.mul(f64x2.sub(rounded, rounding), f64x2.splat(Math.LN2)))

@@ -5,14 +5,16 @@ const M1: u32 = 0xcd9e8d57
 const W0: u32 = 0x9e3779b9
 const W1: u32 = 0xbb67ae85
 
-// Four blocks with third counter words block … block + 3, written as 16 words in counter order.
+// Four blocks with third counter words block … block + 3, written as 16 words in counter order. With `byRow`, the first word counts instead.
 @inline
-function fourBlocks(key0: u32, key1: u32, counter0: u32, counter1: u32, block: u32, counter3: u32, into: usize): void {
+function fourBlocks(key0: u32, key1: u32, counter0: u32, counter1: u32, block: u32, counter3: u32, into: usize, byRow: bool = false): void {
   const m0 = i32x4.splat(M0)
   const m1 = i32x4.splat(M1)
   let c0 = i32x4.splat(counter0)
   let c1 = i32x4.splat(counter1)
-  let c2 = i32x4.add(i32x4.splat(block), i32x4(0, 1, 2, 3))
+  let c2 = i32x4.splat(block)
+  if (byRow) c0 = i32x4.add(c0, i32x4(0, 1, 2, 3))
+  else c2 = i32x4.add(c2, i32x4(0, 1, 2, 3))
   let c3 = i32x4.splat(counter3)
   let k0 = i32x4.splat(key0)
   let k1 = i32x4.splat(key1)
@@ -67,6 +69,16 @@ export function philox(seed: u32, stream: u32, rowLow: u32, rowHigh: u32, first:
   for (; into < end && (j & 3) != 0; into += 4, j++) store<u32>(into, word(seed, stream, rowLow, rowHigh, j, 0))
   for (; into + 64 <= end; into += 64, j += 16) fourBlocks(seed, stream, rowLow, rowHigh, j >> 2, 0, into)
   for (; into < end; into += 4, j++) store<u32>(into, word(seed, stream, rowLow, rowHigh, j, 0))
+}
+
+/** Writes the random word j of the rows from `firstRow` on, as `word` in base/rng.ts computes it. */
+export function wordsOfRows(seed: u32, stream: u32, firstRow: u32, j: u32, into: usize, count: u32): void {
+  let i: u32 = 0
+  for (; i + 16 <= count; i += 4, into += 16) {
+    fourBlocks(seed, stream, firstRow + i, 0, j >> 2, 0, into, true)
+    for (let at: u32 = 0; at < 16; at += 4) store<u32>(into + at, load<u32>(into + ((at + (j & 3)) << 2)))
+  }
+  for (; i < count; i++, into += 4) store<u32>(into, word(seed, stream, firstRow + i, 0, j, 0))
 }
 
 // Replaces four random words by mask values: `value` if the unsigned word is below `threshold`, and otherwise 0.

@@ -14,7 +14,7 @@ function fields(a: usize, b: usize, offset: usize): v128 {
 
 @inline
 function shifted(row: usize, a: usize, b: usize, fillers: v128, shifts: v128): v128 {
-  const two = f64x2.promote_low_f32x4(v128.load_lane<u32>(row + (load<u32>(b) << 2), v128.load32_zero(row + (load<u32>(a) << 2)), 1))
+  const two = f64x2.promote_low_f32x4(v128.load_lane<u32>(row + b, v128.load32_zero(row + a), 1))
   return f64x2.sub(v128.bitselect(two, fillers, f64x2.eq(two, two)), shifts)
 }
 
@@ -27,12 +27,14 @@ export function scaleColumns(rows: usize, n: usize, width: usize, records: usize
       const step = (column + 1 < columns) as usize
       const a = records + column * recordBytes
       const b = a + step * recordBytes
+      const ofA = load<u32>(a) << 2
+      const ofB = load<u32>(b) << 2
       const fillers = fields(a, b, 8)
       const shifts = fields(a, b, 16)
       const divisors = fields(a, b, 24)
       let to = into + ((first * columns + column) << 2)
       for (let row = rows + ((first * width) << 2); row < end; row += width << 2, to += columns << 2) {
-        const two = shifted(row, a, b, fillers, shifts)
+        const two = shifted(row, ofA, ofB, fillers, shifts)
         largest = f64x2.pmax(largest, f64x2.abs(two))
         const results = f32x4.demote_f64x2_zero(f64x2.div(two, divisors))
         if (step) v128.store_lane<u64>(to, results, 0)
@@ -50,13 +52,15 @@ export function sumColumns(rows: usize, n: usize, width: usize, records: usize, 
     const end = rows + ((min(n, first + tileRows) * width) << 2)
     for (let a = records; a <= last; a += 2 * recordBytes) {
       const b = min(a + recordBytes, last)
+      const ofA = load<u32>(a) << 2
+      const ofB = load<u32>(b) << 2
       const fillers = fields(a, b, 8)
       const shifts = fields(a, b, 16)
       let counts = i64x2.splat(0)
       let sums = fields(a, b, 40)
       let squares = fields(a, b, 48)
       for (let row = rows + ((first * width) << 2); row < end; row += width << 2) {
-        const two = shifted(row, a, b, fillers, shifts)
+        const two = shifted(row, ofA, ofB, fillers, shifts)
         const present = v128.and(two, f64x2.eq(two, two))
         counts = i64x2.sub(counts, f64x2.eq(two, two))
         sums = f64x2.add(sums, present)

@@ -1,5 +1,7 @@
 // The losses of linear models, row by row in float64. Scores are replaced by the derivative of the loss (the slope) times the row weight.
 
+import { expOfPair } from './mixture'
+
 const SQUARED = 0
 const LOGISTIC = 1
 const SOFTMAX = 2
@@ -82,6 +84,40 @@ function softmaxRow(scores: usize, outputs: i32, own: i32, curvatures: usize): f
 }
 
 /**
+ * {@link linearSlopes} for logistic regression with two classes, on pairs of rows. Consecutive rows of equal weight share
+ * one logarithm, that of the product of their terms 1 + t. `excess` is this product minus 1, so that tiny losses keep their precision.
+ */
+function binarySlopes(scores: usize, offset: f64, sums: usize, targets: usize, weights: usize, count: usize, curvatures: usize): f64 {
+  const one = f64x2.splat(1)
+  let total = f64x2.splat(0)
+  let sum = total
+  for (let at: usize = 0; at < count << 3; ) {
+    const weight = weights == 0 ? one : v128.load(weights + at)
+    let excess = f64x2.splat(0)
+    do {
+      const z = f64x2.add(v128.load(scores + at), f64x2.splat(offset))
+      const size = f64x2.abs(z)
+      const t = v128.andnot(expOfPair(f64x2.neg(size)), f64x2.gt(size, f64x2.splat(700)))
+      const near = f64x2.div(one, f64x2.add(one, t))
+      const far = f64x2.mul(t, near)
+      const sign = i64x2.shl(f64x2.eq(v128.load(targets + at), one), 63)
+      const isRight = f64x2.lt(v128.xor(z, sign), f64x2.splat(0))
+      const own = v128.xor(f64x2.mul(weight, v128.bitselect(far, near, isRight)), sign)
+      v128.store(scores + at, own)
+      if (curvatures != 0) v128.store(curvatures + at, f64x2.mul(weight, f64x2.mul(far, near)))
+      sum = f64x2.add(sum, own)
+      total = f64x2.add(total, f64x2.mul(weight, v128.andnot(size, isRight)))
+      excess = f64x2.add(f64x2.mul(excess, f64x2.add(one, t)), t)
+      at += 16
+      // A product of 512 terms cannot overflow.
+    } while (at < count << 3 && at % 8192 != 0 && (weights == 0 || !v128.any_true(v128.xor(v128.load(weights + at), weight))))
+    total = f64x2.add(total, f64x2.mul(weight, f64x2(Math.log1p(f64x2.extract_lane(excess, 0)), Math.log1p(f64x2.extract_lane(excess, 1)))))
+  }
+  store<f64>(sums, load<f64>(sums) + f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1))
+  return f64x2.extract_lane(total, 0) + f64x2.extract_lane(total, 1)
+}
+
+/**
  * Adds `offsets` [lanes] to scores [count, lanes], and replaces them by the weighted slopes of the loss. Adds the slopes to `sums` [lanes],
  * and returns the sum of the losses. Targets are values or class numbers. With one output, class 1 is the positive class; with more, it is
  * one-vs-rest.
@@ -94,6 +130,8 @@ function softmaxRow(scores: usize, outputs: i32, own: i32, curvatures: usize): f
 export function linearSlopes(
   kind: i32, scores: usize, offsets: usize, sums: usize, lanes: usize, outputs: i32, targets: usize, weights: usize, classWeights: usize, count: usize, curvatures: usize, epsilon: f64, bend: f64,
 ): f64 {
+  if (kind == LOGISTIC && lanes == 1 && count % 2 == 0 && classWeights == 0)
+    return binarySlopes(scores, load<f64>(offsets), sums, targets, weights, count, curvatures)
   let total: f64 = 0
   const areClasses = kind == LOGISTIC || kind == SQUARED_HINGE || kind == HINGE
   for (let row: usize = 0; row < count; row++, scores += lanes << 3) {

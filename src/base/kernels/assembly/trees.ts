@@ -1,8 +1,6 @@
 // Histograms of binned rows. Bins are bytes, `width` per row, a multiple of 4. A row's integer hessian and gradient share one 64-bit word,
 // so one addition adds both. Integer sums are exact, and do not depend on the order.
 
-import { philox } from './philox'
-
 export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree, writePairTree } from './pair-growth'
 export { readPairSplits, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'
@@ -214,9 +212,4 @@ export function binFloat32(x: usize, d: usize, count: usize, cuts: usize, places
 
 export function binFloat64(x: usize, d: usize, count: usize, cuts: usize, places: usize, bins: usize, width: usize, clashes: usize): void {
   binRows<f64>(x, d, count, cuts, places, bins, width, clashes)
-}
-
-/** Writes the random word j of the rows from `firstRow` on, as `word` in base/rng.ts computes it. */
-export function wordsOfRows(seed: u32, stream: u32, firstRow: u32, j: u32, into: usize, count: u32): void {
-  for (let i: u32 = 0; i < count; i++) philox(seed, stream, firstRow + i, 0, j, into + (i << 2), 1)
 }

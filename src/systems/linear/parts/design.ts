@@ -1,3 +1,4 @@
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { gramScratchBytes } from '../../../base/kernels/scratch.ts'
 import {
   type DesignRows,
@@ -48,7 +49,7 @@ export interface DesignMemory {
   readonly means: F64
   /** Σ h·x² of every column. */
   readonly squares: F64
-  /** The position of each column in the Gram matrix. */
+  /** The position of each column in the Gram matrix. For dense rows, the column at each position. */
   readonly places: I32
   readonly products: F64
   readonly factor: F64
@@ -265,22 +266,14 @@ export function* openDesign(
         return size
       }
       const { block, weights } = memory
+      const [{ weighRows }, addresses] = [exportsOn(block), addressesOf(memory.places, means, weights, block)]
+      memory.places.set(columns)
       for (let start = range.start; start < range.end; start += blockRows) {
         const end = Math.min(range.end, start + blockRows)
         curvatureOf(start, end, weights)
-        const place = placeOf(data, start, end, range.end)
-        let filled = 0
-        for (let row = start; row < end; row++) {
-          const root = Math.sqrt(weights[row - start])
-          if (root === 0) continue
-          const first = (place + row - start) * d
-          // `weights` is compacted in place, which is safe because writes never overtake reads.
-          for (let i = 0, at = filled * columns.length; i < columns.length; i++, at++) {
-            const j = columns[i]
-            block[at] = root * (features[first + j] * scale + shift - means[j])
-          }
-          weights[filled++] = root
-        }
+        const [{ values }, at] = read(start, end)
+        const bytes = values.BYTES_PER_ELEMENT
+        const filled = weighRows(values.byteOffset + at * d * bytes, bytes, d, end - start, columns.length, ...addresses)
         site.kernels.gram(block, weights, 0, filled, columns.length, products, memory.productSums, scratch)
       }
       return size
