@@ -93,7 +93,8 @@ export const svmDks = defineRoleSystem({
 
       const isMarked = (place: number): boolean => (marked[place >> 5] & (1 << (place & 31))) !== 0
       const kept = svms.map((svm) => someOf(svm, (at) => isMarked(svm.places[at])))
-      const machines = new Machines(site, kept, space, site.firstStep > blockSteps ? resumed : undefined)
+      const planned = kept.map((svm) => ({ size: svm.rows.length, list: () => svm }))
+      const machines = new Machines(site, planned, space, site.firstStep > blockSteps ? resumed : undefined)
       while (goesOn) {
         const { objective, isSolved } = yield* machines.improve()
         site.endIf(isSolved)

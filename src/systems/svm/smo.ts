@@ -1,6 +1,6 @@
 import { kernelSpaceOf } from './parts/machine.ts'
 import { Machines } from './parts/machines.ts'
-import { svmRowsOf } from './parts/svm-rows.ts'
+import { planSvms } from './parts/svm-rows.ts'
 import { defineRoleSystem } from '../define.ts'
 import { machineOptions } from './parts/machine-options.ts'
 
@@ -46,7 +46,7 @@ export const svmSmo = defineRoleSystem({
   metric: { name: 'dual objective', better: 'lower' },
   roles: {
     *site(site) {
-      const machines = new Machines(site, svmRowsOf(site), kernelSpaceOf(site), site.resumed)
+      const machines = new Machines(site, planSvms(site), kernelSpaceOf(site), site.resumed)
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
         const { objective, isSolved } = yield* machines.improve()
         site.endIf(isSolved)

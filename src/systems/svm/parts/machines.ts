@@ -1,18 +1,19 @@
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
+import { withHugePages } from '../../../base/memory/pages.ts'
 import type { State, Task } from '../../../engine/roles/role.ts'
 import { type ComparedRows, type KernelValues, readRows } from './kernel.ts'
 import { machineState } from './kernel-machine.ts'
 import type { KernelRows } from './kernel-rows.ts'
 import { interceptsIn, kernelOf, type Machine, type MachineSite, startMachine } from './machine.ts'
-import { placesOf, type SvmRows } from './svm-rows.ts'
+import { placesOf, type PlannedSvm } from './svm-rows.ts'
 
 /** The number of working sets that a worker solves per step, at least. */
 const setsPerStep = 8
 
 /** With many SVMs, a step lasts for a number of kernel values instead, so that all workers reach its end together. */
-const valuesPerStep = (svms: readonly SvmRows[]): number =>
-  svms.length < 16 ? 0 : Math.min(2 ** 23, 16 * svms.reduce((sum, svm) => sum + svm.rows.length, 0))
+const valuesPerStep = (svms: readonly PlannedSvm[]): number =>
+  svms.length < 16 ? 0 : Math.min(2 ** 23, 16 * svms.reduce((sum, svm) => sum + svm.size, 0))
 
 /** With fewer rows per worker, solving one of many SVMs together is slower than leaving some workers idle. */
 const leastShare = 250
@@ -32,18 +33,17 @@ export class Machines {
   #kernel: KernelRows | undefined
 
   /** @param saved - A result of {@link saved} from which to continue */
-  constructor(site: MachineSite, svms: readonly SvmRows[], space: ComparedRows, saved?: State) {
+  constructor(site: MachineSite, svms: readonly PlannedSvm[], space: ComparedRows, saved?: State) {
     const { rank, worldSize: p } = site
-    const work = svms.reduce((sum, svm) => sum + svm.rows.length ** 2, 0)
-    const isShared = ({ rows: { length: n } }: SvmRows): boolean =>
-      p > 1 && 2 * p * n ** 2 > work && (8 * n ** 2 > work || n >= leastShare * p)
-    const others = svms.filter((svm) => !isShared(svm)).sort((a, b) => b.rows.length - a.rows.length || a.number - b.number)
+    const work = svms.reduce((sum, svm) => sum + svm.size ** 2, 0)
+    const isShared = ({ size: n }: PlannedSvm): boolean => p > 1 && 2 * p * n ** 2 > work && (8 * n ** 2 > work || n >= leastShare * p)
+    const others = svms.filter((svm) => !isShared(svm)).sort((a, b) => b.size - a.size)
     const mine = [...svms.filter(isShared), ...others.filter((_, at) => at % p === rank)]
     this.#site = site
     this.#space = space
     this.#count = svms.length
     this.#valuesPerStep = valuesPerStep(svms)
-    this.#machines = mine.map((svm) => startMachine(site, svm, isShared(svm)))
+    this.#machines = mine.map((svm) => startMachine(site, svm.list(), isShared(svm)))
     this.#own = this.#machines.filter((machine) => rank === 0 || !machine.isShared)
     if (saved) this.#restore(saved)
     this.#left = this.#machines.filter(({ smo }) => !smo.isOptimal).reverse()
@@ -143,7 +143,7 @@ export function learnedMachines(
   const Values = data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? Float64Array : Float32Array
   const state = machineState({
     ...kernel,
-    vectors: read(support, new Values(support.length * width)),
+    vectors: read(support, withHugePages(new Values(support.length * width))),
     width,
     coef: kept,
     intercepts,

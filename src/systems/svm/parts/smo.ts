@@ -119,7 +119,10 @@ export class Smo {
   *improve(kernel: KernelRows): Task<boolean> {
     const { within, ofSet } = kernel.memory
     // A restored matrix is not yet in the memory of the kernels.
-    if (this.#within && this.#within !== within) within.set(this.#within)
+    if (this.#within && this.#within !== within) {
+      within.set(this.#within)
+      this.#place(this.#set.keys(), ofSet)
+    }
     this.#within = within
     this.joined = 0
     const { gap, points } = this.#look(perSide(this.#set.length))
@@ -128,6 +131,7 @@ export class Smo {
       if (isWhole) for (let t = 0; t < this.coef.length; t++) this.#set.push(t)
       const places = isWhole ? this.#set : this.#join(points)
       this.joined = places.length
+      this.#place(places, ofSet)
       yield* kernel.join(this.#set, places)
       const { moved, factors } = this.#solve(within, ofSet, Math.max(isWhole ? 0 : 0.1 * gap, 0.5 * this.#tolerance))
       yield* kernel.addTo(this.errors, moved, factors)
@@ -139,17 +143,21 @@ export class Smo {
     return false
   }
 
+  /** Copies β and the bounds of new points to these places of the working set, where they stay. */
+  #place(places: Iterable<number>, memory: F64): void {
+    for (const i of places) {
+      memory[i] = this.coef[this.#set[i]]
+      memory[2 * mostTogether + i] = this.problem.low[this.#set[i]]
+      memory[3 * mostTogether + i] = this.problem.high[this.#set[i]]
+    }
+  }
+
   /** Changes β within the working set. @returns the points that moved, and by how much their β fell */
   #solve(k: KernelValues, memory: F64, goal: number): { readonly moved: number[]; readonly factors: number[] } {
     const { coef, problem } = this
     const set = this.#set
     const found = memory.subarray(0, set.length)
-    for (let i = 0; i < set.length; i++) {
-      found[i] = coef[set[i]]
-      memory[mostTogether + i] = this.errors[set[i]]
-      memory[2 * mostTogether + i] = problem.low[set[i]]
-      memory[3 * mostTogether + i] = problem.high[set[i]]
-    }
+    for (let i = 0; i < set.length; i++) memory[mostTogether + i] = this.errors[set[i]]
     const has = set.length === coef.length ? 'all' : 'some'
     this.turns += solveWithin({ epsilon: problem.epsilon, k, coef: found, memory, has }, goal)
     const moved: number[] = []
@@ -202,7 +210,7 @@ export class Smo {
 
   /** Whether the search has stopped before the optimum, and rounding is not the reason. */
   get isUnfinished(): boolean {
-    return this.#look(1).gap > Math.max(this.#tolerance, 1e-6 * largestOf(this.problem.target))
+    return !this.isOptimal && this.#look(1).gap > 1e-6 * largestOf(this.problem.target)
   }
 
   /** ½βᵀKβ − zᵀβ + ε·Σ|β| */

@@ -21,17 +21,21 @@ const blockStream = 33
 /** The length of the table of all coefficients. */
 export const placesOf = ({ rows, classes }: Pick<Site, 'rows' | 'classes'>): number => Math.max(1, classes - 1) * rows
 
+/** An SVM whose rows are listed only by the workers that solve it. */
+export type PlannedSvm = { readonly size: number; readonly list: () => SvmRows }
+
+export const svmRowsOf = (site: Parameters<typeof planSvms>[0]): readonly SvmRows[] => planSvms(site).map((svm) => svm.list())
+
 /** The rows of every SVM, without rows whose weight is 0. @throws {DataError} unless each row has one target */
-export function svmRowsOf({ data, rows, classes }: Pick<Site, 'data' | 'rows' | 'classes'>): readonly SvmRows[] {
+export function planSvms({ data, rows, classes }: Pick<Site, 'data' | 'rows' | 'classes'>): readonly PlannedSvm[] {
   const { targets, targetWidth, weight } = data
   if (targetWidth !== 1) throw new DataError(`svm: the target cannot be learned — expected one class or value per row, got ${targetWidth}`)
   const ofClass = Array.from({ length: Math.max(2, classes) }, (): number[] => [])
   for (let row = 0; row < rows; row++) if (!weight || weight[row] > 0) ofClass[classes === 0 ? 0 : targets[row]].push(row)
-  if (classes === 0) return [{ number: 0, ...merged(ofClass[0], [], 0, 0) }]
+  if (classes === 0) return [{ size: ofClass[0].length, list: () => ({ number: 0, ...merged(ofClass[0], [], 0, 0) }) }]
   return pairsOf(ofClass.length).map(([i, j], number) => ({
-    number,
-    positive: j,
-    ...merged(ofClass[i], ofClass[j], (j - 1) * rows, i * rows),
+    size: ofClass[i].length + ofClass[j].length,
+    list: () => ({ number, positive: j, ...merged(ofClass[i], ofClass[j], (j - 1) * rows, i * rows) }),
   }))
 }
 
