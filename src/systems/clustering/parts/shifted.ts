@@ -3,6 +3,7 @@
  * alike. So only the centres that are passed in or returned need the shift.
  */
 export function shifted<Centres extends Float32Array | Float64Array>(centres: ArrayLike<number>, by: number, into: Centres): Centres {
-  for (let i = 0; i < into.length; i++) into[i] = centres[i] + by
+  if (by === 0) into.set(centres)
+  else for (let i = 0; i < into.length; i++) into[i] = centres[i] + by
   return into
 }
