@@ -61,7 +61,7 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
       const fix = 'scale the ratings to about 1 to 5, or lower the learning rate'
       throw new DivergedError(`${this.constructor.name}: the fit diverged — expected finite factors, got NaN (${fix})`)
     }
-    const all = startsOf({ features } as never, range, 0, run.state['users'].shape[0])
+    const all = startsOf({ features, targets } as never, range, 0, run.state['users'].shape[0])
     const { starts, other } = groupRatings({ features, targets } as never, range, 0, all)
     const vector = (values: Int32Array) => ({ shape: [values.length], values: values as I32 })
     return { ...run, state: { ...run.state, ratedStarts: vector(starts), rated: vector(other) } }

@@ -45,7 +45,10 @@ export const pcaDist = defineRoleSystem({
     whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
   metric: { name: 'explained variance', better: 'higher' },
-  layOut: (shape, allocate) => ({ rows: layOutScatter(shape, allocate), eigen: layOutEigen(shape.width, allocate) }),
+  layOut(shape, allocate) {
+    const rows = layOutScatter(shape, allocate)
+    return { rows, eigen: layOutEigen(shape.width, allocate, rows.gram.subarray(0, shape.width ** 2)) }
+  },
   roles: {
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }

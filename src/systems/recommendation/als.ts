@@ -39,6 +39,7 @@ export const als = defineRoleSystem({
     'If the model overfits, raise `decay` or lower `factors`. The time grows with ratings × factors², or with ratings × factors for implicit feedback.',
   rows: 'all',
   replicated: true,
+  worksInKernels: true,
   takesWeights: true,
   takesCodes: true,
   options: {

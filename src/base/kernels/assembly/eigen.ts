@@ -1,4 +1,5 @@
 // The O(n³) loops of systems/decomposition/parts/symmetric-eigen.ts. All run along rows.
+import { philox } from './philox'
 
 @inline
 function pairs(n: usize): usize {
@@ -153,4 +154,40 @@ export function unitVector(x: usize, n: usize): f64 {
   const length = most * sqrt(squares)
   for (let at = x; at < end; at += 8) store<f64>(at, load<f64>(at) / length)
   return length
+}
+
+// Replaces the diagonal [n] of a tridiagonal matrix by its eigenvalues, with the implicit QL method. The off-diagonal [n] follows it.
+export function diagonalize(diagonal: usize, n: usize): void {
+  const beside = n << 3, last = diagonal + beside - 8
+  for (let l = diagonal; l <= last; l += 8)
+    for (let round = 0; round < 60; round++) {
+      let m = l
+      while (m < last && abs(load<f64>(m + beside)) > f64.EPSILON * (abs(load<f64>(m)) + abs(load<f64>(m, 8)))) m += 8
+      if (m == l) break
+      let g = (load<f64>(l, 8) - load<f64>(l)) / (2 * load<f64>(l + beside)), r = sqrt(g * g + 1)
+      g = load<f64>(m) - load<f64>(l) + load<f64>(l + beside) / (g + (g < 0 ? -r : r))
+      let s = 1.0, c = 1.0, p = 0.0, i = m - 8
+      for (; i >= l; i -= 8) {
+        const f = s * load<f64>(i + beside), b = c * load<f64>(i + beside)
+        r = sqrt(f * f + g * g)
+        store<f64>(i + beside, r, 8)
+        if (r == 0) break
+        s = f / r
+        c = g / r
+        g = load<f64>(i, 8) - p
+        r = (load<f64>(i) - g) * s + 2 * c * b
+        p = s * r
+        store<f64>(i, g + p, 8)
+        g = c * r - b
+      }
+      store<f64>(i, load<f64>(i, 8) - p, 8)
+      if (i < l) store<f64>(l + beside, g)
+      store<f64>(m + beside, 0)
+    }
+}
+
+// Fills x [n] with the uniform numbers of `rng(1, stream)` from draw `first` on, minus ½.
+export function drawVector(stream: u32, first: u32, x: usize, n: i32): void {
+  philox(1, stream, 0, 0, first, x, n)
+  for (let j = n - 1; j >= 0; j--) store<f64>(x + 8 * j, (f64(load<u32>(x + 4 * j)) + 0.5) / 4294967296 - 0.5)
 }

@@ -7,9 +7,8 @@
  * @see Parlett, The Symmetric Eigenvalue Problem, 1980, chapter 13
  */
 import { type EigenKernels, eigenKernels } from '../../../base/kernels/eigen.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { rng } from '../../../base/rng.ts'
-import { dot } from '../../../base/sums.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { type Eigen, type EigenMemory, turn } from './symmetric-eigen.ts'
 import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
@@ -37,7 +36,7 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
   const found = follow(memory.matrix, path, rowsOf(0, 0), kernels, ({ diagonal, beside, left }) => {
     const steps = diagonal.length
     if (steps < 2 * count) return false
-    values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
+    values = eigenvalues(diagonal, beside, memory.scratch)
     // The last vector usually converges last, so the others are only computed if it is close.
     findVectors(diagonal, beside, values.subarray(count - 1), inner.subarray(0, steps), kernels)
     if (left * Math.abs(inner[steps - 1]) > 100 * precision * values[0]) return false
@@ -54,7 +53,7 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
   }
   // Eigenvalues below the rounding error count as 0.
   const least = Math.max(values[count - 1], precision * values[0])
-  return hidesLarger(memory.matrix, path, vectors, least, inner, kernels) ? undefined : { values: values.subarray(0, count), vectors }
+  return hidesLarger(memory, path, vectors, least, inner, kernels) ? undefined : { values: values.subarray(0, count), vectors }
 }
 
 /** The tridiagonal matrix after some Lanczos steps. */
@@ -67,10 +66,10 @@ interface Seen {
 }
 
 /** Lanczos finds only one of several equal eigenvalues. This looks for another large one, orthogonal to the vectors that were found. */
-function hidesLarger(matrix: F64, path: F64, vectors: F64, least: number, inner: F64, kernels: EigenKernels): boolean {
+function hidesLarger(memory: EigenMemory, path: F64, vectors: F64, least: number, inner: F64, kernels: EigenKernels): boolean {
   let largest = Number.POSITIVE_INFINITY
-  follow(matrix, path, vectors, kernels, ({ diagonal, beside, left }) => {
-    const values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
+  follow(memory.matrix, path, vectors, kernels, ({ diagonal, beside, left }) => {
+    const values = eigenvalues(diagonal, beside, memory.scratch)
     const parts = inner.subarray(0, diagonal.length)
     findVectors(diagonal, beside, values, parts, kernels)
     const isNear = left * Math.abs(parts.at(-1)!) <= 1e-3 * least
@@ -90,14 +89,13 @@ function follow(matrix: F64, path: F64, apart: F64, kernels: EigenKernels, isEno
   const n = Math.sqrt(matrix.length)
   const most = path.length / n - 1
   const [diagonal, beside] = [new Float64Array(most), new Float64Array(most)]
-  const draws = rng(1, 2)
   const first = path.subarray(0, n)
-  for (let j = 0; j < n; j++) first[j] = draws.normal()
+  exportsOn(first).drawVector(2, apart.length, first.byteOffset, n)
   straighten(first, apart, path.subarray(0, 0), kernels)
   for (let step = 0; step < most; step++) {
     const [own, next] = [path.subarray(step * n, (step + 1) * n), path.subarray((step + 1) * n, (step + 2) * n)]
     kernels.multiply(matrix, own, next)
-    diagonal[step] = dot(own, next)
+    diagonal[step] = exportsOn(own).dotFloat64(own.byteOffset, next.byteOffset, n)
     const left = straighten(next, apart, path.subarray(0, (step + 1) * n), kernels)
     if (!(left > 0 && left < Number.POSITIVE_INFINITY)) return undefined
     const steps = step + 1

@@ -27,12 +27,8 @@ export interface EigenMemory {
 }
 
 /** Allocates the arrays for matrices of up to `n` rows. */
-export function layOutEigen(n: number, allocate: Allocate): EigenMemory {
-  return {
-    matrix: allocate('float64', n * n, 'matrix'),
-    vectors: allocate('float64', n * n, 'eigenvectors'),
-    scratch: allocate('float64', 2 * n, 'scratch of two rows'),
-  }
+export function layOutEigen(n: number, allocate: Allocate, matrix = allocate('float64', n * n, 'matrix')): EigenMemory {
+  return { matrix, vectors: allocate('float64', n * n, 'eigenvectors'), scratch: allocate('float64', 2 * n, 'scratch of two rows') }
 }
 
 /** Up to this many rows, Jacobi rotations are about as fast as reflections, and more accurate. */
@@ -61,7 +57,7 @@ function largeEigen(memory: EigenMemory, n: number, countOf: (values: Float64Arr
   const kernels = eigenKernels(matrix)
   const order = zerosLast(matrix, n)
   const { diagonal, beside, lengths } = tridiagonal(memory, n, kernels)
-  const values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
+  const values = eigenvalues(diagonal, beside, memory.scratch)
   const vectors = memory.vectors.subarray(0, n * countOf(values))
   findVectors(diagonal, beside, values, vectors, kernels)
   // Apply the reflections in reverse order.

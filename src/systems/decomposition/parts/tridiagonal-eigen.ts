@@ -3,52 +3,24 @@
  * @see Wilkinson, Reinsch, Handbook for Automatic Computation, 1971: imtql1, tristurm
  */
 import type { EigenKernels } from '../../../base/kernels/eigen.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { rng } from '../../../base/rng.ts'
 
-/** @param beside - The off-diagonal; element i couples i − 1 and i */
-export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float64Array {
+/** The eigenvalues in descending order. @param beside - The off-diagonal; element i couples i − 1 and i */
+export function eigenvalues(diagonal: Float64Array, beside: Float64Array, scratch: F64): Float64Array {
   const n = diagonal.length
   // Scale the matrix to about 1, so that squares neither overflow nor underflow.
   const scale = 2 ** Math.floor(Math.log2(normOf(diagonal, beside) || 1))
-  const d = diagonal.map((value) => value / scale)
-  const e = new Float64Array(n)
-  for (let i = 1; i < n; i++) e[i - 1] = beside[i] / scale
-  for (let l = 0; l < n; l++) {
-    for (let round = 0; round < 60; round++) {
-      let m = l
-      while (m < n - 1 && Math.abs(e[m]) > Number.EPSILON * (Math.abs(d[m]) + Math.abs(d[m + 1]))) m++
-      if (m === l) break
-      let g = (d[l + 1] - d[l]) / (2 * e[l])
-      let r = Math.sqrt(g * g + 1)
-      g = d[m] - d[l] + e[l] / (g + (g < 0 ? -r : r))
-      let [s, c, p] = [1, 1, 0]
-      let i = m - 1
-      for (; i >= l; i--) {
-        const f = s * e[i]
-        const b = c * e[i]
-        r = Math.sqrt(f * f + g * g)
-        e[i + 1] = r
-        if (r === 0) {
-          d[i + 1] = d[i + 1] - p
-          e[m] = 0
-          break
-        }
-        s = f / r
-        c = g / r
-        g = d[i + 1] - p
-        r = (d[i] - g) * s + 2 * c * b
-        p = s * r
-        d[i + 1] = g + p
-        g = c * r - b
-      }
-      if (r === 0 && i >= l) continue
-      d[l] = d[l] - p
-      e[l] = g
-      e[m] = 0
-    }
+  for (let i = 0; i < n; i++) {
+    scratch[i] = diagonal[i] / scale
+    scratch[n + i] = (beside[i + 1] ?? 0) / scale
   }
-  return d.map((value) => value * scale)
+  exportsOn(scratch).diagonalize(scratch.byteOffset, n)
+  return scratch
+    .subarray(0, n)
+    .map((value) => value * scale)
+    .sort()
+    .reverse()
 }
 
 /** The largest absolute row sum. */
@@ -64,7 +36,6 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
   if (norm === 0) for (let v = 0; v * n < into.length; v++) into[v * n + v] = 1
   if (norm === 0) return
   const least = norm * Number.EPSILON
-  const draws = rng(1, 1)
   for (let v = 0, near = 0, shift = Number.POSITIVE_INFINITY; v * n < into.length; v++) {
     const x = into.subarray(v * n, (v + 1) * n)
     while (values[near] - values[v] > 1e-3 * norm) near++
@@ -72,7 +43,7 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
     // Separate equal eigenvalues slightly, or they would all give the same vector.
     shift = Math.min(values[v], shift - 10 * least)
     const solve = solver(diagonal, beside, shift, least)
-    for (let j = 0; j < n; j++) x[j] = draws.uniform() - 0.5
+    exportsOn(x).drawVector(1, v * n, x.byteOffset, n)
     for (let round = 0; round < 3; round++) {
       if (round < 2) solve(x)
       kernels.unit(x)

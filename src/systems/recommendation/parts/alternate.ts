@@ -64,15 +64,11 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   const sides = [byUser, byItem].map(({ starts, other, value, weight }) => {
     const place = <T extends 'int32' | 'float32'>(dtype: T, length: number) => segment.allocate(dtype, length)
     const [counts, aims] = [place('float32', other.length), place('float32', other.length)]
-    for (let at = 0; at < other.length; at++) {
-      const own = value[at]
-      const more = own > 0 ? confidence * own : 0
-      // (c − 1)·v·z = c·v
-      aims[at] = !implicit ? own - mean : more > 0 ? (1 + more) / more : 0
-      counts[at] = implicit ? more : 1
-    }
-    // The value of an implicit rating already includes its weight.
-    if (weight && !implicit) for (let at = 0; at < other.length; at++) counts[at] = counts[at] * weight[at]
+    aims.set(value)
+    // The value of an implicit rating already includes its weight, so the kernel replaces these counts.
+    if (weight) counts.set(weight)
+    else counts.fill(1)
+    wasm.aimRatings(other.length, ...addressesOf(aims, counts), mean, Number(implicit), confidence)
     const weights = weight && place('float32', other.length)
     if (weight) weights?.set(weight)
     const [ownStarts, ownOther] = [place('int32', starts.length), place('int32', other.length)]

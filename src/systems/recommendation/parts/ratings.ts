@@ -1,5 +1,8 @@
 import { DataError } from '../../../base/errors.ts'
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
+import { borrowWorkbench, workbench } from '../../../data/metrics/workbench.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
 /** Ratings grouped by user or by item. */
@@ -38,42 +41,44 @@ const mostNumbers = 2 ** 24
  * @throws {DataError} for rows that are not ratings
  */
 export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range' | 'width'>): F64 {
-  const { features, targets, targetWidth, weight } = data
+  const { features, targetWidth } = data
   if (width !== 2 || targetWidth !== 1)
     throw new DataError(`ratings: expected rows of a user and an item with one rating, got ${width} columns and ${targetWidth} targets`)
-  const [users, items] = [endOf(features, range, 0), endOf(features, range, 1)]
-  let [total, all] = [0, 0]
-  for (let row = range.start; row < range.end; row++) {
-    const own = weight ? weight[row] : 1
-    total += own * targets[row]
-    all += own
+  const [block, totals] = workbench((allocate) => [layOutBlock(allocate), allocate('float64', 4, 'totals').fill(0)] as const)
+  for (let first = range.start; first < range.end; first += blockRows) {
+    const at = exportsOn(totals).surveyRatings(...block(data, first, range.end), mostNumbers, totals.byteOffset)
+    if (at < 0) continue
+    const got = `${features[2 * first + at]} in row ${first + (at >> 1)}`
+    throw new DataError(`ratings: invalid user or item number — expected integers from 0 to ${mostNumbers - 1}, got ${got}`)
   }
-  return Float64Array.of(users, items, total, all)
+  return totals.slice()
 }
 
-/** One more than the largest number of a column. */
-function endOf(features: ArrayLike<number>, range: Site['range'], column: 0 | 1): number {
-  let largest = -1
-  for (let at = 2 * range.start + column; at < 2 * range.end; at += 2) {
-    const number = features[at]
-    if ((number | 0) !== number || number < 0 || number >= mostNumbers)
-      throw new DataError(
-        `ratings: invalid user or item number — expected integers from 0 to ${mostNumbers - 1}, got ${number} in row ${at >> 1}`,
-      )
-    if (number > largest) largest = number
+type Rows = Pick<Site['data'], 'features' | 'targets' | 'weight'>
+const blockRows = 4096
+
+/** Returns a function that copies the next block of rows for a kernel, and gives its size and addresses. */
+function layOutBlock(allocate: Allocate) {
+  const [pairs, values, weights] = [2, 1, 1].map((width) => allocate('float64', width * blockRows, 'ratings').fill(1))
+  return ({ features, targets, weight }: Rows, first: number, end: number) => {
+    const last = Math.min(end, first + blockRows)
+    pairs.set(features.subarray(2 * first, 2 * last))
+    values.set(targets.subarray(first, last))
+    if (weight) weights.set(weight.subarray(first, last))
+    return [last - first, ...addressesOf(pairs, values, weights)] as const
   }
-  return largest + 1
 }
 
 /**
  * The offsets of the ratings when grouped by user (column 0) or item (column 1), followed by the total. @param groups - Number of users or
  * items
  */
-export function startsOf({ features }: Pick<Site['data'], 'features'>, { start, end }: Site['range'], column: 0 | 1, groups: number): I32 {
-  const starts = new Int32Array(groups + 1)
-  for (let at = 2 * start + column; at < 2 * end; at += 2) starts[features[at] + 1]++
+export function startsOf(data: Rows, { start, end }: Site['range'], column: 0 | 1, groups: number): I32 {
+  const [block, starts] = workbench((allocate) => [layOutBlock(allocate), allocate('int32', groups + 1, 'starts').fill(0)] as const)
+  for (let row = start; row < end; row += blockRows)
+    exportsOn(starts).placeRatings(...block(data, row, end), column, 0, groups, starts.byteOffset + 4, 0, 0, 0)
   for (let group = 0; group < groups; group++) starts[group + 1] += starts[group]
-  return starts
+  return starts.slice()
 }
 
 /**
@@ -82,25 +87,27 @@ export function startsOf({ features }: Pick<Site['data'], 'features'>, { start, 
  * @param own - The groups to fill; the others stay empty
  */
 export function groupRatings(
-  { features, targets, weight }: Pick<Site['data'], 'features' | 'targets' | 'weight'>,
+  data: Rows,
   { start, end }: Site['range'],
   column: 0 | 1,
   all: I32,
-  own: Site['range'] = { start: 0, end: all.length - 1 },
+  own = { start: 0, end: all.length - 1 },
 ): Grouped {
   const [first, last] = [all[own.start], all[own.end]]
   const starts = all.map((at) => Math.min(last, Math.max(first, at)) - first)
-  const [next, other, value] = [starts.slice(), new Int32Array(last - first), new Float32Array(last - first)]
-  const weights = weight && new Float32Array(last - first)
-  for (let row = start; row < end; row++) {
-    const group = features[2 * row + column]
-    if (group < own.start || group >= own.end) continue
-    const at = next[group]++
-    other[at] = features[2 * row + 1 - column]
-    value[at] = targets[row]
-    if (weights) weights[at] = weight[row]
-  }
-  return { starts, other, value, ...(weights && { weight: weights }) }
+  const { memory, close } = borrowWorkbench((allocate) => ({
+    block: layOutBlock(allocate),
+    next: allocate('int32', starts.length, 'places'),
+    other: allocate('int32', last - first, 'users or items'),
+    value: allocate('float32', last - first, 'ratings'),
+    weight: data.weight && allocate('float32', last - first, 'weights'),
+  }))
+  using _ = { [Symbol.dispose]: close }
+  const { block, next, other, value, weight } = memory
+  next.set(starts)
+  for (let row = start; row < end; row += blockRows)
+    exportsOn(next).placeRatings(...block(data, row, end), column, own.start, own.end, ...addressesOf(next, other, value, weight))
+  return { starts, other: other.slice(), value: value.slice(), ...(weight && { weight: weight.slice() }) }
 }
 
 /**

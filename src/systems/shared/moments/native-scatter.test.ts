@@ -36,7 +36,7 @@ it.each([
     Float64Array,
   ]
   const rest = addBlocks({ features, width: d, scale }, memory, { start, end }, gram, sums)
-  expect(rest).toBe(start + 512)
+  expect(rest).toBe(start + (kind === 'uint8' ? 592 : 512))
   const scratch = segment.allocate('uint8', scatterBytes(d))
   productKernels({ features, width: d, scale }).scatter(start, rest, origin, undefined, plain, plainSums, scratch)
   // Errors are relative to the Cauchy–Schwarz bound of each sum.

@@ -1,11 +1,11 @@
 /**
  * Computes scatter matrices with the matrix product of ONNX Runtime, which uses the widest vector instructions. Each block is multiplied in
- * float32, and blocks are summed in float64. The result is exact for bytes; for float32, it has about eight digits relative to the largest
- * columns.
+ * float32, and blocks are summed in float64. The result has about eight digits relative to the largest columns. Bytes are
+ * multiplied exactly, by a kernel.
  */
-import { blockSizes, columnKernels, type ColumnMemory, mostBlockRows } from '../../../base/kernels/columns.ts'
-import { padded } from '../../../base/kernels/products.ts'
-import type { F32 } from '../../../base/memory/dtype.ts'
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { kindOf, padded } from '../../../base/kernels/products.ts'
+import type { F32, I32 } from '../../../base/memory/dtype.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { OrtSession } from '../../../nn/runtime/ort.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
@@ -25,13 +25,29 @@ interface Strip {
   readonly multiply: () => void
 }
 
+const mostBlockRows = 512
+
+/** A transposed block of rows and the products of its columns, in the segment of the rows. */
+export interface ColumnMemory {
+  /** The origin of each column, in the units of the stored rows, `[padded(d)]`. */
+  readonly origin: F32
+  /** `[padded(d), rows]` */
+  readonly columns: F32
+  /** The index of each of these columns, `[padded(d)]`. */
+  readonly numbers: I32
+  /** `[padded(d)]` */
+  readonly scratch: I32
+  /** The products of one strip of columns with all columns up to the end of that strip. */
+  readonly products: F32
+}
+
 export function layOutBlocks(d: number, allocate: Allocate): ColumnMemory {
   return {
     origin: allocate('float32', padded(d), 'origins of columns'),
     columns: allocate('float32', padded(d) * mostBlockRows, 'columns of a block'),
     numbers: allocate('int32', padded(d), 'columns that hold something'),
     scratch: allocate('int32', padded(d), 'counts of columns'),
-    products: allocate('float32', Math.min(padded(d), stripColumns) * padded(d), 'products of a block'),
+    products: allocate('float32', Math.max(2 * mostBlockRows, stripColumns * padded(d)), 'products of a block'),
   }
 }
 
@@ -49,8 +65,51 @@ export function addBlocks(
   sums: Float64Array,
 ): number {
   const { features, width: d, scale } = data
-  const { columns, products } = memory
-  const kernels = columnKernels(features, d, memory)
+  const wasm = exportsOn(gram)
+  const [origin, columns, numbers, scratch, products] = addressesOf(
+    memory.origin,
+    memory.columns,
+    memory.numbers,
+    memory.scratch,
+    memory.products,
+  )
+  const into = [gram.byteOffset, padded(d)] as const
+  using native = features instanceof Float32Array ? nativeProducts(memory) : undefined
+  const leastRows = native ? mostBlockRows / 2 : 8
+  let row = start
+  for (let rows = 0; end - row >= leastRows; row += rows) {
+    rows = Math.min(mostBlockRows, leastRows * Math.floor((end - row) / leastRows))
+    const from = features.byteOffset + placeOf(data, row, row + rows, end) * d * features.BYTES_PER_ELEMENT
+    const count = wasm.layColumns(
+      kindOf(features, false),
+      from,
+      rows,
+      d,
+      origin,
+      scale,
+      sums.byteOffset,
+      numbers,
+      columns,
+      scratch,
+      ...into,
+    )
+    if (!native) {
+      wasm.addByteProducts(columns, count, rows, numbers, scale ** 2, ...into, products)
+      continue
+    }
+    const wide = Math.min(padded(d), Math.ceil(count / step) * step)
+    memory.columns.fill(0, count * rows, wide * rows)
+    for (const { first, last, multiply } of native.stripsOf(wide, rows)) {
+      multiply()
+      wasm.addStrip(products, last - first, first, Math.min(last, count), numbers, scratch, scale ** 2, ...into)
+    }
+  }
+  wasm.foldTriangle(...into)
+  return row
+}
+
+/** Opens a session, and prepares the strips of each shape of block once. */
+function nativeProducts({ columns, products }: ColumnMemory) {
   const session = OrtSession.create(model(), { intraOpThreads: 1, arena: 'own' })
   const prepared = new Map<string, readonly Strip[]>()
 
@@ -65,25 +124,13 @@ export function addBlocks(
     })
   }
 
-  try {
-    let row = start
-    for (const rows of blockSizes(features)) {
-      for (; row + rows <= end; row += rows) {
-        const count = kernels.lay({ row: placeOf(data, row, row + rows, end), rows }, scale, sums, gram)
-        const wide = Math.min(padded(d), Math.ceil(count / step) * step)
-        columns.fill(0, count * rows, wide * rows)
-        const kind = `${wide} × ${rows}`
-        if (!prepared.has(kind)) prepared.set(kind, strips(wide, rows))
-        for (const strip of prepared.get(kind)!) {
-          strip.multiply()
-          kernels.add(strip, count, scale ** 2, gram)
-        }
-      }
-    }
-    kernels.fold(gram)
-    return row
-  } finally {
-    session.close()
+  return {
+    stripsOf(count: number, rows: number): readonly Strip[] {
+      const kind = `${count} × ${rows}`
+      if (!prepared.has(kind)) prepared.set(kind, strips(count, rows))
+      return prepared.get(kind)!
+    },
+    [Symbol.dispose]: () => session.close(),
   }
 }
 

@@ -27,12 +27,18 @@ export function setOrigin(
   if (count === 0) return
   // A short range is read at once, and stays in the window for the caller.
   if (window && end - start <= window.data.rows) window.show(start, end, end)
-  const some = new Float64Array(d * count)
+  const [rows, some] = [new Float64Array(count * d), new Float64Array(count)]
   for (let i = 0; i < count; i++) {
     const place = placeOf(data, start + Math.floor((i * (end - start)) / count))
-    for (let j = 0; j < d; j++) some[j * count + i] = features[place * d + j] * scale
+    rows.set(features.subarray(place * d, (place + 1) * d), i * d)
   }
-  for (let j = 0; j < d; j++) origin[j] = originOfColumn(some.subarray(j * count, (j + 1) * count), far)
+  const areSmall = features instanceof Uint8Array && 255 * Math.abs(scale) < farForMost
+  for (let j = 0; j < d; j++) {
+    // Small values have their first one as the origin, or 0.
+    if (areSmall && rows[j] === 0) continue
+    for (let i = 0; i < count; i++) some[i] = rows[i * d + j] * scale
+    origin[j] = originOfColumn(some, far)
+  }
 }
 
 /**

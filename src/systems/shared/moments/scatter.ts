@@ -3,15 +3,14 @@
  * its own origin, so that timestamps keep their precision. The scatter between the workers' means is added afterwards.
  */
 import { copySparse } from '../../../data/sparse.ts'
-import type { ColumnMemory } from '../../../base/kernels/columns.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { padded, productKernels, scatterBytes } from '../../../base/kernels/products.ts'
-import { triangleKernels } from '../../../base/kernels/triangles.ts'
 import type { F64, U8 } from '../../../base/memory/dtype.ts'
 import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
-import { addBlocks, layOutBlocks } from './native-scatter.ts'
+import { addBlocks, type ColumnMemory, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 
@@ -47,7 +46,7 @@ type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum'>
 
 /**
  * Computes the scatter matrix of rows `[start, end)` of all workers.
- * @param into - Receives the lower triangle, `[width, width]`; it must be in the segment of `memory`
+ * @param into - Receives the lower triangle, `[width, width]`; it must be in the segment of `memory`, and may overlap its `gram`
  * @param digits - `few`: for float32 rows, eight digits relative to the largest products are enough
  */
 export function* scatterOfAll(
@@ -73,7 +72,7 @@ export function* scatterOfAll(
 function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, d: number, at: number): void {
   statistic.fill(0)
   if (weight === 0) return
-  triangleKernels(gram, d).pack(gram, sums, weight, statistic)
+  exportsOn(gram).packScatter(gram.byteOffset, padded(d), sums.byteOffset, weight, d, statistic.byteOffset)
   statistic[at] = weight
   for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j] + sums[j] / weight
 }
@@ -81,13 +80,13 @@ function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, 
 /** Combines the workers' scatter matrices, each about its own mean, into the one about the overall mean. It overwrites `sums`. */
 function unpack({ statistic, sums: apart }: ScatterMemory, ranks: F64, all: Mean, into: F64): void {
   const d = all.mean.length
-  const kernels = triangleKernels(statistic, d)
-  kernels.unpack(statistic, into)
+  const wasm = exportsOn(statistic)
+  wasm.unpackScatter(statistic.byteOffset, d, into.byteOffset)
   for (let of = 0; of < ranks.length; of += d + 1) {
     const own = ranks[of]
     if (own === 0 || own === all.weight) continue
     for (let j = 0; j < d; j++) apart[j] = ranks[of + 1 + j] - all.mean[j]
-    kernels.addOuter(apart, own, into)
+    wasm.addOuterProduct(apart.byteOffset, own, d, into.byteOffset)
   }
 }
 
@@ -122,7 +121,7 @@ function addRows({ data, width: d }: Rows, memory: ScatterMemory, start: number,
 /** From this many multiplications on, ONNX Runtime is worth its start-up time. */
 const nativeSize = 2 ** 31
 
-/** Adds rows with ONNX Runtime if it is available, faster and precise enough. @returns the first row that was not added */
+/** Adds rows with `addBlocks` if it is available, faster and precise enough. @returns the first row that was not added */
 function addNatively(
   data: Rows['data'],
   { gram, sums, origin, blocks }: ScatterMemory,
@@ -130,8 +129,10 @@ function addNatively(
   digits: 'all' | 'few',
 ): number {
   const { features, weight, width: d, scale } = visibleRows(data)
-  const fits = features instanceof Uint8Array || (digits === 'few' && features instanceof Float32Array)
-  if (!fits || weight || (range.end - range.start) * d ** 2 < nativeSize || !hasOrtLibrary()) return range.start
+  const isLarge = (range.end - range.start) * d ** 2 >= nativeSize
+  if (weight || range.end - range.start < blockRows) return range.start
+  if (!(features instanceof Uint8Array || (digits === 'few' && features instanceof Float32Array && isLarge && hasOrtLibrary())))
+    return range.start
   for (let j = 0; j < d; j++) blocks.origin[j] = origin[j] / scale
   const rest = addBlocks({ ...data, features }, blocks, range, gram, sums)
   let most = 0
