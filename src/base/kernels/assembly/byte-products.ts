@@ -1,4 +1,4 @@
-// Products of columns of bytes. With 16-bit integers they are exact, and as fast as a native library, which would have to be loaded first.
+// Products of columns of bytes. With 16-bit integers they are exact, and no native library has to be loaded first.
 
 @inline
 function addDot(sum: v128, x: v128, y: v128): v128 {

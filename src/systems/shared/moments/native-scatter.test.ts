@@ -12,9 +12,11 @@ it.each([
   // Some of these columns are rare enough to be multiplied separately, and some are not.
   ['uint8', 1 / 255, 70, 0.05],
   ['float32', 0.5, 203, 0.05],
+  // After the first block, ONNX Runtime continues.
+  ['uint8', 1, 2400, 1],
 ] as const)('sums blocks of %s rows with scale %s, %i columns and density %s like the plain kernel', (kind, scale, d, density) => {
   const [start, end] = [3, 600]
-  const segment = Segment.create(2 ** 24, 'blocks')
+  const segment = Segment.create(2 ** 27, 'blocks')
   const random = rng(d)
   const features = segment.allocate(kind, end * d)
   // Columns: far from 0, full, mostly zeros, and zeros only.

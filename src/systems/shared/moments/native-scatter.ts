@@ -1,13 +1,14 @@
 /**
  * Computes scatter matrices with the matrix product of ONNX Runtime, which uses the widest vector instructions. Each block is multiplied in
  * float32, and blocks are summed in float64. The result has about eight digits relative to the largest columns. Bytes are
- * multiplied exactly, by a kernel.
+ * multiplied exactly, and by a kernel unless there are many.
  */
 import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { kindOf, padded } from '../../../base/kernels/products.ts'
 import type { F32, I32 } from '../../../base/memory/dtype.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { OrtSession } from '../../../nn/runtime/ort.ts'
+import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { placeOf } from '../../../engine/rows/row-window.ts'
@@ -74,11 +75,14 @@ export function addBlocks(
     memory.products,
   )
   const into = [gram.byteOffset, padded(d)] as const
-  using native = features instanceof Float32Array ? nativeProducts(memory) : undefined
-  const leastRows = native ? mostBlockRows / 2 : 8
+  const isBytes = features instanceof Uint8Array
+  let native = isBytes ? undefined : nativeProducts(memory)
+  using _ = { [Symbol.dispose]: () => native?.close() }
+  const leastRows = isBytes ? 8 : mostBlockRows / 2
   let row = start
   for (let rows = 0; end - row >= leastRows; row += rows) {
-    rows = Math.min(mostBlockRows, leastRows * Math.floor((end - row) / leastRows))
+    // float32 holds the sum of 256 products of bytes exactly.
+    rows = Math.min(isBytes && native ? 256 : mostBlockRows, leastRows * Math.floor((end - row) / leastRows))
     const from = features.byteOffset + placeOf(data, row, row + rows, end) * d * features.BYTES_PER_ELEMENT
     const count = wasm.layColumns(
       kindOf(features, false),
@@ -95,6 +99,7 @@ export function addBlocks(
     )
     if (!native) {
       wasm.addByteProducts(columns, count, rows, numbers, scale ** 2, ...into, products)
+      if (paysForBytes(end - row, count)) native = nativeProducts(memory)
       continue
     }
     const wide = Math.min(padded(d), Math.ceil(count / step) * step)
@@ -107,6 +112,9 @@ export function addBlocks(
   wasm.foldTriangle(...into)
   return row
 }
+
+/** Whether ONNX Runtime repays its start-up. The kernel for bytes is nearly as fast while a block fits into the L2 cache. */
+const paysForBytes = (rows: number, columns: number): boolean => rows * columns ** 2 >= 2 ** (columns > 400 ? 31 : 34) && hasOrtLibrary()
 
 /** Opens a session, and prepares the strips of each shape of block once. */
 function nativeProducts({ columns, products }: ColumnMemory) {
@@ -130,7 +138,7 @@ function nativeProducts({ columns, products }: ColumnMemory) {
       if (!prepared.has(kind)) prepared.set(kind, strips(count, rows))
       return prepared.get(kind)!
     },
-    [Symbol.dispose]: () => session.close(),
+    close: () => session.close(),
   }
 }
 
