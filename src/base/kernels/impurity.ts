@@ -61,6 +61,8 @@ export interface ImpurityLimits {
   readonly minDecrease: number
   /** Columns that splits may use (default: all). */
   readonly columns?: { readonly first: number; readonly count: number }
+  /** For a stump: a counter at 0, from which several threads take the columns that they search. */
+  readonly taken?: I32
 }
 
 export interface GrowthKernels {
@@ -143,6 +145,7 @@ export function growthKernels(segment: Segment): GrowthKernels {
         limits.columns?.first ?? 0,
         limits.columns?.count ?? columns,
         lowest instanceof Float64Array ? 1 : 0,
+        limits.taken?.byteOffset ?? 0,
       ])
       wasm.openGrowth(job.byteOffset)
       return wasm.growTree(wasm.listRows(weights.byteOffset, weights.length, order.byteOffset))

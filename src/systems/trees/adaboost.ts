@@ -1,4 +1,4 @@
-import { layOutRounds, openRounds } from './parts/adaboost-site.ts'
+import { layOutRounds, offersLength, openRounds } from './parts/adaboost-site.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { committeeSystem } from './parts/vote-options.ts'
 
@@ -25,7 +25,7 @@ export const boostAdaboost = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the weighted error of the last tree',
-  bytesPerStep: '32·(5 + K)·(p−1) for stumps of K classes, and otherwise 0',
+  bytesPerStep: '16·(11 + 2K + 2/p)·(p−1) for stumps of K classes, and otherwise 0',
   faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/covtype'],
   deviations: ['A column is encoded with at most 4095 bins. Values in the same bin cannot be separated.'],
@@ -43,6 +43,8 @@ export const boostAdaboost = defineRoleSystem({
   },
   metric: { name: 'error', better: 'lower' },
   outboxBytes: 0,
+  worksInKernels: true,
+  statisticLength: offersLength,
   layOutShared: layOutRounds,
   roles: {
     *site(site) {

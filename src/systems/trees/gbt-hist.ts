@@ -105,6 +105,7 @@ export const gbtHist = defineRoleSystem({
   metric: { name: 'loss', better: 'lower' },
   sendsMessages: ({ worldSize, options }) => worldSize > 2 || options.parallel === 'columns',
   worksInKernels: true,
+  statisticLength: () => 1,
   layOut: layOutPairs,
   roles: {
     *site(site) {

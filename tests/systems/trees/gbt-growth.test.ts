@@ -86,6 +86,7 @@ it.each([
 // Threads divide the columns, the classes or the rows, depending on these sizes.
 it.each([
   { rows: 901, width: 9, classes: 3, workers: 2, options: {} },
+  { rows: 901, width: 8, classes: 7, workers: 3, options: { splits: 'rows' } },
   { rows: 901, width: 4, classes: 2, workers: 5, options: { features: 0.5 } },
   { rows: 901, width: 8, classes: 5, workers: 3, options: { splits: 'rows', drawn: 0.5 } },
   { rows: 9001, width: 5, classes: 2, workers: 2, options: { leaves: 12, features: 0.5 } },
@@ -115,4 +116,11 @@ async function messagesOfRound(rows: Dataset, workers: number): Promise<number> 
 it('divides the classes of a wide table among 32 workers too', slow, async () => {
   const target = Int32Array.from(upTo(640), (row) => Math.floor(4 * u(3, 1, row, 0)))
   expect(await messagesOfRound(datasetOf(tableOf(640, 70, 7), target), 32)).toBeLessThanOrEqual(8 * 31)
+})
+
+it('lets the first of equal columns win in AdaBoost, whichever thread takes it', slow, async () => {
+  const x = upTo(3000).map((row) => upTo(12).map((f) => u(4, 1, row, Math.floor(f / 4))))
+  const target = Int32Array.from(x, (values) => Math.floor(values[0]! + values[4]! + values[8]!))
+  const spec = { system: 'boost-adaboost', data: datasetOf(x, target), fabric: 'threads', maxSteps: 40 } as const
+  expect((await fitted({ ...spec, workers: 3 })).state).toEqual((await fitted({ ...spec, workers: 1 })).state)
 })

@@ -132,8 +132,8 @@ describe('voting', () => {
     const [leaves, k, p] = [4, 2, 3]
     const formula = (2 * leaves - 3) * (256 * 8 * Math.ceil((2 * k) / p) + 8 * k) * (p - 1) * p
     const bestSplits = ((2 * leaves - 3) * 72 + (leaves - 1) * 8) * p * (p - 1)
-    // The sums of the root, the rows of each left child, and the loss.
-    const sums = 2 * (3 * 4 + 8 * (leaves - 1) + 8) * (p - 1)
+    // The sums of the root, the rows of each left child, and the loss with the two flags of a step.
+    const sums = 2 * (3 * 4 + 8 * (leaves - 1) + 24) * (p - 1)
     expect(await bytesOfRound(wide, { parallel: 'voting', votes: k, leaves, minRows: 1 })).toBe(formula + bestSplits + sums)
   })
 })

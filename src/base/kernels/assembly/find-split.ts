@@ -2,7 +2,7 @@
 
 import { arrange } from './code-order'
 import { beginAt, drawBelow, drawUnit } from './draw'
-import { choice, classes, codes, columns, criterion, firstColumn, highest, isExact, isRandom, items, leastLeafRows, leastLeafWeight, links, lowest, maxFeatures, missing, order, ownColumns, records, rowsOfColumn, sides, tableLength, totals } from './growth'
+import { choice, classes, codes, columns, criterion, firstColumn, highest, isExact, isRandom, items, leastLeafRows, leastLeafWeight, links, lowest, maxFeatures, missing, order, ownColumns, records, rowsOfColumn, sides, tableLength, takenColumns, totals } from './growth'
 import { clear, count, entropy, gini, poisson, squares, sum, weight, whole, worth, xlogx } from './impurity'
 // The best split so far.
 export let best: f64 = 0
@@ -194,6 +194,11 @@ function tryRows(feature: i32, start: i32): bool {
 }
 
 @inline
+function takeColumn(next: i32): i32 {
+  return takenColumns == 0 ? next : atomic.add<i32>(takenColumns, 1)
+}
+
+@inline
 function swap(a: usize, b: usize): void {
   const held = load<i32>(a)
   store<i32>(a, load<i32>(b))
@@ -210,7 +215,7 @@ export function findSplit(start: i32, place: u64, low: u64, high: u64): bool {
   idleHigh = high
   best = -Infinity
   if (maxFeatures >= ownColumns && !isRandom) {
-    for (let f = firstColumn; f < firstColumn + ownColumns; f++) tryFeature(f, start)
+    for (let f = takeColumn(firstColumn); f < firstColumn + ownColumns; f = takeColumn(f + 1)) tryFeature(f, start)
     return best > -Infinity
   }
   beginAt(place)

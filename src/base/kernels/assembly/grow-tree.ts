@@ -2,8 +2,8 @@
 
 import { branch, drawPlace } from './draw'
 import { best, bestCode, bestFeature, bestSide, bestThreshold, findSplit, idleHigh, idleLow } from './find-split'
-import { capacity, choice, classes, codes, columns, firstColumn, frontier, gains, leastDecrease, leastLeafRows, leastLeafWeight, leastRows, leaves, maxDepth, maxLeaves, missing, nodes, numCodes, order, ownColumns, rowsOfColumn, spare, totals } from './growth'
-import { count, isPure, look, ownWorth, sum, weight } from './impurity'
+import { capacity, choice, classes, codes, columns, firstColumn, frontier, gains, leastDecrease, leastLeafRows, leastLeafWeight, leastRows, leaves, maxDepth, maxLeaves, missing, nodes, numCodes, order, ownColumns, rowsOfColumn, sides, spare, targets, totals, weights } from './growth'
+import { clear, count, isPure, look, ownWorth, sum, weight } from './impurity'
 /** Moves the rows that go left to the front, and returns their number. */
 function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
@@ -23,6 +23,27 @@ function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
   return ((left - order) >> 2) as i32
 }
 
+/** Like `part` for children that become leaves. They need only the weights of their classes, which it writes to `sides`. */
+function weighSides(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
+  const column = codes + (((feature as usize) * rowsOfColumn) << 1)
+  const rows = order + (start << 2)
+  const bytes = (end - start) << 2
+  clear(sides, 2 * classes)
+  // One loop would take twice as long, because each addition waits until the addresses of the earlier ones are known.
+  for (let at = 0; at < bytes; at += 4) {
+    const row = load<u32>(rows + at) as usize
+    const own = load<u16>(column + (row << 1)) as i32
+    const isLeft = ((own <= code) as i32) | (((own == missing) as i32) & side)
+    store<usize>(spare + at, sides + ((load<i32>(targets + (row << 2)) + (classes & (isLeft - 1))) << 3))
+    start += isLeft
+  }
+  for (let at = 0, sums = spare, w = weights; at < bytes; at += 4) {
+    const total = load<usize>(sums + at)
+    store<f64>(total, load<f64>(total) + load<f64>(w + (load<u32>(rows + at) << 3)))
+  }
+  return start
+}
+
 let numInner: i32 = 0
 let numLeaves: i32 = 0
 let numOpen: i32 = 0
@@ -35,17 +56,18 @@ function join(slot: i32, child: i32): void {
 }
 
 /** Makes a leaf of the node that `look` has read. It holds the weight of each class, or the mean. */
-function close(slot: i32): void {
+function close(slot: i32, ofClasses: usize = totals): void {
   join(slot, ~numLeaves)
   const outputs = max(classes, 1) as usize
   const at = leaves + (((numLeaves as usize) * outputs) << 2)
   if (classes == 0) store<f32>(at, (sum / weight) as f32)
-  else for (let c: usize = 0; c < outputs; c++) store<f32>(at + (c << 2), load<f64>(totals + (c << 3)) as f32)
+  else for (let c: usize = 0; c < outputs; c++) store<f32>(at + (c << 2), load<f64>(ofClasses + (c << 3)) as f32)
   numLeaves++
 }
 
 /** Creates the node for rows [start, end). It becomes a leaf, or joins the frontier with its best split. */
 function open(start: i32, end: i32, depth: i32, slot: i32, place: u64, low: u64, high: u64): void {
+  if (slot >= 0 && classes > 0 && depth >= maxDepth) return close(slot, sides + (((slot & 1) * classes) << 3))
   look(start, end)
   if (slot < 0) allWeight = weight
   const isLeaf = isPure || depth >= maxDepth || count < leastRows || count < 2 * leastLeafRows || weight < 2 * leastLeafWeight
@@ -96,7 +118,7 @@ export function growTree(rows: i32): i32 {
     store<f64>(nodes + ((numInner as usize) << 3), load<f64>(at, 24))
     const gain = gains + ((feature as usize) << 3)
     store<f64>(gain, load<f64>(gain) + load<f64>(at, 32))
-    const middle = part(feature, code, side, start, end)
+    const middle = classes > 0 && depth >= maxDepth ? weighSides(feature, code, side, start, end) : part(feature, code, side, start, end)
     // If no row of this node has a missing value, later missing values go to the larger side.
     const isMissedLeft = side == 1 || (middle - start > end - middle && !misses(feature, start, end))
     store<i32>(nodes + (capacity << 3) + ((numInner as usize) << 2), isMissedLeft ? ~feature : feature)
@@ -117,6 +139,11 @@ export function growTree(rows: i32): i32 {
     close(load<i32>(at, 12))
   }
   return numInner
+}
+
+/** The score of the split that was searched last. Unlike gains, the scores of different splits are never rounded to the same number. */
+export function lastSplitScore(): f64 {
+  return best
 }
 
 /** Whether the feature is missing in any of the rows. */

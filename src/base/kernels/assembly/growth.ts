@@ -41,6 +41,8 @@ export let leastDecrease: f64 = 0
 // Columns that splits may use.
 export let firstColumn: i32 = 0
 export let ownColumns: i32 = 0
+// The address of a counter from which threads take the columns of a stump, or 0.
+export let takenColumns: usize = 0
 // Whether `lowest` and `highest` hold float64. Otherwise thresholds are rounded to float32.
 export let isExact: bool = false
 
@@ -81,5 +83,6 @@ export function openGrowth(growth: usize): void {
   firstColumn = load<f64>(growth, 256) as i32
   ownColumns = load<f64>(growth, 264) as i32
   isExact = load<f64>(growth, 272) != 0
+  takenColumns = load<f64>(growth, 280) as usize
   sides = totals + ((classes as usize) << 3)
 }

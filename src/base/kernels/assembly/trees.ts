@@ -1,6 +1,8 @@
 // Histograms of binned rows. Bins are bytes, `width` per row, a multiple of 4. A row's integer hessian and gradient share one 64-bit word,
 // so one addition adds both. Integer sums are exact, and do not depend on the order.
 
+export { countClasses, drawSpacedRows, packCodes, pickColumn } from './bin-sample'
+export { lastSplitScore } from './grow-tree'
 export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree, writePairTree } from './pair-growth'
 export { readPairSplits, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'

@@ -1,13 +1,15 @@
-import { growthKernels } from '../../../base/kernels/impurity.ts'
+import { growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import { sumOf } from '../../../base/sums.ts'
+import { ownAllReduce } from '../../../engine/program/parts.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { codeRows } from './coded-rows.ts'
+import { codeRows, placeIn } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
 import { layOutForest } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
@@ -38,14 +40,19 @@ export function layOutRounds(shape: RoleShape, allocate: Allocate) {
   const forest = layOutForest(shape, allocate, 0, shape.classes === 0)
   return {
     ...forest,
+    /** Two counters take turns, so that one can be reset. */
+    taken: [0, 1].map(() => allocate('int32', 1, 'taken columns')),
     ownWeights: forest.sums.map(() => allocate('float64', shape.classes > 0 ? 0 : shape.rows, 'weights of a regression')),
   }
 }
 
+/** Each worker fills its own part of a sum with its best stump: the score, the gain, the number of words, and the words. */
+export const offersLength = ({ classes, worldSize }: RoleShape): number => (11 + 2 * classes) * worldSize
+
 /** Encodes the rows together with the other workers of the process. When resuming, restores the row weights from the saved trees. */
 export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const { data, rank, worldSize: p, rows: n, width: d, classes: K, options, seed, firstStep } = site
-  const { rows: ofProcess, growth: ofRanks, sums: ofSums, ownWeights } = site.shared.memory as ReturnType<typeof layOutRounds>
+  const { rows: ofProcess, growth: ofRanks, sums: ofSums, ownWeights, taken } = site.shared.memory as ReturnType<typeof layOutRounds>
   const [growth, sums] = [ofRanks[rank], ofSums[rank]]
   const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
   const Kind = valueKindOf(data, 0, n)
@@ -74,7 +81,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     let t = firstStep
     return {
       *next() {
-        const { tree, gains } = K > 0 ? yield* classTree() : valueTree(t)
+        const { tree, gains } = K > 0 ? yield* classTree(t) : valueTree(t)
         t++
         const { error, alpha } = vote(tree)
         // A tree that is no better than guessing has no vote.
@@ -95,24 +102,31 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     }
   }
 
+  /** Threads take one column after the other, so none waits for an interrupted one. Other workers have fixed columns. */
+  function columnsOfRound(t: number): Pick<ImpurityLimits, 'columns' | 'taken'> {
+    const [first, end] = [Math.floor((rank * d) / p), Math.floor(((rank + 1) * d) / p)]
+    if (rank === 0) taken[(t + 1) % 2][0] = 0
+    return site.inPlace ? { taken: taken[t % 2] } : { columns: { first, count: end - first } }
+  }
+
   /** Grows a classification tree. For stumps, each worker searches some of the columns, and the best stump wins. */
-  function* classTree(): Task<{ readonly tree: Tree; readonly gains: Float64Array }> {
+  function* classTree(t: number): Task<{ readonly tree: Tree; readonly gains: Float64Array }> {
     const isSpread = options.depth === 1 && p > 1
-    const [first, end] = isSpread ? [Math.floor((rank * d) / p), Math.floor(((rank + 1) * d) / p)] : [0, d]
-    const limits = { ...wholeTree, features: d, depth: options.depth, columns: { first, count: end - first } }
+    const limits = { ...wholeTree, features: d, depth: options.depth, ...(isSpread && columnsOfRound(t)) }
     const own = growTree(kernels, rows, K, growth, limits)
     if (!isSpread) return { tree: hard(own), gains: growth.gains.slice() }
-    // Each worker fills its own part of a sum: the gain, and then the words of the stump.
-    const size = 10 + 2 * K
-    const offers = new Float64Array(size * p)
+    const offers = site.statistic.fill(0)
+    const size = offers.length / p
     const words = new Int32Array(encodeTree(hard(own)).buffer)
-    offers.set([own.feature.length > 0 ? sumOf(growth.gains) : -1, words.length, ...words], rank * size)
-    yield* site.sum(offers)
+    const score = own.feature.length > 0 ? exportsOn(w).lastSplitScore() : -1
+    offers.set([score, sumOf(growth.gains), words.length, ...words], rank * size)
+    yield* site.sumStatistic(ownAllReduce(site.reproducible))
+    const columnOf = (at: number): number => Math.max(offers[at + 6], ~offers[at + 6])
     let best = 0
-    for (let at = size; at < offers.length; at += size) if (offers[at] > offers[best]) best = at
-    const [tree] = decodeTrees(bytesOf(new Int32Array(offers.subarray(best + 2, best + 2 + offers[best + 1]))))
+    for (let at = size; at < offers.length; at += size) if ((offers[at] - offers[best] || columnOf(best) - columnOf(at)) > 0) best = at
+    const [tree] = decodeTrees(bytesOf(new Int32Array(offers.subarray(best + 3, best + 3 + offers[best + 2]))))
     const gains = new Float64Array(d)
-    for (const f of tree.feature) gains[f < 0 ? ~f : f] = offers[best]
+    for (const f of tree.feature) gains[f < 0 ? ~f : f] = offers[best + 1]
     return { tree, gains }
   }
 
@@ -149,7 +163,8 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   function stumpError({ feature, threshold, children, leaves }: Tree): number {
     const f = feature[0] < 0 ? ~feature[0] : feature[0]
     const values = rows.highest.subarray((f * rows.highest.length) / d)
-    const lastLeft = values.subarray(0, rows.numCodes[f]).findLastIndex((value) => value <= threshold[0])
+    const near = placeIn(values.subarray(0, rows.numCodes[f]), threshold[0])
+    const lastLeft = values[near] <= threshold[0] ? near : near - 1
     const sides = children.map((child) => leaves.subarray(~child * K).indexOf(1))
     return kernels.stumpError(rows.codes.subarray(2 * f * n), lastLeft, sides, rows.targets as I32, w, off)
   }

@@ -3,6 +3,8 @@
  * cuts and the shared columns that a single worker would find, so the trees are the same, even if two splits have equal gains.
  */
 import { blockRange } from '../../../base/block-range.ts'
+import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import { type Bins, numBins, type TreeKernels } from '../../../base/kernels/trees.ts'
 import { upTo } from '../../../base/up-to.ts'
@@ -10,8 +12,9 @@ import { defineRecord } from '../../../engine/roles/records.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
-import { type BinEnds, type BinMemory, cutsOf, narrowed, sampleRows, valueBlocks } from './bins.ts'
-import { flagsOf, type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
+import { type BinEnds, type BinMemory, cutFeature, narrowed, sampleRows, valueBlocks } from './bins.ts'
+import { ByteExchange } from './byte-exchange.ts'
+import { type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
 import { type ValueKind, valueKindOf, type Values, valuesIn } from './value-kind.ts'
 
 /** The options of {@link binRows}. Features have their numbers in the whole dataset. */
@@ -57,22 +60,20 @@ export function* binRows(
   // Each worker computes the cuts and flags of some features.
   const all = overColumns ?? site
   const own = overColumns ? site.columns : blockRange(d, site.worldSize, site.rank)
-  const width = own.end - own.start
-  const ofOwn = (table: Values): Values => table.subarray(own.start * numBins, own.end * numBins)
-  const stored = yield* sampleOf(site, kernels, own.start - start, width)
-  const isWide = width > 0 && valueKindOf({ features: stored, width, scale: 1, shift: 0 }) === Float64Array
+  const sample = yield* sampleOf(site, kernels, overColumns === undefined && site.worldSize > 1)
+  const isWide = sample.some((features) => valueKindOf({ features, width: 1, scale: 1, shift: 0 }) === Float64Array)
   const Kind = (yield* all.sumOf(Number(isWide))) > 0 ? Float64Array : Float32Array
-  const sample = stored instanceof Kind ? stored : new Float32Array(stored)
   const [cuts, block] = [valuesIn(Kind, memory.cuts), valuesIn(Kind, memory.block)]
   const bothEnds = memory.ends && valuesIn(Kind, memory.ends)
   const isWhole = site.rows <= sampleRows
   const ends = bothEnds && { lowest: bothEnds.subarray(0, cuts.length), highest: bothEnds.subarray(cuts.length), isWhole }
-  const ownEnds = ends && { isWhole, lowest: ofOwn(ends.lowest), highest: ofOwn(ends.highest) }
-  if (width > 0) cutsOf(sample, width, maxBins, ofOwn(cuts), ownEnds)
+  const flags = sample.map((values, at) => {
+    const rows = cutFeature(values, own.start + at, maxBins, { cuts, ends }, memory.cutting)
+    return isApart(own.start + at) ? undefined : rows
+  })
   // Each worker has filled some features, and the others are 0. A sum of the bits keeps every value as it is.
   for (const table of [cuts, bothEnds]) if (table) yield* site.sum(new Int32Array(table.buffer, table.byteOffset, table.byteLength / 4))
   for (const f of categorical) for (let c = 0; c < 255; c++) cuts[f * 256 + c] = c < 254 ? c + 0.5 : Number.POSITIVE_INFINITY
-  const flags = flagsOf(sample, width, ofOwn(cuts), (f) => isApart(own.start + f))
   const { of, clashes } = memory.places
   const isOwn = (f: number): boolean => f >= start && f < end
 
@@ -117,40 +118,53 @@ function rowsWithFlag({ values, width }: Bins, column: number): Int32Array {
 }
 
 /**
- * A sample that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0. It has `width`
- * columns of `data`, from `first` on.
+ * The columns of a sample that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0.
+ * @param isDivided - The workers have different rows, and each gets a block of the columns
  */
-function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, first: number, width: number): Task<Values> {
-  const { data, rows: n, seed, gather, memory } = site
-  const seesAll = site.worldSize === 1 || (site.inPlace !== undefined && !data.window)
-  const rows = drawRows(kernels.wordsOfRows(seed, sampleStream, 0, 0, memory.draws), n, data, seesAll ? { start: 0, end: n } : site.range)
-  if (seesAll) return pick(data, rows, first, width)
-  const own = pick(data, rows, 0, data.width)
-  const Stored = own.constructor as ValueKind
-  const parts = (yield* gather(new Uint8Array(own.buffer))).map(({ buffer }) => new Stored(buffer))
-  const features = concatenate<Values>(Stored, parts)
-  const { window: _, ...inMemory } = data
-  return pick({ ...inMemory, features, scale: 1, shift: 0 }, upTo(features.length / data.width), first, width)
+function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, isDivided: boolean): Task<Values[]> {
+  const { data, rows: n, rank, worldSize, memory } = site
+  const { draws } = memory
+  const { weight, firstRow = 0 } = data
+  const seesAll = !isDivided || (site.inPlace !== undefined && !data.window)
+  const { start, end } = seesAll ? { start: 0, end: n } : site.range
+  kernels.wordsOfRows(site.seed, sampleStream, 0, 0, draws)
+  const drawn = draws.subarray(0, exportsOn(draws).drawSpacedRows(draws.byteOffset, draws.length, n, firstRow, start, end))
+  const rows = weight ? drawn.filter((row) => weight[row] !== 0) : drawn
+  const own = isDivided ? blockRange(data.width, worldSize, rank) : { start: 0, end: data.width }
+  const width = own.end - own.start
+  const columnOf = (part: Values, f: number): Values => part.subarray((f * part.length) / width, ((f + 1) * part.length) / width)
+  const picked = pick(data, rows, seesAll ? own : site.columns, memory)
+  if (seesAll) return upTo(width).map((f) => columnOf(picked, f))
+  const Stored = picked.constructor as ValueKind
+  const counts = new Float64Array(worldSize).fill(rows.length, rank, rank + 1)
+  yield* site.sum(counts)
+  const blocks = upTo(worldSize).map((to) => blockRange(data.width, worldSize, to))
+  const sent = blocks.map((block) => picked.subarray(block.start * rows.length, block.end * rows.length))
+  const parts = Array.from(counts, (count, from) => (from === rank ? sent[rank] : new Stored(count * width)))
+  const longest = Math.max(...counts) * Math.ceil(data.width / worldSize) * Stored.BYTES_PER_ELEMENT
+  yield* new ByteExchange(site).allToAll(sent.map(bytesOf), parts.map(bytesOf), longest)
+  const piecesOf = (f: number): Values[] => parts.map((part) => columnOf(part, f))
+  return upTo(width).map((f) => concatenate<Values>(Stored, piecesOf(f)))
 }
 
-function drawRows(words: Uint32Array, n: number, { firstRow = 0, weight }: PlacedRows, range: Site['range']): number[] {
-  const rows: number[] = []
-  for (let i = 0, count = words.length; i < count; i++) {
-    const start = Math.floor((i * n) / count)
-    const row = start - firstRow + Math.floor(((words[i] + 0.5) / 2 ** 32) * (Math.floor(((i + 1) * n) / count) - start))
-    if (row >= range.start && row < range.end && weight?.[row] !== 0) rows.push(row)
-  }
-  return rows
-}
-
-/** The normalised values of some rows and columns. Floats and bytes need only float32. For other types, the whole sample decides later. */
-function pick(data: PlacedRows, rows: readonly number[], first: number, width: number): Values {
+/**
+ * The normalised values of some rows, column by column. Floats and bytes need only float32. For other types, the whole sample decides later.
+ */
+function pick(data: PlacedRows, rows: Int32Array, { start, end }: Site['columns'], { draws, cutting }: BinMemory): Values {
   const { features, width: d, scale, shift } = visibleRows(data)
-  const values = new (features instanceof Float32Array || features instanceof Uint8Array ? Float32Array : Float64Array)(rows.length * width)
-  // Adding −0 keeps every value, also −0.
-  const offset = features.constructor === values.constructor && scale === 1 && shift === 0 ? -0 : shift
-  for (let i = 0, to = 0; i < rows.length; i++)
-    for (let at = placeOf(data, rows[i]) * d + first, end = at + width; at < end; at++) values[to++] = features[at] * scale + offset
+  const n = rows.length
+  const values = new (features instanceof Float32Array || features instanceof Uint8Array ? Float32Array : Float64Array)(n * (end - start))
+  if (features instanceof Float32Array && scale === 1 && shift === 0 && !data.window) {
+    const column = cutting.column.subarray(0, n)
+    draws.set(rows)
+    for (let f = start; f < end; f++) {
+      exportsOn(draws).pickColumn(features.byteOffset + 4 * f, 4 * d, draws.byteOffset, n, column.byteOffset)
+      values.set(column, (f - start) * n)
+    }
+    return values
+  }
+  for (let i = 0; i < n; i++)
+    for (let at = placeOf(data, rows[i]) * d + start, to = i; to < values.length; to += n) values[to] = features[at++] * scale + shift
   return values
 }
 

@@ -1,11 +1,11 @@
 /** Binning of rows. A feature has at most 255 bins, so a split search reads only 255 sums, and a value takes one byte instead of four. */
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { type Bins, numBins, type Places } from '../../../base/kernels/trees.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows, windowStep } from '../../../engine/rows/row-window.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { placeIn } from './coded-rows.ts'
 import { type ValueKind, type Values, widestKind } from './value-kind.ts'
 
 /** Maximum number of bins for values. One more bin is for missing values. */
@@ -37,6 +37,7 @@ export interface BinMemory {
   readonly places: Places & { readonly clashes: I32 }
   /** One random word for each row of the sample. */
   readonly draws: I32
+  readonly cutting: CutMemory
   /** A buffer for some rows, with the element type of the cuts. */
   readonly block: Values
 }
@@ -52,6 +53,7 @@ export function layOutBins(shape: RoleShape, ownColumns: number, needsEnds: bool
     ends: needsEnds ? allocate(widestKind(dtype), 2 * d * numBins, 'ends of bins') : undefined,
     places: { of: allocate('int32', d, 'places of features'), clashes: allocate('int32', width, 'clashes') },
     draws: allocate('int32', Math.min(rows, sampleRows), 'random words'),
+    cutting: layOutCutting(Math.min(rows, sampleRows), allocate),
     block: allocate(widestKind(dtype), blockRows * ownColumns, 'block of rows'),
   }
 }
@@ -71,61 +73,59 @@ export function between(below: number, above: number, cuts: Values): number {
   return stored < above ? stored : below
 }
 
+type CutMemory = ReturnType<typeof layOutCutting>
+
+/** Allocates the buffers for one feature of a sample. */
+export function layOutCutting(rows: number, allocate: Allocate) {
+  return {
+    column: allocate('float32', rows, 'sampled values'),
+    codes: allocate('uint8', 64 * Math.ceil(rows / 32), 'bins of sampled values'),
+    lowest: allocate('float32', numBins, 'lowest values of bins'),
+    highest: allocate('float32', numBins, 'highest values of bins'),
+    pairs: allocate('int32', 4 * rows, 'sorted values'),
+    counts: allocate('int32', 6144, 'counts of digits'),
+  }
+}
+
 /**
- * Computes the cuts of each feature from a sample `[n, d]`. A feature with few distinct values is cut between all of them. Otherwise the
+ * Computes the cuts of feature f from a sample of its values. A feature with few distinct values is cut between all of them. Otherwise the
  * bins hold equal parts of the sample.
  * @param maxBins - 2 to 255
- * @param cuts - Receives the cuts, `[d, 256]`
- * @param ends - If given, receives the smallest and largest value of each bin
+ * @returns a bit set of the rows above the first cut, unless there is a second cut or a missing value
  */
-export function cutsOf(sample: Values, d: number, maxBins: number, cuts: Values, ends?: BinEnds): void {
-  const n = sample.length / d
-  const column = new (sample.constructor as ValueKind)(n)
-  cuts.fill(Number.POSITIVE_INFINITY)
-  for (let f = 0; f < d; f++) {
-    const values = column.subarray(0, copyPresent(sample, f, d, column))
-    sort(values)
-    const isFew = hasFew(values, maxBins)
-    for (let bin = 0, first = 0, at = f * numBins; first < values.length; bin++, at++) {
-      const least = isFew ? 1 : Math.ceil((values.length - first) / (maxBins - bin))
-      const next = endOfEqual(values, first + least - 1)
-      if (next < values.length) cuts[at] = between(values[next - 1], values[next], cuts)
-      if (ends) [ends.lowest[at], ends.highest[at]] = [values[first], values[next - 1]]
-      first = next
-    }
-  }
+export function cutFeature(
+  sample: Values,
+  f: number,
+  maxBins: number,
+  { cuts, ends }: { readonly cuts: Values; readonly ends?: BinEnds | undefined },
+  { column, codes, lowest, highest, pairs, counts }: CutMemory,
+): Int32Array | undefined {
+  const wasm = exportsOn(codes)
+  // The kernel sorts float32, so it gets the positions of wider values.
+  const sorted = cuts instanceof Float64Array ? sample.toSorted() : undefined
+  if (sorted) writePlaces(sorted, column)
+  else column.set(sample)
+  const found = wasm.codeColumn(column.byteOffset, sample.length, maxBins, ...addressesOf(codes, lowest, highest, pairs, counts))
+  const [low, high] = [lowest, highest].map((table) => {
+    const used = table.subarray(0, Math.max(found, ~found))
+    return sorted ? Float64Array.from(used, (place) => sorted[place]) : used
+  })
+  cuts.fill(Number.POSITIVE_INFINITY, f * numBins, (f + 1) * numBins)
+  for (let bin = 1; bin < low.length; bin++) cuts[f * numBins + bin - 1] = between(high[bin - 1], low[bin], cuts)
+  ends?.lowest.set(low, f * numBins)
+  ends?.highest.set(high, f * numBins)
+  if (found < 0 || found > 2) return undefined
+  // The codes of wider values are in sorted order so far.
+  if (sorted) for (let row = 0; row < sample.length; row++) codes[2 * row] = Number(sample[row] > high[0])
+  const words = Math.ceil(sample.length / 32)
+  wasm.packCodes(codes.fill(0, 2 * sample.length).byteOffset, 32 * words, pairs.byteOffset)
+  return pairs.slice(0, words)
 }
 
-/** Copies the values of feature f that are not missing, and returns their number. */
-function copyPresent(sample: Values, f: number, d: number, into: Values): number {
-  let count = 0
-  for (let at = f; at < sample.length; at += d) if (!Number.isNaN(sample[at])) into[count++] = sample[at]
-  return count
-}
-
-/** The first position in a sorted column whose value is above that at `at`, or its length. */
-function endOfEqual(column: Values, at: number): number {
-  let end = column[at + 1] === column[at] ? column.length : at + 1
-  for (let low = at + 1; low < end; ) {
-    const middle = (low + end) >> 1
-    if (column[middle] === column[at]) low = middle + 1
-    else end = middle
-  }
-  return end
-}
-
-/** Sorts numbers other than NaN. V8 sorts integers three times as fast as floats, and their bits differ in order only below 0. */
-function sort(values: Values): void {
-  if (values instanceof Float64Array) return void values.sort()
-  const bits = new Int32Array(values.buffer, values.byteOffset, values.length).sort()
-  bits.subarray(0, bits[bits.length - 1] < 0 ? bits.length : placeIn(bits, 0)).reverse()
-}
-
-/** Whether a sorted column has at most this many distinct values. */
-function hasFew(column: Values, most: number): boolean {
-  let at = 0
-  for (let count = 0; count < most && at < column.length; count++) at = endOfEqual(column, at)
-  return at === column.length
+/** Writes the first position of each sorted value, or NaN for a missing one. */
+function writePlaces(sorted: Values, into: Float32Array): void {
+  for (let at = 0; at < sorted.length; at++)
+    into[at] = Number.isNaN(sorted[at]) ? Number.NaN : at > 0 && sorted[at] === sorted[at - 1] ? into[at - 1] : at
 }
 
 /** One pass over the rows of a worker, as values of the same type as `block`. `first` counts from the start of its range. */

@@ -1,15 +1,9 @@
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import type { U8 } from '../../../base/memory/dtype.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
 const exchangeTag = 1
-
-/** The arguments of an all-to-all. */
-export interface Parcel {
-  readonly sent: readonly Uint8Array[]
-  readonly received: readonly Uint8Array[]
-  readonly length: number
-}
 
 /** Exchanges bytes between all workers, with one message for each pair and direction. */
 export class ByteExchange {
@@ -29,23 +23,20 @@ export class ByteExchange {
   }
 
   /**
-   * Several all-to-alls of arrays in `site.memory`, which also copy a worker's own part. Threads read in place, so `sent[r]` must start at the
-   * same place on all workers, and stay unchanged until their next exchange. An array at address 0 stands for none.
+   * Returns a task that fills `all` with the rows of all workers. Both arrays are in `site.memory`. Threads read in place, so `own` must stay
+   * unchanged until their next exchange.
    */
-  *deliver(parcels: readonly Parcel[]): Task {
-    const { rank, inPlace, data } = this.#site
-    const copy = exportsOn(data.features)['copyBytes']
-    inPlace?.meet(
-      parcels.reduce((sum, { length }) => sum + length, 0),
-      1,
-    )
-    for (const { sent, received, length } of parcels) {
-      const own = sent[rank].byteOffset
-      received.forEach((into, from) => {
-        if (own > 0 && (inPlace || from === rank))
-          copy(own + (from - rank) * (inPlace?.stride ?? 0), into.byteOffset, Math.min(length, into.length))
-      })
-      if (!inPlace) yield* this.allToAll(sent, received, length)
+  joinRows(own: ArrayBufferView, all: ArrayBufferView, rowBytes: number): () => Task {
+    const { rank, worldSize, inPlace, blocks, ownRows } = this.#site
+    const { copyBytes } = exportsOn(all)
+    const parts = blocks.map(({ start, end }) => bytesOf(all).subarray(start * rowBytes, end * rowBytes))
+    const exchange = () => this.allToAll(Array(worldSize).fill(parts[rank]), parts, ownRows * rowBytes)
+    return function* () {
+      inPlace?.meet(ownRows * rowBytes, 1)
+      for (let from = 0; from < worldSize; from++)
+        if (inPlace || from === rank)
+          copyBytes(own.byteOffset + (from - rank) * (inPlace?.stride ?? 0), parts[from].byteOffset, parts[from].length)
+      if (!inPlace) yield* exchange()
     }
   }
 

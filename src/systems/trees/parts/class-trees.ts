@@ -8,12 +8,13 @@ import { type GrowerShape, layOutGrower, recordBytes } from '../../../base/kerne
 import type { Bins } from '../../../base/kernels/trees.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
+import { sumOf } from '../../../base/sums.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { Task } from '../../../engine/roles/role.ts'
-import { narrowed } from './bins.ts'
+import { mostBins, narrowed } from './bins.ts'
 import { alone, byOwnColumns } from './gbt-together.ts'
-import { ByteExchange, type Parcel } from './byte-exchange.ts'
-import { type Boosting, PairTrees } from './grow-pairs.ts'
+import { ByteExchange } from './byte-exchange.ts'
+import { type Boosting, type PairRows, PairTrees } from './grow-pairs.ts'
 import type { GbtShape } from './pair-site.ts'
 import { outputsOf } from './losses.ts'
 
@@ -39,10 +40,9 @@ export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: Gr
   // The steps of the other losses need the residuals of the rows.
   const hasLast = outputsOf(shape) % p === 1 && options.loss === 'auto' && rows * p <= mostPartedRows * maxLeaves * shape.width
   if (numDealt === 0 && !hasLast) return undefined
-  const layOutTurn = () => ({
-    pairs: allocate('int32', 2 * rows, 'gradients of a class'),
-    values: allocate('float32', rows, 'values of a tree'),
-  })
+  const stride = Math.ceil(shape.ownRows / 4) * 4
+  const resultBytes = 4 * stride + recordBytes(maxLeaves)
+  const numOwn = Math.ceil(numDealt / p)
   // The kernels sum four columns at a time, so the last worker may write past the last column.
   const ofLast = { width: width + 4, maxLeaves, maxJobs: options.features < 1 ? 1 : maxJobs, worldSize: p, blocks: 0 }
   return {
@@ -53,76 +53,114 @@ export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: Gr
     learned: allocate('float32', rows, 'all weights'),
     rows: allocate('int32', rows, 'all row numbers'),
     spare: allocate('int32', rows, 'all spare row numbers'),
-    turns: upTo(Math.ceil(numDealt / p)).map(layOutTurn),
-    records: allocate('uint8', Math.ceil(outputsOf(shape) / p) * recordBytes(maxLeaves), 'sent trees'),
-    last: hasLast ? { ...layOutTurn(), grower: layOutGrower(ofLast, allocate) } : undefined,
+    pairs: allocate('int32', 2 * rows, 'gradients of a class'),
+    values: allocate('float32', rows, 'values of a tree'),
+    /** For each class: the values of its tree for this worker's rows, and the record of the tree. */
+    results: allocate('uint8', numDealt * resultBytes, 'results of classes'),
+    inboxes: upTo(p).map(() => allocate('uint8', numOwn * 8 * stride, 'received gradients')),
+    outboxes: upTo(p).map(() => allocate('uint8', numOwn * resultBytes, 'sent results')),
+    taken: allocate('int32', 1, 'taken classes'),
+    last: hasLast ? layOutGrower(ofLast, allocate) : undefined,
   }
 }
 
 /** Grows the first `numTrees` trees of a round, and adds them to the scores. */
 interface ClassTrees {
   readonly numTrees: number
+  /** Call it after the gradients have changed. Workers then need not wait while rank 0 reports the round. */
+  sharePairs(): Task
   grow(round: number): Task
 }
 
 export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory): Task<ClassTrees | undefined> {
-  const { site, kernels, loss, records } = of
-  const { rank, worldSize: p, blocks } = site
-  // Between processes, the messages of such a tree cost more than an uneven division of classes.
-  const isCheap = site.inPlace !== undefined || (p === 2 && memory.numDealt % 2 === 0)
-  // Columns of categories have small histograms, and are summed several at once, so dividing the rows is faster.
-  const prefersRows = memory.numDealt === 0 && site.categories.some((count) => count > 0)
+  const { site, kernels, loss } = of
+  const { worldSize: p } = site
+  // Between processes, or after several trees per thread, the messages of such a tree cost more than an uneven division of classes.
+  const isCheap = site.inPlace ? memory.numDealt % p === 0 || memory.numDealt < 2 * p : p === 2 && memory.numDealt % 2 === 0
+  // Columns with few values have small histograms, and are summed several at once, so dividing the rows is faster.
+  const fullColumns = sumOf(site.memory.tables.used) / mostBins
+  const prefersRows = memory.numDealt === 0 && site.rows * p > mostPartedRows * site.memory.grower.maxLeaves * fullColumns
   const last = isCheap && !prefersRows ? memory.last : undefined
   const numDealt = last ? loss.prior.length - 1 : memory.numDealt
   if (numDealt === 0 && !last) return undefined
   const others = new ByteExchange(site)
-  const { start, end } = blocks[rank]
-  const stride = site.memory.scores.length / loss.prior.length
-  /** The part of each worker in an array of all rows. */
-  const partsOf = (all: ArrayBufferView, rowBytes: number): Uint8Array[] =>
-    blocks.map(({ start, end }) => bytesOf(all).subarray(start * rowBytes, end * rowBytes))
-  const toAll = (own: ArrayBufferView, all: ArrayBufferView, rowBytes: number): Parcel => ({
-    sent: Array(p).fill(bytesOf(own)),
-    received: partsOf(all, rowBytes),
-    length: site.ownRows * rowBytes,
-  })
-
   const bins = narrowed(memory.bins, of.columns.numColumns)
-  yield* others.deliver([toAll(ownBins.values, bins.values, bins.width), toAll(site.memory.learned, memory.learned, 4)])
+  yield* others.joinRows(ownBins.values, bins.values, bins.width)()
+  yield* others.joinRows(site.memory.learned, memory.learned, 4)()
   kernels.transpose(bins, 0, site.rows)
-  // The pairs of this worker's rows, by class. The values of the class's tree later replace them.
-  const { buffer, byteOffset } = site.memory.pairs
-  const ownPairs = (k: number) => new Uint8Array(buffer, byteOffset + 8 * k * stride, 8 * (end - start))
-  const addends = upTo(numDealt).map((k) => new Float32Array(buffer, ownPairs(k).byteOffset, end - start))
-  const [before, after, own]: [Parcel[], Parcel[], ((round: number) => Task)[]] = [[], [], []]
-  if (last) {
-    const trees = new PairTrees(of, { ...memory, ...last, bins, joint: undefined }, 0, site.rows)
-    const together = byOwnColumns(site, trees.grower)
-    before.push(toAll(ownPairs(numDealt), last.pairs, 8))
-    own.push((round) => trees.grow(round, numDealt, last.pairs, last.values.fill(0), together))
-    addends.push(last.values.subarray(start, end))
-  }
-  if (numDealt > 0) {
-    const trees = new PairTrees(of, { ...memory, bins }, 0, site.rows)
-    const together = alone(trees.grower)
-    for (let first = 0; first < numDealt; first += p) {
-      const { pairs, values } = memory.turns[first / p]
-      const ofClasses = upTo(p).map((owner) => (first + owner < numDealt ? ownPairs(first + owner) : new Uint8Array()))
-      before.push({ sent: ofClasses, received: partsOf(pairs, 8), length: 8 * site.ownRows })
-      after.push({ sent: partsOf(values, 4), received: ofClasses, length: 4 * site.ownRows })
-      if (first + rank < numDealt) own.push((round) => trees.grow(round, first + rank, pairs, values.fill(0), together))
-    }
-    after.push({ sent: Array(p).fill(memory.records), received: records.parts, length: memory.records.length })
-  }
-  const scores = addends.map((_, k) => site.memory.scores.subarray(k * stride, k * stride + end - start))
+  const dealt = numDealt > 0 ? dealtTrees(of, { ...memory, bins, numDealt }) : undefined
+  if (!last) return dealt
+
+  const { start, end } = site.blocks[site.rank]
+  const first = (numDealt * site.memory.scores.length) / loss.prior.length
+  const [scores, values] = [site.memory.scores.subarray(first, first + end - start), memory.values.subarray(start, end)]
+  const trees = new PairTrees(of, { ...memory, grower: last, bins, joint: undefined }, 0, site.rows)
+  const together = byOwnColumns(site, trees.grower)
+  const joinPairs = others.joinRows(site.memory.pairs.subarray(2 * first), memory.pairs, 8)
   return {
-    numTrees: addends.length,
+    numTrees: numDealt + 1,
+    *sharePairs() {
+      yield* joinPairs()
+      if (dealt) yield* dealt.sharePairs()
+    },
     *grow(round) {
-      yield* others.deliver(before)
-      for (const grow of own) yield* grow(round)
-      memory.records.set(records.parts[rank])
-      if (numDealt > 0) yield* others.deliver(after)
-      for (let k = 0; k < scores.length; k++) site.kernels.axpy(1, addends[k], scores[k])
+      yield* trees.grow(round, numDealt, memory.pairs, memory.values.fill(0), together)
+      site.kernels.axpy(1, values, scores)
+      if (dealt) yield* dealt.grow(round)
+    },
+  }
+}
+
+/**
+ * The trees that one worker grows alone. A thread takes the next free class, and uses the memory of the others in place. Other workers have
+ * fixed classes, and exchange two messages per round. Rank 0 has the fewest.
+ */
+function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows): ClassTrees {
+  const { site, loss, records } = of
+  const { rank, worldSize: p, blocks, inPlace } = site
+  const { numDealt, pairs, values, results, inboxes, outboxes } = memory
+  const trees = new PairTrees(of, memory, 0, site.rows)
+  const together = alone(trees.grower)
+  const { copyBytes, axpyFloat32 } = trees.grower.wasm
+  const others = new ByteExchange(site)
+  const valueBytes = site.memory.scores.byteLength / loss.prior.length
+  const treeBytes = recordBytes(memory.grower.maxLeaves)
+  const [pairBytes, resultBytes] = [2 * valueBytes, valueBytes + treeBytes]
+  const firstOf = (owner: number): number => Math.floor((owner * numDealt) / p)
+  const [first, end, most] = [firstOf(rank), firstOf(rank + 1), Math.ceil(numDealt / p)]
+  const byOwner = (all: ArrayBufferView, bytes: number): Uint8Array[] =>
+    upTo(p).map((owner) => bytesOf(all).subarray(firstOf(owner) * bytes, firstOf(owner + 1) * bytes))
+  const [sentPairs, receivedResults] = [byOwner(site.memory.pairs, pairBytes), byOwner(results, resultBytes)]
+  const sentResults = outboxes.map((box) => box.subarray(0, (end - first) * resultBytes))
+  /** For the rows of each worker, the address that class 0 has or would have. */
+  const addressesIn = (own: ArrayBufferView, boxes: readonly Uint8Array[], bytes: number): number[] =>
+    boxes.map((box, r) => (inPlace || r === rank ? own.byteOffset + (r - rank) * (inPlace?.stride ?? 0) : box.byteOffset - first * bytes))
+  const [sources, targets] = [addressesIn(site.memory.pairs, inboxes, pairBytes), addressesIn(results, outboxes, resultBytes)]
+  const taken = inPlace && new Int32Array(results.buffer, memory.taken.byteOffset - rank * inPlace.stride, 1)
+  // In a round, each thread takes one number that is too high.
+  const next = (k: number): number => (taken ? Atomics.add(taken, 0, 1) % (numDealt + p) : k < end ? k : numDealt)
+  const counts = blocks.map((block) => block.end - block.start)
+  return {
+    numTrees: numDealt,
+    *sharePairs() {
+      if (inPlace) inPlace.meet(most * pairBytes, 1)
+      else yield* others.allToAll(sentPairs, inboxes, most * pairBytes)
+    },
+    *grow(round) {
+      for (let k = next(first); k < numDealt; k = next(k + 1)) {
+        for (let r = 0; r < p; r++) copyBytes(sources[r] + k * pairBytes, pairs.byteOffset + 8 * blocks[r].start, 8 * counts[r])
+        yield* trees.grow(round, k, pairs, values.fill(0), together)
+        for (let r = 0; r < p; r++) {
+          copyBytes(values.byteOffset + 4 * blocks[r].start, targets[r] + k * resultBytes, 4 * counts[r])
+          copyBytes(records.addressOf(k), targets[r] + k * resultBytes + valueBytes, treeBytes)
+        }
+      }
+      if (inPlace) inPlace.meet(most * resultBytes, 1)
+      else yield* others.allToAll(sentResults, receivedResults, most * resultBytes)
+      for (let k = 0, at = results.byteOffset; k < numDealt; k++, at += resultBytes) {
+        axpyFloat32(1, at, site.memory.scores.byteOffset + k * valueBytes, counts[rank])
+        copyBytes(at + valueBytes, records.addressOf(k), treeBytes)
+      }
     },
   }
 }

@@ -2,10 +2,12 @@
  * The losses of gradient boosting: log loss for classes, squared error for values, or one of row-losses.ts. Gradients are scaled to
  * integers, as finely as 31-bit sums allow. The scale depends only on the rows, not on the number of workers.
  */
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import type { Pair, Scored, TreeKernels, Units } from '../../../base/kernels/trees.ts'
 import { DataError } from '../../../base/errors.ts'
 import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
+import { ownAllReduce } from '../../../engine/program/parts.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
@@ -23,6 +25,8 @@ export interface LossMemory {
   readonly spare: I32
   /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
   readonly targets: I32 | F64 | undefined
+  /** The number of training rows of each class. */
+  readonly classRows: F64
   /** A buffer for a block of held-out rows. */
   readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
 }
@@ -49,6 +53,7 @@ export function layOutLoss(shape: RoleShape & { readonly options: LossOptions },
     rows: allocate('int32', rows, 'row numbers'),
     spare: allocate('int32', rows, 'spare row numbers'),
     targets: windowRows && readsTargets ? allocate(classes > 0 ? 'int32' : 'float64', stride, 'targets') : undefined,
+    classRows: allocate('float64', classes, 'rows of classes'),
     heldOut: {
       scores: allocate('float32', outputs * blockRows, 'scores of held-out rows'),
       targets: allocate('int32', blockRows, 'classes of held-out rows'),
@@ -193,9 +198,9 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
   /** The mean loss over all workers, for a total weight of `sum`. */
   function* mean(ownLoss: number, sum: number): Task<number> {
-    const loss = Float64Array.of(ownLoss)
-    yield* site.sum(loss)
-    return loss[0] / units.loss / sum
+    site.statistic[0] = ownLoss
+    yield* site.sumStatistic(ownAllReduce(site.reproducible))
+    return site.statistic[0] / units.loss / sum
   }
 
   const start = classes > 0 ? yield* startClasses() : yield* startValues()
@@ -237,8 +242,9 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
 
   function* startClasses(): Task<{ prior: F64; units: Units }> {
+    exportsOn(pairs).countClasses(used.byteOffset, used.length, ...addressesOf(targets, memory.classRows))
     const sums = yield* !data.weight
-      ? summed(countClasses(used, targets, classes))
+      ? summed(memory.classRows)
       : exactSums(site, classes, (add) => {
           for (let i = 0; i < rows; i++) add(targets[i], learned[i])
         })
@@ -268,12 +274,6 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
 
 function holdOut(learned: F32, share: number, words: Uint32Array): void {
   for (let i = 0; i < words.length; i++) if (words[i] + 0.5 < share * 2 ** 32 && learned[i] > 0) learned[i] = -0
-}
-
-function countClasses(rows: I32, targets: ArrayLike<number>, classes: number): F64 {
-  const counts = new Float64Array(classes)
-  for (let i = 0; i < rows.length; i++) counts[targets[rows[i]]]++
-  return counts
 }
 
 /** The factor that makes the largest weight about 1, and whether the rows of all workers have the same weight. */

@@ -5,7 +5,6 @@ import { treeKernels } from '../../../base/kernels/trees.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import { upTo } from '../../../base/up-to.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { binRows } from './binned-rows.ts'
 import { layOutBins, valueBlocks } from './bins.ts'
@@ -68,9 +67,7 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
     grower: layOutGrower(growing, allocate),
     classes: layOutClasses(shape, growing, allocate),
     sample: { sampleBins: allocate('uint8', sampled * width, 'sampled bins'), sampleRows: allocate('int32', sampled, 'sampled rows') },
-    records: upTo(worldSize).map((rank) =>
-      allocate('uint8', rank < outputs ? Math.ceil(outputs / worldSize) * recordBytes(growing.maxLeaves) : 0, 'trees of a round'),
-    ),
+    records: allocate('uint8', outputs * recordBytes(growing.maxLeaves), 'trees of a round'),
     /** 1 for the features that may split a node. */
     sampled: allocate('uint8', options.features < 1 ? d : 0, 'sampled features'),
   }
@@ -88,8 +85,11 @@ export interface PairSite extends Pick<Loss, 'prior' | 'gradients'> {
 }
 
 /** Collectives for workers that all have the same rows, so that there is nothing to add. */
-const sameRows: Pick<Site, 'sum' | 'gather'> = {
+const sameRows: Pick<Site, 'sum' | 'sumStatistic' | 'gather'> = {
   *sum() {},
+  *sumStatistic() {
+    return true
+  },
   *gather(bytes) {
     return [bytes.slice()]
   },
@@ -130,7 +130,11 @@ export function* openPairs(site: GbtSite, before: readonly Tree[] = []): Task<Pa
   return {
     prior: loss.prior,
     isLog: loss.isLog === true,
-    gradients: () => loss.gradients(),
+    *gradients() {
+      const mean = yield* loss.gradients()
+      if (whole) yield* whole.sharePairs()
+      return mean
+    },
     gains,
     saved,
     *grow() {

@@ -2,11 +2,14 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { plainTreeKernels } from '../../../../tests/kernels/plain-trees.ts'
 import { numBins } from '../../../base/kernels/trees.ts'
-import { cutsOf } from './bins.ts'
-import { flagsOf, groupsOf, partClashing, placeColumns } from './placed-columns.ts'
+import { Segment } from '../../../base/memory/segment.ts'
+import { cutFeature, layOutCutting } from './bins.ts'
+import { groupsOf, partClashing, placeColumns } from './placed-columns.ts'
 
 test('the bin of every feature can be recovered from its column, whether or not the sample contained the clashes', () => {
   const d = 6
+  const segment = Segment.create(2 ** 20, 'cuts')
+  const memory = layOutCutting(60, (...of) => segment.allocate(...of))
   const row = fc.oneof(
     fc.nat(d - 1).map((own) => Array.from({ length: d }, (_, f) => (f === own ? 1 : 0))),
     fc.array(fc.constantFrom(0, 0, 0, 1, 2, Number.NaN), { minLength: d, maxLength: d }),
@@ -17,7 +20,8 @@ test('the bin of every feature can be recovered from its column, whether or not 
       const x = Float32Array.from(rows.flat())
       const sample = x.subarray(0, d * (1 + (some % rows.length)))
       const cuts = new Float32Array(d * numBins)
-      cutsOf(sample, d, 255, cuts)
+      const columnOf = (f: number) => sample.filter((_, at) => at % d === f)
+      const flags = Array.from({ length: d }, (_, f) => cutFeature(columnOf(f), f, 255, { cuts }, memory))
       const places = { of: new Int32Array(d), clashes: new Int32Array(d) }
       const bin = (groups: ReturnType<typeof groupsOf>) => {
         const columns = placeColumns(groups, cuts, places)
@@ -25,7 +29,7 @@ test('the bin of every feature can be recovered from its column, whether or not 
         plainTreeKernels.bin(x, places, cuts, bins, 0)
         return { ...columns, ...bins, groups }
       }
-      let binned = bin(groupsOf(flagsOf(sample, d, cuts, (f) => f === 0)))
+      let binned = bin(groupsOf(flags.with(0, undefined)))
       if (places.clashes.some((each) => each > 0)) binned = bin(partClashing(binned.groups, ([f]) => places.clashes[places.of[f] >> 8] > 0))
       const { values, owners, count, alone } = binned
       numShared += count - alone

@@ -23,13 +23,6 @@ export type Groups = readonly (readonly number[])[]
 /** For each feature, a bit set of the sample rows that have it. Undefined if the feature cannot share a column. */
 export type Flags = readonly (Int32Array | undefined)[]
 
-/** Finds the features of the sample `[n, d]` that have at most one cut. @param apart - Features that must not be grouped */
-export function flagsOf(sample: Values, d: number, cuts: Values, apart: (feature: number) => boolean): Flags {
-  const words = Math.ceil(sample.length / d / 32)
-  const isFlag = (f: number): boolean => !apart(f) && cuts[f * numBins + 1] === Number.POSITIVE_INFINITY
-  return Array.from({ length: d }, (_, f) => (isFlag(f) ? rowsAbove(sample, d, f, cuts, words) : undefined))
-}
-
 /** Groups the features so that no row of the sample has two features of a group. It overwrites `flags`. */
 export function groupsOf(flags: Flags): Groups {
   const groups: number[][] = []
@@ -53,18 +46,6 @@ export function groupsOf(flags: Flags): Groups {
 export function meet(a: Int32Array, b: Int32Array): boolean {
   for (let i = 0; i < a.length; i++) if ((a[i] & b[i]) !== 0) return true
   return false
-}
-
-/** A bit set of the rows above the first cut. Undefined if the feature has a missing value. */
-function rowsAbove(sample: Values, d: number, f: number, cuts: Values, words: number): Int32Array | undefined {
-  const above = new Int32Array(words)
-  const cut = cuts[f * numBins]
-  for (let at = f, row = 0; at < sample.length; at += d, row++) {
-    const value = sample[at]
-    if (Number.isNaN(value)) return undefined
-    if (value > cut) above[row >> 5] = above[row >> 5] | (1 << (row & 31))
-  }
-  return above
 }
 
 /** Sorts groups into the order of their columns. */

@@ -3,16 +3,14 @@ import type { F64, U8 } from '../../../base/memory/dtype.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { ofCategories } from './tree.ts'
 
-/** The records that the kernels write for the trees of a round. Part r has those of the scores r, r + p, …, so that one message holds them. */
+/** The records that the kernels write for the trees of a round. */
 export class TreeRecords {
-  readonly parts: readonly U8[]
   readonly #records: readonly { readonly head: Uint32Array; readonly gains: F64; readonly tree: Int32Array }[]
 
-  constructor(parts: readonly U8[], outputs: number, maxLeaves: number) {
-    this.parts = parts
+  constructor(bytes: U8, outputs: number, maxLeaves: number) {
     const [size, offset] = [recordBytes(maxLeaves), treeOffset(maxLeaves)]
     this.#records = upTo(outputs).map((k) => {
-      const { buffer, byteOffset: at } = parts[k % parts.length].subarray(Math.floor(k / parts.length) * size)
+      const { buffer, byteOffset: at } = bytes.subarray(k * size)
       const tree = new Int32Array(buffer, at + offset, (size - offset) / 4)
       return { head: new Uint32Array(buffer, at, 1), gains: new Float64Array(buffer, at + 8, maxLeaves), tree }
     })

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { numBins } from '../../../base/kernels/trees.ts'
-import { cutsOf, mostBins } from './bins.ts'
+import { Segment } from '../../../base/memory/segment.ts'
+import { cutFeature, layOutCutting, mostBins } from './bins.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, TreeBuilder } from './tree.ts'
 
 /** Random trees of any shape, in which each split replaces a leaf. */
@@ -47,12 +48,14 @@ test('a row goes left up to the threshold, and a missing value goes to the side 
   expect([answer(9, 0.5), answer(9, Number.NaN), answer(3, 1), answer(4, 1), answer(Number.NaN, 1)]).toEqual([10, 10, 20, 30, 30])
 })
 
-test('cuts separate all values if there are few, and make equal bins if there are many', () => {
+test.each([Float32Array, Float64Array])('cuts separate few values, and make equal bins of many (%#)', (Kind) => {
+  const segment = Segment.create(2 ** 20, 'cuts')
+  const memory = layOutCutting(10_000, (...of) => segment.allocate(...of))
   const value = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constant(Number.NaN), fc.float({ noNaN: true, noDefaultInfinity: true }))
   fc.assert(
     fc.property(fc.array(value, { maxLength: 200 }), fc.integer({ min: 2, max: mostBins }), (values, maxBins) => {
-      const table = new Float32Array(numBins)
-      cutsOf(Float32Array.from(values), 1, maxBins, table)
+      const table = new Kind(numBins)
+      cutFeature(new Kind(values), 0, maxBins, { cuts: table }, memory)
       const cuts = table.filter((cut) => cut < Number.POSITIVE_INFINITY)
       const different = new Set(
         Float32Array.from(values)
@@ -68,13 +71,9 @@ test('cuts separate all values if there are few, and make equal bins if there ar
     }),
     { seed: 2, numRuns: 300 },
   )
-  const many = new Float32Array(numBins)
-  cutsOf(
-    Float32Array.from({ length: 10_000 }, (_, i) => (i < 5000 ? 0 : i)),
-    1,
-    101,
-    many,
-  )
+  const many = new Kind(numBins)
+  const half = new Kind(10_000).map((_, i) => (i < 5000 ? 0 : i))
+  cutFeature(half, 0, 101, { cuts: many }, memory)
   // Half of the rows share a value; the other hundred bins share the other half.
   expect(many.filter((cut) => cut < Number.POSITIVE_INFINITY)).toHaveLength(100)
 })
