@@ -56,8 +56,8 @@ export interface TreeSearches {
   readonly answers: F64
   /** Sums the weights of the members, and stops at `enough`. Returns a bit for each query that has enough. */
   count(leaf: number, asking: number, weights: F64 | undefined, enough: number): number
-  /** Connects each query with the members, in the union-find forest `parents`. It looks only at leaves up to `leaf`. */
-  join(leaf: number, asking: number, parents: I32): void
+  /** Connects each query, which is a member, with the members of the leaves `[from, to)`, in the union-find forest `parents`. */
+  join(leaf: number, asking: number, parents: I32, from: number, to: number): void
   /** Finds the lowest value of a member, or ∞. The witnesses must have been reset with these values. */
   lowest(leaf: number, asking: number, values: I32): void
   /** Finds the value of the nearest member, or ∞. The lowest value wins a tie. */
@@ -77,18 +77,18 @@ export function inBlocks(count: number, kernel: (...of: number[]) => unknown, ..
 /** @param memory - A finished tree */
 export function treeSearches(memory: TreeMemory, width: number, power: number, limit: number): TreeSearches {
   const { tiles, boxes, members, witnesses, codes, scratch } = memory
-  const wasm = treeExports(memory)
+  const [wasm, leaves] = [treeExports(memory), members.length]
   const [a, b, c, d, e] = addressesOf(tiles, boxes, members, witnesses, scratch)
   const coded = power === 2 && codes.length > 0 ? codes.byteOffset : 0
-  if (coded !== 0) wasm.codeTiles(a, 2 * members.length, width, b, coded)
+  if (coded !== 0) wasm.codeTiles(a, 2 * leaves, width, b, coded)
   const answers = scratch.subarray(leafPoints, 2 * leafPoints)
-  const search = (kind: number, leaf: number, asking: number, values: F64 | I32 | undefined, enough: number): number =>
-    wasm.searchTree(kind, a, b, c, d, e, coded, values?.byteOffset ?? 0, members.length, width, power, limit, enough, leaf, asking)
+  const search = (kind: number, leaf: number, asking: number, values: F64 | I32 | undefined, enough: number, from = 0, to = leaves) =>
+    wasm.searchTree(kind, a, b, c, d, e, coded, values?.byteOffset ?? 0, leaves, width, power, limit, enough, leaf, asking, from, to)
   return {
     queries: scratch.subarray(3 * leafPoints),
     answers,
     count: (leaf, asking, weights, enough) => search(0, leaf, asking, weights, enough),
-    join: (leaf, asking, parents) => search(1, leaf, asking, parents, 0),
+    join: (leaf, asking, parents, from, to) => search(1, leaf, asking, parents, 0, from, to),
     lowest: (leaf, asking, values) => search(2, leaf, asking, values, 0),
     nearest: (asking, values) => search(3, -1, asking, values, 0),
   }

@@ -1,5 +1,5 @@
 import { layOutTree, leafPoints, type TreeSearches, treeSearches } from '../../base/kernels/point-tree.ts'
-import { buildTree, firstBits, orderPoints, resetWitnesses } from '../../systems/clustering/parts/build-tree.ts'
+import { buildTree, fillLeaves, firstBits, orderPoints, resetWitnesses } from '../../systems/clustering/parts/build-tree.ts'
 import { copyPoint, type Metric, metricNames, pointsOf, withoutRoot } from '../../systems/clustering/parts/points.ts'
 import { type Allocate, countBytes } from '../../base/memory/allocate.ts'
 import type { I32 } from '../../base/memory/dtype.ts'
@@ -96,6 +96,7 @@ export abstract class LabelledRows<Options extends object> extends Estimator<Opt
     const segment = Segment.create(countBytes(layOut), 'stored rows')
     const { tree, labels } = layOut((...of) => segment.allocate(...of))
     orderPoints(points, tree)
+    fillLeaves(points, tree)
     buildTree(points, tree)
     for (let at = 0; at < count; at++) labels[at] = this.labelOfStored(tree.order[at])
     resetWitnesses(tree, labels)

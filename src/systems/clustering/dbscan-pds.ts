@@ -1,13 +1,16 @@
+import { blockRange } from '../../base/block-range.ts'
 import { layOutTree, leafPoints, plantForest, treeSearches } from '../../base/kernels/point-tree.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
-import type { U8 } from '../../base/memory/dtype.ts'
+import type { F64, I32, U8 } from '../../base/memory/dtype.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
-import { buildTree, orderPoints, resetWitnesses } from './parts/build-tree.ts'
+import { buildTree, fillLeaves, orderPoints, resetWitnesses } from './parts/build-tree.ts'
 import { metricNames, pointsOf, widthOfPoints, withoutRoot } from './parts/points.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /** Each worker gets this many blocks of leaves. More blocks balance the work better, but have more neighbours on other workers. */
-const blocksPerWorker = 4
+const blocksPerWorker = 8
+
+type Ask = (leaf: number, bits: number, firstOfBlock: number) => void
 
 /**
  * Use this system to find clusters of any shape, and the noise between them, without knowing their number.
@@ -47,6 +50,7 @@ export const dbscanPds = defineRoleSystem({
   rows: 'all',
   replicated: true,
   takesWeights: true,
+  worksInKernels: true,
   options: {
     eps: option.number({ default: 0.5, min: 0, doc: 'largest distance between neighbours' }),
     minSamples: option.integer({ default: 5, min: 1, doc: 'number of neighbours that makes a core row, including the row itself' }),
@@ -59,61 +63,68 @@ export const dbscanPds = defineRoleSystem({
     parents: allocate('int32', rows, 'forest'),
     labels: allocate('int32', rows, 'labels'),
     weights: allocate('float64', rows, 'weights'),
+    taken: allocate('int32', 3, 'taken blocks'),
   }),
   roles: {
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }
-      const { data, rows, rank, worldSize } = site
+      const { data, rows, rank, worldSize, inPlace } = site
       const { eps, minSamples, distance, power } = site.options
-      const { tree, parents, labels } = site.memory
+      const { tree: ownTree, parents, labels } = site.memory
+      const tree = { ...ownTree, tiles: shared(site, ownTree.tiles), boxes: shared(site, ownTree.boxes) }
+      const taken = shared(site, site.memory.taken)
       const { order, members } = tree
       // The cosine distance between all-zero rows is 1, so they are kept apart if eps is smaller.
       const points = pointsOf(data, distance, power, eps < 1 ? (row) => 2 * (row + 1) : undefined)
       const { width } = points
-      orderPoints(points, tree, worldSize, rank)
+      const ownLeaves = blockRange(members.length, worldSize, rank)
+      orderPoints(points, ownTree, ownLeaves)
       yield* site.sum(order)
+      fillLeaves(points, tree, inPlace && ownLeaves)
+      inPlace?.meet(0, 0)
       buildTree(points, tree)
       const weights = data.weight && site.memory.weights
       if (weights) for (let at = 0; at < rows; at++) weights[at] = data.weight![order[at]]
       const search = treeSearches(tree, width, points.power, withoutRoot(eps, distance, points.power))
       const { answers } = search
 
-      /** Calls `ask` for each of this worker's leaves, unless `asking` has no bit for it. */
-      const eachLeaf = (asking: Int32Array, ask: (leaf: number, bits: number) => void): void => {
-        const firstLeafOf = (block: number): number => Math.floor((block * asking.length) / (blocksPerWorker * worldSize))
-        for (let turn = 0; turn < blocksPerWorker; turn++) {
-          // Later leaves have more leaves to join, so every second turn reverses the order of the workers.
-          const block = turn * worldSize + (turn % 2 === 0 ? rank : worldSize - 1 - rank)
-          for (let leaf = firstLeafOf(block), end = firstLeafOf(block + 1); leaf < end; leaf++)
-            if (asking[leaf] !== 0) ask(leaf, asking[leaf])
+      /** Calls `ask` for this worker's leaves that have a bit in `asking`. Threads take the next free block, by the counter of the pass. */
+      const eachLeaf = (pass: number, asking: Int32Array, ask: Ask): void => {
+        for (let turn = 0, blocks = worldSize === 1 ? 1 : blocksPerWorker * worldSize; ; turn++) {
+          // Later leaves have more leaves to join, so they come first, and every second turn reverses the order of the workers.
+          const next = inPlace ? Atomics.add(taken, pass, 1) : turn * worldSize + (turn % 2 === 0 ? rank : worldSize - 1 - rank)
+          if (next >= blocks) return
+          const [first, end] = [blocks - 1 - next, blocks - next].map((block) => Math.floor((block * asking.length) / blocks))
+          for (let leaf = first; leaf < end; leaf++) if (asking[leaf] !== 0) ask(leaf, asking[leaf], first)
         }
       }
 
       const [cores, others] = [new Int32Array(members.length), new Int32Array(members.length)]
-      eachLeaf(members, (leaf, bits) => {
+      eachLeaf(0, members, (leaf, bits) => {
         cores[leaf] = search.count(leaf, bits, weights, minSamples)
         eachBit(bits & ~cores[leaf], (q) => {
           if (weights || answers[q] > 1) others[leaf] |= 1 << q
         })
       })
-      const ownCores = cores.slice()
       yield* site.sum(cores)
 
       const forest = plantForest(tree, parents)
-      // Workers first join their own rows. The clusters are then almost complete, so searches among the other rows skip most leaves.
-      for (const some of worldSize > 1 ? [ownCores, cores.map((bits, leaf) => bits & ~ownCores[leaf])] : [cores]) {
-        members.set(some)
-        const own = forest.linksOf(() => eachLeaf(cores, (leaf, bits) => search.join(leaf, bits, parents)))
+      members.set(cores)
+      // The later leaf of each pair joins it. After the pairs within blocks, the clusters are almost complete, so searches skip most leaves.
+      const within: Ask = (leaf, bits, first) => search.join(leaf, bits, parents, first, leaf + 1)
+      const between: Ask = (leaf, bits, first) => search.join(leaf, bits, parents, 0, first)
+      for (const [pass, join] of [within, between].slice(0, worldSize).entries()) {
+        const own = forest.linksOf(() => eachLeaf(1 + pass, cores, join))
         if (worldSize > 1) for (const links of yield* linksOfOthers(site, own)) forest.addLinks(links)
       }
-      members.set(cores)
       const coreRows = forest.numberClusters(labels)
       const clusters = parents
 
       /** Pairs of a border row and its cluster. */
       const borders: number[] = []
       resetWitnesses(tree, clusters)
-      eachLeaf(others, (leaf, bits) => {
+      others.forEach((bits, leaf) => {
+        if (bits === 0) return
         search.lowest(leaf, bits, clusters)
         eachBit(bits, (q) => {
           if (answers[q] < rows) borders.push(order[leaf * leafPoints + q], answers[q])
@@ -133,6 +144,11 @@ export const dbscanPds = defineRoleSystem({
     },
   },
 })
+
+/** On threads, rank 0's version of an array of `site.memory`. */
+function shared<A extends F64 | I32>({ rank, inPlace }: Site, own: A): A {
+  return Reflect.construct(own.constructor, [own.buffer, own.byteOffset - rank * (inPlace?.stride ?? 0), own.length])
+}
 
 /** Exchanges links by a sum, which is faster than `site.gather` for long lists, and does not pad them to the longest one. */
 function* linksOfOthers({ rank, worldSize, sum }: Site, own: U8): Task<U8[]> {

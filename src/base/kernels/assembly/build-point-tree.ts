@@ -1,13 +1,16 @@
-// Builds the k-d tree of point-tree.ts. The points start as rows [count, d] in the memory of the tiles.
+// Builds the k-d tree of point-tree.ts. The points start as rows [count, d], in float32 or in the memory of the tiles.
 
 import { TILE_BYTES } from './tiles'
 
 // The number of points whose variance chooses the column that splits a node.
 const SAMPLED = 32
 
+let isFloat32 = false
+
 @inline
 function valueAt(rows: usize, d: usize, order: usize, at: i32, column: usize): f64 {
-  return load<f64>(rows + ((load<usize>(order + (at << 2)) * d + column) << 3))
+  const index = load<usize>(order + (at << 2)) * d + column
+  return isFloat32 ? f64(load<f32>(rows + (index << 2))) : load<f64>(rows + (index << 3))
 }
 
 function widestColumn(rows: usize, d: usize, order: usize, start: i32, end: i32): usize {
@@ -72,15 +75,16 @@ function selectKey(keys: usize, order: usize, low: i32, high: i32, place: i32): 
 }
 
 // Finds the point at each position of the leaves [from, to), below the node of the leaves [first, end). Other subtrees stay unordered.
-export function orderPoints(rows: usize, count: i32, d: usize, order: usize, keys: usize, first: i32, end: i32, from: i32, to: i32): void {
+export function orderPoints(rows: usize, bytes: i32, count: i32, d: usize, order: usize, keys: usize, first: i32, end: i32, from: i32, to: i32): void {
+  isFloat32 = bytes == 4
   const stop = min(count, end << 5)
   if (end - first == 1 || end <= from || to <= first) return
   const middle = (first + end) >> 1
   const column = widestColumn(rows, d, order, first << 5, stop)
   for (let at = first << 5; at < stop; at += 1024) copyKeys(rows, d, order, column, keys, at, min(at + 1024, stop))
   selectKey(keys, order, first << 5, stop - 1, middle << 5)
-  orderPoints(rows, count, d, order, keys, first, middle, from, to)
-  orderPoints(rows, count, d, order, keys, middle, end, from, to)
+  orderPoints(rows, bytes, count, d, order, keys, first, middle, from, to)
+  orderPoints(rows, bytes, count, d, order, keys, middle, end, from, to)
 }
 
 // Copies the float32 rows that `order` lists to `rows`.
@@ -109,15 +113,16 @@ function fillLeaf(leaf: usize, points: usize, d: usize, box: usize, scratch: usi
   }
 }
 
-// Fills the tiles and boxes below the node of the leaves [first, end), whose box is at `box`. scratch: 32·d + 1 values.
-export function fillNodes(rows: usize, count: usize, d: usize, box: usize, first: usize, end: usize, scratch: usize): void {
+// Below the node of the leaves [first, end) with this `box`, fills the leaves [from, to), or the inner boxes if `to` is −1. scratch: 32·d + 1 values.
+export function fillNodes(rows: usize, count: usize, d: usize, box: usize, first: usize, end: usize, from: usize, to: usize, scratch: usize): void {
+  if (to == -1 ? end - first == 1 : end <= from || to <= first) return
   if (end - first == 1) return fillLeaf(rows + ((first * d) << 8), min<usize>(32, count - (first << 5)), d, box, scratch)
   const bytes = ((d + 1) & ~1) << 4
   const middle = (first + end) >> 1
   const toRight = (middle - first) * 2 * bytes
-  fillNodes(rows, count, d, box + bytes, first, middle, scratch)
-  fillNodes(rows, count, d, box + toRight, middle, end, scratch)
-  for (let at = box; at < box + bytes; at += 32) {
+  fillNodes(rows, count, d, box + bytes, first, middle, from, to, scratch)
+  fillNodes(rows, count, d, box + toRight, middle, end, from, to, scratch)
+  for (let at = box; to == -1 && at < box + bytes; at += 32) {
     v128.store(at, f64x2.pmin(v128.load(at + bytes), v128.load(at + toRight)))
     v128.store(at, f64x2.pmax(v128.load(at + bytes, 16), v128.load(at + toRight, 16)), 16)
   }

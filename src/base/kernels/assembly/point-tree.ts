@@ -31,6 +31,9 @@ let d: usize = 0
 let power: f64 = 2
 let enough: f64 = 0
 let ownLeaf: usize = 0
+let ownWitness = MIXED
+let fromLeaf: usize = 0
+let toLeaf: usize = 0
 // The box of the leaf whose points are the queries, or 0 for other queries.
 let ownBox: usize = 0
 // The queries that are not finished.
@@ -158,11 +161,11 @@ function witnessOfLeaf(leaf: usize): i32 {
 function visit(node: usize, first: usize, end: usize, asking: u32): void {
   const witness = witnessOf(node)
   const joins = search == Search.join
-  // Distances are symmetric, so the later leaf of each pair joins it.
-  if (witness == EMPTY || (joins && first > ownLeaf) || (asking & open) == 0) return
+  if (witness == EMPTY || first >= toLeaf || end <= fromLeaf || (asking & open) == 0) return
   const isOwn = ownBox != 0 && first <= ownLeaf && ownLeaf < end && end - first > 1
   if (ownBox != 0 && power == 2 && isBeyond(boxes + node * boxBytes(), load<f64>(limits + (ctz(asking) << 3)))) return
   const joined = joins && witness >= 0 ? rootOf(witness) : -1
+  if (joined >= 0 && ownWitness >= 0 && rootOf(ownWitness) == joined) return
   // In many columns, a box rarely rules a query out, and the codes of a few leaves cost little more than their boxes.
   const isSmall = codes != 0 && (end - first) << 4 <= min<usize>(d, 128)
   let near: u32 = isOwn ? asking & open : 0
@@ -221,7 +224,7 @@ function descend(q: usize, end: usize): void {
 // Returns a bit for each query whose count has reached `threshold`.
 export function searchTree(
   kind: Search, tilesAt: usize, boxesAt: usize, membersAt: usize, witnessesAt: usize, scratch: usize, codesAt: usize, valuesAt: usize,
-  leaves: usize, width: usize, p: f64, limit: f64, threshold: f64, leaf: i32, asking: u32,
+  leaves: usize, width: usize, p: f64, limit: f64, threshold: f64, leaf: i32, asking: u32, from: usize, to: usize,
 ): u32 {
   search = kind
   tiles = tilesAt
@@ -237,7 +240,11 @@ export function searchTree(
   power = p
   enough = threshold
   ownLeaf = max(leaf, 0)
-  ownBox = leaf < 0 ? 0 : boxes + nodeOf(leaf, 0, leaves) * boxBytes()
+  fromLeaf = from
+  toLeaf = to
+  const node = nodeOf(ownLeaf, 0, leaves)
+  ownBox = leaf < 0 ? 0 : boxes + node * boxBytes()
+  ownWitness = witnessOf(node)
   open = asking
   codes = codesAt
   if (codes != 0) scale = gridScale(boxes, d)

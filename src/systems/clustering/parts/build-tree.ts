@@ -1,30 +1,38 @@
 /** Builds the k-d tree of base/kernels/point-tree.ts. */
-import { blockRange } from '../../../base/block-range.ts'
 import { inBlocks, leafPoints, treeExports, type TreeMemory } from '../../../base/kernels/point-tree.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import { copyPoint, type Points } from './points.ts'
 
-/** Finds one worker's block of `memory.order`, and sets the rest to 0. The sum of all blocks does not depend on their number. */
-export function orderPoints(points: Points, memory: TreeMemory, worldSize = 1, rank = 0): void {
+/** The points, if kernels can read them where they are. */
+const placed = ({ values }: Points, { tiles }: TreeMemory) => values instanceof Float32Array && values.buffer === tiles.buffer && values
+
+/** Finds `memory.order` for a range of leaves, and sets the rest to 0. The sum of all ranges does not depend on their number. */
+export function orderPoints(points: Points, memory: TreeMemory, { start, end } = { start: 0, end: memory.members.length }): void {
   const { count, width, values } = points
   const { tiles, order, spare, members } = memory
-  if (values) tiles.set(values)
-  else for (let point = 0; point < count; point++) copyPoint(points, point, tiles, point * width)
-  const { start, end } = blockRange(members.length, worldSize, rank)
-  inBlocks(count, treeExports(memory).fillIndexes, order.byteOffset)
-  treeExports(memory).orderPoints(tiles.byteOffset, count, width, order.byteOffset, spare.byteOffset, 0, members.length, start, end)
+  const [wasm, rows] = [treeExports(memory), placed(points, memory) || tiles]
+  if (!values) for (let point = 0; point < count; point++) copyPoint(points, point, tiles, point * width)
+  else if (rows === tiles) tiles.set(values)
+  inBlocks(count, wasm.fillIndexes, order.byteOffset)
+  wasm.orderPoints(rows.byteOffset, rows.BYTES_PER_ELEMENT, count, width, order.byteOffset, spare.byteOffset, 0, members.length, start, end)
   order.fill(0, 0, start * leafPoints).fill(0, end * leafPoints)
 }
 
-/** Completes a tree in which all points are members. It needs the whole order from {@link orderPoints}. */
-export function buildTree(points: Points, memory: TreeMemory): void {
-  const { count, width, values } = points
-  const { tiles, order, boxes, members, scratch } = memory
-  const wasm = treeExports(memory)
-  if (values instanceof Float32Array && values.buffer === tiles.buffer)
-    inBlocks(count, wasm.gatherPoints, values.byteOffset, order.byteOffset, width, tiles.byteOffset)
-  else for (let at = 0; at < count; at++) copyPoint(points, order[at], tiles, at * width)
-  wasm.fillNodes(tiles.byteOffset, count, width, boxes.byteOffset, 0, members.length, scratch.byteOffset)
+/** Fills the tiles and boxes of a range of ordered leaves. */
+export function fillLeaves(points: Points, memory: TreeMemory, { start, end } = { start: 0, end: memory.members.length }): void {
+  const { count, width } = points
+  const { order, boxes, members, scratch } = memory
+  const own = order.subarray(start * leafPoints, end * leafPoints)
+  const [wasm, rows, tiles] = [treeExports(memory), placed(points, memory), memory.tiles.subarray(start * leafPoints * width)]
+  if (rows) inBlocks(own.length, wasm.gatherPoints, rows.byteOffset, own.byteOffset, width, tiles.byteOffset)
+  else for (let at = 0; at < own.length; at++) copyPoint(points, own[at], tiles, at * width)
+  wasm.fillNodes(memory.tiles.byteOffset, count, width, boxes.byteOffset, 0, members.length, start, end, scratch.byteOffset)
+}
+
+/** Completes a tree whose leaves are filled, with all points as members. Threads that share the boxes write the same values. */
+export function buildTree({ count, width }: Points, memory: TreeMemory): void {
+  const { boxes, members } = memory
+  treeExports(memory).fillNodes(0, count, width, boxes.byteOffset, 0, members.length, 0, -1, 0)
   members.fill(-1)
   members[members.length - 1] = firstBits(count - (members.length - 1) * leafPoints)
   resetWitnesses(memory)
