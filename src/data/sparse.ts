@@ -87,6 +87,13 @@ export function isSparse(features: Dataset['features']): boolean {
   return 'sparse' in features
 }
 
+/** Copies the starts of some rows, and counts them from the first. */
+export function fromZero(starts: ArrayLike<number>): SparseRows['starts'] {
+  const own = new Int32Array(starts)
+  for (let row = own.length - 1, first = own[0]; row >= 0 && first !== 0; row--) own[row] -= first
+  return own
+}
+
 /** Concatenates blocks of sparse rows. @param entries - The expected number of values; unused room takes no memory */
 export function joinSparse(blocks: Iterable<SparseRows>, dtype: SparseDType, entries?: number): SparseRows {
   const [starts, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32', entries), new GrowableArray(dtype, entries)]

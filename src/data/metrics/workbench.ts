@@ -19,7 +19,7 @@ const spareBytes = 2 ** 24
  */
 export function workbench<Memory>(layOut: (allocate: Allocate) => Memory): Memory {
   const sizeBytes = countBytes(layOut)
-  if (held === undefined || held.sizeBytes < sizeBytes) held = benchOn(Segment.create(sizeBytes, 'workbench'))
+  if (held === undefined || held.sizeBytes < sizeBytes) held = benchOn(Segment.create(Math.max(sizeBytes, 2 ** 20), 'workbench'))
   return layOut(allocatorOf(held))
 }
 

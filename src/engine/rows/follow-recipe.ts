@@ -16,7 +16,7 @@ import { ScratchFile } from '../../data/disk/scratch-file.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
 import { readAround, type SomeRows } from '../../data/registry/read-rows.ts'
 import type { RowRange } from '../../data/rows/row-numbers.ts'
-import { type SparseRows, sparseFeatures } from '../../data/sparse.ts'
+import { fromZero, type SparseRows, sparseFeatures } from '../../data/sparse.ts'
 import { DataError, ProtocolError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
@@ -116,7 +116,7 @@ export class RecipeFollower {
       const own = startsOf(start, end)
       const some = { start: own[0]!, end: own.at(-1)! }
       const rows = {
-        starts: Int32Array.from(own, (at) => at - some.start),
+        starts: fromZero(own),
         columns: copiedRows(columns, some).values,
         values: copiedRows(values, some).values,
       }

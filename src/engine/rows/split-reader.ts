@@ -6,9 +6,9 @@ import { ConfigError } from '../../base/errors.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { copiedRows, sparseBlocks } from '../../data/disk/blocks.ts'
-import { cutRange, denseBytes, lazyTensor } from '../../data/disk/lazy-tensor.ts'
+import { cutRange, denseBytes, lazyOf, lazyTensor } from '../../data/disk/lazy-tensor.ts'
 import { countOf, numberAt, type RowNumbers, type RowRange, spanOf } from '../../data/rows/row-numbers.ts'
-import { joinSparse, sparseFeatures } from '../../data/sparse.ts'
+import { joinSparse, sparseFeatures, sparseOf } from '../../data/sparse.ts'
 import type { JobRows } from '../job/job.ts'
 import type { PlacedRows } from './batch-source.ts'
 import { RecipeFollower } from './follow-recipe.ts'
@@ -49,6 +49,9 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
     if (readBytes + bytes >= garbageBytes) collectGarbage('young')
     readBytes = (readBytes + bytes) % garbageBytes
     if (!sparse) return { features: copiedRows(features, numbers).values as PlacedRows['features'] }
+    // Stored sparse rows are read into new arrays, so a range of any length needs no copy.
+    if (data.by === 'recipe' && data.features.kind === 'sparse' && !(numbers instanceof Int32Array))
+      return { sparse: sparseOf(lazyOf(features)!.read(numbers.start, numbers.end) as typeof features)! }
     return { sparse: joinSparse(sparseBlocks(features, numbers), dtype as 'float32', Math.ceil(1.05 * entriesPerRow * countOf(numbers))) }
   }
 

@@ -66,7 +66,7 @@ export function limitsOf(options: ItemsetOptions): Limits {
 /** Runs FP-growth on the calling thread. @param area - The start of error messages */
 export function mine(area: string, lists: ItemLists, options: ItemsetOptions): Mined {
   const { items, starts, columns } = numberItems(area, lists)
-  const baskets = { starts, items: columns }
+  const baskets = [{ starts, items: columns }]
   const limits = limitsOf(options)
   const least = leastCount(limits, lists.length)
   const first = frequentItems(countItems(baskets, items.length), least)

@@ -1,4 +1,4 @@
-import { type Baskets, basketsOfSplit, countItems } from './parts/baskets.ts'
+import { type Block, basketsOfSplit, countItems } from './parts/baskets.ts'
 import { byFrequency, FpGrowth, pathsByGroup } from './parts/fp-growth.ts'
 import { countSets, frequentItems, leastCount, levelsFrom, levelsState, mergeAllLevels, requireFewSets } from './parts/levels.ts'
 import { blockRange } from '../../base/block-range.ts'
@@ -36,12 +36,13 @@ export const arPfp = defineRoleSystem({
   deviations: [
     'It finds all frequent itemsets. The paper keeps the K most frequent ones for each item, and joins those lists in a third job.',
     'The master also runs tasks, except with `backups`.',
-    'If baskets share few prefixes, most become separate branches of the FP-tree, which is faster.',
+    'If baskets share few prefixes, most become separate branches of the FP-tree, or stay outside it if they are short. That is faster.',
     'Items are assigned to the groups in turn, which balances them better than blocks of the F-list.',
   ],
   tuning: 'More workers help most at a low `minSupport`. More `groups` make each FP-tree smaller, but increase the traffic.',
   rows: 'splits',
   mayLose: true,
+  worksInKernels: true,
   options: {
     ...miningOptions,
     groups: option.integer({ default: 0, min: 0, max: 4096, doc: 'Q, number of groups of items; 0: one per worker' }),
@@ -53,7 +54,7 @@ export const arPfp = defineRoleSystem({
       const splits = site.worldSize - Number(options.backups)
       const groups = options.groups || splits
       const least = leastCount(options, rows)
-      const shards: Baskets[] = []
+      const shards: Block[][] = []
       const shard = (split: number) => (shards[split] ??= basketsOfSplit(site, blockRange(rows, splits, split)))
       const itemsOf = (block: number) => blockRange(width, splits, block)
       const growth = new FpGrowth(options, least)

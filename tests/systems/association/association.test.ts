@@ -140,6 +140,12 @@ it('ar-pfp equals ar-count if the baskets fill several blocks, and ranks need se
   expect(await found('ar-pfp')).toEqual(await found('ar-count'))
 })
 
+it('ar-pfp equals ar-count if most baskets share too little for an FP-tree', async () => {
+  const spec = { data: await data.load('quest', { rows: 12_000, testRows: 0 }), fabric: 'virtual', workers: 2 } as const
+  const found = async (system: string) => (await run({ ...spec, system, systemOptions: { minSupport: 0.005 } })).state
+  expect(await found('ar-pfp')).toEqual(await found('ar-count'))
+})
+
 it.each([3, 5, 7, 11, 15, 17, 22])(
   'ar-pfp finds the same itemsets if a worker is lost after %i operations',
   slow,

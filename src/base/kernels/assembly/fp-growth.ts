@@ -4,7 +4,11 @@
 // All arrays are int32. The sets that were found grow from the start of the free memory, and the stack of trees grows from its end. A set is
 // stored as [length, count, newest item, all items in ascending order].
 
-export { arePositive, copyPrefixes, encodePaths, tallyItems } from './fp-paths'
+import { copyLoose, decodePaths, EMPTY_LIST, listLoose } from './fp-loose'
+import { tallyItems } from './fp-paths'
+
+export { listLoose } from './fp-loose'
+export { arePositive, copyPrefixes, encodePaths, sortSetsBy, tallyItems } from './fp-paths'
 
 @unmanaged
 class Tree {
@@ -21,6 +25,8 @@ class Tree {
   // A hash table with the first node that each path has added. A slot has the node and its parent.
   table: usize
   shift: i32
+  // The number of paths until the table is half full.
+  room: i32
   // The header table: for each node, the start of its path, its position and its count. Rank r has those from heads[r] on.
   header: usize
   heads: usize
@@ -35,10 +41,13 @@ let maxLength = 0
 // For each rank, first its count above the current rank, and then its rank in the conditional tree plus 1. It is 0 between two uses.
 let tally: usize = 0
 // How many more nodes the recent paths have added than shared. If that is large, the search for a prefix costs more than it saves, and
-// every group repeats it. Then only every 16th path searches, and the others become branches of the root.
+// every group repeats it. Then only a few blocks of paths search, and the others stay loose or become branches of the root.
 let surplus = 0
-let unshared: u32 = 0
 const LARGE_SURPLUS = 2 ** 15
+const BLOCK = 1024
+// The list of each rank in the loose paths, and the bytes of all paths.
+let lists: usize = 0
+let pathBytes = 0
 
 @inline
 function get(array: usize, at: i32): i32 {
@@ -59,26 +68,29 @@ function push(length: i32): usize {
   return (stack -= length << 2)
 }
 
-// An empty tree, or null if the memory is full. entries: the number of ranks in all paths, plus one for each path.
-function emptyTree(sets: usize, size: i32, entries: i32, paths: i32, ranks: usize): Tree | null {
-  const bits = 32 - clz(2 * paths + 1)
-  if (!fits(i64(entries + 2) * (ranks == 0 ? 2 : 1) + (2 << bits) + 2 * size + 18)) return null
+function pushZeros(length: i32): usize {
+  memory.fill(push(length), 0, length << 2)
+  return stack
+}
+
+// An empty tree, or null if the memory is full. entries: the number of ranks in all paths, plus one for each path. paths: an estimate.
+function emptyTree(sets: usize, size: i32, entries: i32, paths: i32): Tree | null {
+  if (!fits(2 * i64(entries + 2) + 2 * size + 18)) return null
   const tree = changetype<Tree>(push(16))
   tree.sets = sets
   tree.size = size
-  tree.ranks = ranks == 0 ? push(entries + 2) : ranks
+  tree.ranks = push(entries + 2)
   tree.end = 2
   tree.counts = push(entries + 2)
-  tree.nodes = push(size)
-  tree.heads = push(size + 2)
-  tree.table = push(2 << bits)
-  tree.shift = 32 - bits
-  memory.fill(tree.table, 0, tree.counts - tree.table)
+  tree.heads = pushZeros(2 * size + 2)
+  tree.nodes = tree.heads + 4 * (size + 2)
+  resizeTable(tree, 32 - clz(2 * paths + 1), 0)
   put(tree.ranks, 1, -1)
-  return tree
+  return isFull ? null : tree
 }
 
 // Finds the child of `parent` with the rank at position `at`. If there is none, that position becomes the child.
+@inline
 function childOf(tree: Tree, parent: i32, at: i32): i32 {
   const rank = get(tree.ranks, at)
   if (get(tree.ranks, parent + 1) == rank) return parent + 1
@@ -90,6 +102,16 @@ function childOf(tree: Tree, parent: i32, at: i32): i32 {
   put(tree.table, 2 * slot, at)
   put(tree.table, 2 * slot + 1, parent)
   return at
+}
+
+// Replaces the hash table, which is on top of the stack, by one with 2^bits slots.
+function resizeTable(tree: Tree, bits: i32, oldSlots: i32): void {
+  if (!fits(i64(2) << bits)) return
+  const old = tree.table
+  tree.table = pushZeros(2 << bits)
+  tree.shift = 32 - bits
+  tree.room = ((1 << bits) - oldSlots) / 2
+  for (let slot = 0; slot < oldSlots; slot++) if (get(old, 2 * slot) != 0) childOf(tree, get(old, 2 * slot + 1), get(old, 2 * slot))
 }
 
 // Stores the path that has been written after the stored ones, with new nodes at [at, end).
@@ -106,11 +128,13 @@ function addNodes(tree: Tree, at: i32, end: i32, count: i32): void {
 
 // Inserts the path that has been written after the stored ones, up to `end`. Returns the number of new nodes.
 function insert(tree: Tree, end: i32, count: i32): i32 {
+  if (isFull) return 0
   const counts = tree.counts
   for (let at = tree.end, node = 0; at < end; at++) {
     node = childOf(tree, node, at)
     if (node == at) {
       addNodes(tree, at, end, count)
+      if (--tree.room == 0) resizeTable(tree, 34 - tree.shift, 1 << (32 - tree.shift))
       return end - at
     }
     put(counts, node, get(counts, node) + count)
@@ -119,22 +143,23 @@ function insert(tree: Tree, end: i32, count: i32): i32 {
   return 0
 }
 
-// Inserts the encoded path at `bytes`, and returns the next one. The export prevents inlining: V8 optimises a function only between calls.
-export function insertEncoded(tree: Tree, bytes: usize): usize {
-  let end = tree.end
-  for (let rank = -1, shift = 0, byte: i32 = load<u8>(bytes++); byte != 0; byte = load<u8>(bytes++)) {
-    rank += (byte & 127) << shift
-    put(tree.ranks, end, rank)
-    end += i32(byte < 128)
-    shift = (shift + 7) * (byte >> 7)
+// Inserts n values of `decodePaths`, with the ranks that `tally` gives them. The export prevents inlining: V8 optimises only between calls.
+export function insertDecoded(tree: Tree, decoded: usize, n: i32, shares: bool): void {
+  for (let at = 0, start = tree.end, end = start, ranks = tree.ranks, totals = tally; at < n; at++) {
+    const kept = get(totals, get(decoded, at))
+    const ends = -i32(get(decoded, at) == -1)
+    put(ranks, end, kept - 1)
+    end += i32(kept > 0)
+    if (((end - start) & ends) > 1) {
+      if (!shares) addNodes(tree, start, end, 1)
+      else surplus = max(0, min(LARGE_SURPLUS + 1024, surplus + 2 * insert(tree, end, 1) - (end - start)))
+      start = tree.end
+    }
+    end -= (end - start) & ends
   }
-  const length = end - tree.end
-  if (surplus > LARGE_SURPLUS && ++unshared % 16 != 0) addNodes(tree, tree.end, end, 1)
-  else surplus = max(0, min(LARGE_SURPLUS + 1024, surplus + 2 * insert(tree, end, 1) - length))
-  return bytes
 }
 
-// Adds the nodes at [at, end) to the header table. Takes and returns the start of the current path. It is exported like `insertEncoded`.
+// Adds the nodes at [at, end) to the header table. Takes and returns the start of the current path. It is exported like `insertDecoded`.
 export function listNodes(tree: Tree, first: i32, end: i32, start: i32): i32 {
   for (const ranks = tree.ranks, counts = tree.counts, heads = tree.heads, header = tree.header, totals = tally; first < end; first += 32) {
     // A bit for each position avoids mispredicted branches, so the nodes of other groups cost little.
@@ -205,12 +230,19 @@ function keepFrequent(rank: i32, list: usize, size: i32): i32 {
 // Finds all sets that extend the set of a rank by earlier ranks.
 function grow(tree: Tree, rank: i32): void {
   const length = get(tree.sets, 0)
-  if (rank == 0 || length == maxLength || !fits(i64(rank) * (length + 6))) return
+  if (rank == 0 || length == maxLength || !fits(pathBytes / 4 + 8)) return
+  const prefixes = length == 1 ? copyLoose(get(lists, rank), stack) : stack
+  const loose = i32(stack - prefixes)
+  stack = prefixes & ~3
+  if (!fits(i64(rank) * (length + 6) + loose)) return
+  const decoded = decodePaths(prefixes, loose, push(loose))
+  tallyItems(decoded, loose, tally)
+  store<u64>(tally - 8, 0)
   const ranks = tree.ranks
   const totals = tally
   const first = tree.header + (get(tree.heads, rank) << 2)
   const last = tree.header + (get(tree.heads, rank + 1) << 2)
-  let entries = 0
+  let entries = loose
   for (let entry = first; entry < last; entry += 12) {
     entries += get(entry, 1) - get(entry, 0) + 1
     for (let at = get(entry, 0), node = get(entry, 1), count = get(entry, 2); at < node; at++)
@@ -220,6 +252,7 @@ function grow(tree: Tree, rank: i32): void {
   let size = 0
   // With very many items, a visit to every earlier rank would take most of the time.
   if (entries < rank >> 4) {
+    for (let at = 0; at < loose; at++) size = keepFrequent(get(decoded, at), list, size)
     for (let entry = first; entry < last; entry += 12)
       for (let at = get(entry, 0); at < get(entry, 1); at++) size = keepFrequent(get(ranks, at), list, size)
   } else for (let each = 0; each < rank; each++) size = keepFrequent(each, list, size)
@@ -228,7 +261,7 @@ function grow(tree: Tree, rank: i32): void {
   for (let i = 0; i < size; i++) addSet(items, length, get(tree.sets, get(list, 2 * i + 1) * (length + 3) + 2), get(list, 2 * i))
   setsLeft -= size
 
-  const conditional = size > 1 && length + 1 != maxLength ? emptyTree(sets, size, entries, i32((last - first) / 12), 0) : null
+  const conditional = size > 1 && length + 1 != maxLength ? emptyTree(sets, size, entries, i32((last - first) / 12) + loose / 64) : null
   if (conditional == null) return
   for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), i + 1)
   for (let entry = first, into = conditional.ranks; entry < last; entry += 12) {
@@ -241,16 +274,17 @@ function grow(tree: Tree, rank: i32): void {
     // A single rank has no ranks above it, so it adds nothing to any count.
     if (end > conditional.end + 1) insert(conditional, end, get(entry, 2))
   }
+  insertDecoded(conditional, decoded, loose, true)
   for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), 0)
   growRanks(conditional, 1, 1)
 }
 
 // Finds the sets whose last rank belongs to a group, and stops soon after `most`. The `room` values at `order` start with the item of each
-// rank, and are followed by `entries` bytes of paths. The sets start at size + entries + 2, with the single items.
+// rank, and are followed by `entries` bytes of paths. The sets start at `size`, with the single items.
 // Returns the end of the sets, or −1 if the room is too small.
 export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group: i32, groups: i32, count: i32, length: i32, most: i32): i32 {
-  const ranks = order + (size << 2)
-  found = ranks + ((entries + 2) << 2)
+  found = order + (size << 2)
+  pathBytes = entries
   const bytes = order + (room << 2)
   stack = bytes
   isFull = false
@@ -258,15 +292,30 @@ export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group
   least = count
   maxLength = length
   setsLeft = most
-  if (!fits(5 * i64(size))) return -1
-  tally = push(size)
-  memory.fill(tally, 0, size << 2)
-  for (let rank = 0; rank < size; rank++) addSet(0, 0, get(order, rank), 0)
+  if (!fits(11 * i64(size) + BLOCK + 8)) return -1
+  // Both arrays start at −2, like decoded ranks. The zeros also mark the start of the first path.
+  lists = pushZeros(size + 3) + 8
+  tally = pushZeros(size + 2) + 8
+  const decoded = push(BLOCK + 5 * size + 1)
+  for (let rank = 0; rank < size; rank++) {
+    addSet(0, 0, get(order, rank), 0)
+    put(tally, rank, rank + 1)
+    if (rank % groups == group) put(lists, rank, i32(EMPTY_LIST))
+  }
   let paths = 0
   for (let at = 0; at < entries; at += 16) paths += popcnt(i8x16.bitmask(i8x16.eq(v128.load(bytes + at), i8x16.splat(0))))
-  const tree = emptyTree(found - (size << 4), size, entries, paths, ranks)
+  // A loose path is decoded for each of its ranks, which is too slow for long ones.
+  const areShort = entries / 24 < paths
+  // The chunks of the lists fill `tree.ranks` from its end.
+  const tree = emptyTree(found - (size << 4), size, entries + entries / 31 + 32 * (size / groups + 3), min(paths, 2 ** 13))
   if (tree == null) return -1
-  for (let at = bytes; at < bytes + entries; ) at = insertEncoded(tree, at)
+  for (let at = bytes, n = 0, blocks = 0, chunk = changetype<usize>(tree) & ~127; at < bytes + entries; at += n) {
+    for (n = min(BLOCK, i32(bytes + entries - at)); load<u8>(at + n - 1) != 0; ) n++
+    const shares = surplus <= LARGE_SURPLUS || ++blocks % (areShort ? 32 : 16) == 0
+    if (!shares && areShort) chunk = listLoose(at, n, decoded, lists, chunk)
+    else insertDecoded(tree, decodePaths(at, n, decoded), n, shares)
+  }
+  memory.fill(tally, 0, size << 2)
   // The header table of a huge tree is built in parts, to save memory.
   const parts = 1 + (tree.end >> 25)
   for (let part = 0; part < parts; part++) growRanks(tree, group + part * groups, parts * groups)

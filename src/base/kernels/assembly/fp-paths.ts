@@ -84,3 +84,15 @@ export function copyPrefixes(last: usize, into: usize): usize {
   }
   return to - into
 }
+
+// Sorts the n sets of `order` into `next` by one of their items, and keeps the order of ties. places: `width` + 1 values.
+export function sortSetsBy(items: usize, setBytes: usize, n: usize, width: usize, order: usize, next: usize, places: usize): void {
+  memory.fill(places, 0, 4 * width + 4)
+  for (let set: usize = 0; set < n; set++) tallyItems(items + set * setBytes, 1, places + 4)
+  for (let at = places; at < places + 4 * width; at += 4) store<i32>(at, load<i32>(at) + load<i32>(at, 4), 4)
+  for (; n > 0; n--, order += 4) {
+    const place = places + 4 * load<usize>(items + load<usize>(order) * setBytes)
+    store<i32>(next + 4 * load<usize>(place), load<i32>(order))
+    store<i32>(place, load<i32>(place) + 1)
+  }
+}

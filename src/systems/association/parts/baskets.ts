@@ -1,5 +1,6 @@
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { workbench } from '../../../data/metrics/workbench.ts'
+import { cutRange } from '../../../data/disk/lazy-tensor.ts'
 import { GrowableArray } from '../../../data/growable-array.ts'
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
@@ -19,32 +20,32 @@ export function basketsOf(data: PlacedRows, range?: RowRange): Baskets {
   return { starts, items: columns }
 }
 
+/** Some of the baskets of a split. Small item numbers may take only two bytes. */
+export type Block = Pick<Baskets, 'starts'> & { readonly items: Int32Array | Uint16Array }
+
 /** Reads a split in blocks, and keeps only its items. Threads use the sparse rows that they share. */
-export function basketsOfSplit({ data, readSplit }: Site, range: RowRange): Baskets {
-  if (data.sparse?.columns.length) return basketsOf(readSplit(range))
-  const starts = new Int32Array(range.end - range.start + 1)
-  let items: GrowableArray<'int32'> | undefined
-  for (const { start, end } of smallBlocks(data, range)) {
-    const block = basketsOf(readSplit({ start, end }))
-    // Unused room takes no memory, but growing would copy the items.
-    items ??= new GrowableArray('int32', Math.min(2 ** 28, 2 * starts.length * Math.ceil(block.items.length / (end - start))))
-    for (let row = 1; row <= end - start; row++) starts[start - range.start + row] = items.length + block.starts[row]
-    items.append(block.items)
-  }
-  return { starts, items: items?.view() ?? new Int32Array() }
+export function basketsOfSplit({ data, readSplit, width }: Site, range: RowRange): Block[] {
+  if (data.sparse?.columns.length) return [basketsOf(readSplit(range))]
+  // Each read has a fixed cost, so short baskets get longer blocks.
+  const areShort = data.sparse && readSplit({ ...range, end: Math.min(range.end, range.start + 256) }).sparse!.columns.length < 256 * 32
+  return Array.from(areShort ? cutRange(range, 4096) : smallBlocks(data, range), (some) => {
+    const { starts, items } = basketsOf(readSplit(some))
+    return { starts, items: width > 2 ** 16 ? items : new Uint16Array(items) }
+  })
 }
 
 /** The number of baskets that contain each item. */
-export function countItems({ items }: Baskets, width: number): Int32Array<ArrayBuffer> {
+export function countItems(blocks: readonly Block[], width: number): Int32Array<ArrayBuffer> {
   const { block, counts } = workbench((allocate) => ({
     block: allocate('int32', 2 ** 14, 'items'),
     counts: allocate('int32', width, 'counts').fill(0),
   }))
-  for (let first = 0; first < items.length; first += block.length) {
-    const some = items.subarray(first, first + block.length)
-    block.set(some)
-    exportsOn(block).tallyItems(block.byteOffset, some.length, counts.byteOffset)
-  }
+  for (const { items } of blocks)
+    for (let first = 0; first < items.length; first += block.length) {
+      const some = items.subarray(first, first + block.length)
+      block.set(some)
+      exportsOn(block).tallyItems(block.byteOffset, some.length, counts.byteOffset)
+    }
   return counts.slice()
 }
 

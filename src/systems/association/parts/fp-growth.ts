@@ -8,14 +8,14 @@ import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import { GrowableArray } from '../../../data/growable-array.ts'
 import { workbench } from '../../../data/metrics/workbench.ts'
-import type { Baskets } from './baskets.ts'
+import type { Block } from './baskets.ts'
 import { type Level, type Limits, requireFewSets } from './levels.ts'
 
 /** Baskets are converted in blocks of about this number of items, which stay in the cache. */
 const blockItems = 2 ** 14
 
 /** Small trees reuse the workbench. Others get reserved memory, which does not trigger the garbage collector. */
-const [smallBytes, mostBytes] = [2 ** 24, 2 ** 32 - 2 ** 17]
+const [smallPaths, smallBytes, mostBytes] = [2 ** 16, 2 ** 24, 2 ** 32 - 2 ** 17]
 
 /** The frequent items by descending count: the F-list of the paper. */
 export function byFrequency({ items, counts }: Level): Int32Array {
@@ -30,8 +30,9 @@ export function byFrequency({ items, counts }: Level): Int32Array {
  * @param order - The result of {@link byFrequency}
  * @returns the paths of each group
  */
-export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, width: number, groups: number): Uint8Array[] {
-  const room = Math.min(items.length, blockItems + width)
+export function pathsByGroup(blocks: readonly Block[], order: Int32Array, width: number, groups: number): Uint8Array[] {
+  const total = blocks.reduce((sum, { items }) => sum + items.length, 0)
+  const room = Math.min(total, blockItems + width)
   const encoded = Math.min(room, blockItems + order.length)
   const memory = workbench((allocate) => ({
     starts: allocate('int32', blockItems + 1, 'starts of baskets'),
@@ -45,16 +46,17 @@ export function pathsByGroup({ starts, items }: Baskets, order: Int32Array, widt
   const { rankOf, lasts, bytes, prefixes, scratch } = memory
   const { encodePaths, copyPrefixes } = exportsOn(scratch)
   for (let rank = 0; rank < order.length; rank++) rankOf[order[rank]] = rank
-  const capacity = Math.ceil(items.length * Math.min(1.5, 8 / groups))
+  const capacity = Math.ceil(total * Math.min(1.5, 8 / groups))
   const paths = Array.from({ length: groups }, () => new GrowableArray('uint8', capacity))
-  for (let first = 0, count = 0; first < starts.length - 1; first += count) {
-    count = Math.min(blockItems, starts.length - 1 - first)
-    while (count > 1 && starts[first + count] - starts[first] > blockItems) count >>= 1
-    memory.starts.set(starts.subarray(first, first + count + 1))
-    memory.items.set(items.subarray(starts[first], starts[first + count]))
-    encodePaths(count, order.length, groups, ...addressesOf(memory.starts, memory.items, rankOf, lasts, bytes, prefixes, scratch))
-    for (const [group, own] of paths.entries()) own.append(scratch.subarray(0, copyPrefixes(lasts[group], scratch.byteOffset)))
-  }
+  for (const { starts, items } of blocks)
+    for (let first = 0, count = 0; first < starts.length - 1; first += count) {
+      count = Math.min(blockItems, starts.length - 1 - first)
+      while (count > 1 && starts[first + count] - starts[first] > blockItems) count >>= 1
+      memory.starts.set(starts.subarray(first, first + count + 1))
+      memory.items.set(items.subarray(starts[first], starts[first + count]))
+      encodePaths(count, order.length, groups, ...addressesOf(memory.starts, memory.items, rankOf, lasts, bytes, prefixes, scratch))
+      for (const [group, own] of paths.entries()) own.append(scratch.subarray(0, copyPrefixes(lasts[group], scratch.byteOffset)))
+    }
   return paths.map((own) => own.view())
 }
 
@@ -79,12 +81,12 @@ export class FpGrowth {
   search(paths: readonly Uint8Array[], order: Int32Array, group: number, groups: number): Level[] {
     const { maxLength, maxResults } = this.#limits
     const entries = paths.reduce((sum, { length }) => sum + length, 0)
-    const firstSet = 5 * order.length + 2 + entries
+    const values = 16 * order.length + entries
     const [least, longest, most] = [this.#least, maxLength, maxResults - this.#total].map((limit) => Math.min(limit, 2 ** 30))
     // If the room is too small, the search starts again.
-    for (let bytes = Math.max(smallBytes, 2 ** Math.ceil(Math.log2(24 * firstSet))); 6 * firstSet < mostBytes; bytes *= 8) {
+    for (let bytes = Math.max(smallBytes, 2 ** Math.ceil(Math.log2(24 * values))); 6 * values < mostBytes; bytes *= 8) {
       const layOut = (allocate: Allocate) => allocate('int32', Math.min(bytes, mostBytes) / 4, 'FP-trees')
-      const reserved = bytes > smallBytes ? new ReservedMemory(Math.min(bytes, mostBytes), false) : undefined
+      const reserved = bytes > smallBytes || entries > smallPaths ? new ReservedMemory(Math.min(bytes, mostBytes), false) : undefined
       const room = reserved ? layOut((...of) => reserved.allocate(...of)) : workbench(layOut)
       const { fpGrowth } = reserved?.exports ?? exportsOn(room)
       try {
@@ -93,7 +95,7 @@ export class FpGrowth {
         room.set(order)
         for (let list = 0, at = 0; list < paths.length; at += paths[list++].length) encoded.set(paths[list], at)
         const end = fpGrowth(room.byteOffset, free, order.length, entries, group, groups, least, longest, most)
-        if (end >= 0) return this.#levelsOf(room.subarray(firstSet, end))
+        if (end >= 0) return this.#levelsOf(room.subarray(5 * order.length, end))
       } finally {
         reserved?.release()
       }

@@ -1,6 +1,8 @@
 /** Frequent itemsets, stored by their number of items. */
 import { joined } from '../../../data/rows/row-numbers.ts'
 import { ConfigError } from '../../../base/errors.ts'
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import type { State } from '../../../engine/roles/role.ts'
 import { upTo } from '../../../base/up-to.ts'
@@ -69,21 +71,15 @@ export function mergeLevels(length: number, parts: readonly Pick<Level, 'items' 
   const [items, counts] = [joined(parts.map((part) => part.items)), joined(parts.map((part) => part.counts))]
   let most = 0
   for (let at = length - 1; at < items.length; at += length) most = Math.max(most, items[at])
-  const places = new Int32Array(most + 2)
-  let order = counts.map((_, set) => set)
-  for (let i = length - 1; i >= 0; i--) order = sortedBy(items.subarray(i), length, order, places.fill(0))
-  const sorted = new Int32Array(items.length)
-  for (let set = 0, to = 0; set < order.length; set++) for (let i = 0; i < length; i++) sorted[to++] = items[order[set] * length + i]
-  return { length, items: sorted, counts: order.map((set) => counts[set]) }
-}
-
-/** Sorts the sets of `order` by every `step`-th item, and keeps the order of ties. */
-function sortedBy(items: Int32Array, step: number, order: I32, places: I32): I32 {
-  const next = new Int32Array(order.length)
-  for (let at = 0; at < items.length; at += step) places[items[at] + 1]++
-  for (let item = 1; item < places.length; item++) places[item] += places[item - 1]
-  for (let at = 0; at < order.length; at++) next[places[items[order[at] * step]]++] = order[at]
-  return next
+  const sizes = [items.length, items.length, counts.length, counts.length, most + 2]
+  let [from, into, order, next, places] = workbench((allocate) => sizes.map((size) => allocate('int32', size, 'itemsets')))
+  const { fillIndexes, gatherWords, sortSetsBy } = exportsOn(places)
+  from.set(items)
+  fillIndexes(0, counts.length, order.byteOffset)
+  for (let i = length - 1; i >= 0; i--, [order, next] = [next, order])
+    sortSetsBy(from.byteOffset + 4 * i, 4 * length, counts.length, most + 1, ...addressesOf(order, next, places))
+  gatherWords(from.byteOffset, order.byteOffset, counts.length, length, into.byteOffset)
+  return { length, items: into.slice(), counts: order.map((set) => counts[set]) }
 }
 
 /** Merges the levels that several workers have found. @param first - The length of the sets in the first level of each worker */

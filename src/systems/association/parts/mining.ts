@@ -94,7 +94,7 @@ export class Passes {
   /** The first pass sums the count of every item over all workers. A resumed run skips it. */
   *first(): Task {
     if (this.#site.firstStep > 0) return
-    const counts = countItems(this.baskets, this.#site.width)
+    const counts = countItems([this.baskets], this.#site.width)
     yield* this.#site.sum(counts)
     yield* this.end(frequentItems(counts, this.least))
   }
