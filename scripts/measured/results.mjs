@@ -34,6 +34,7 @@ export const results = {
   fit: read('fit', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
   kmeans: read('kmeans', 'epyc-avx2'),
+  mapReduce: read('map-reduce', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),
   modelsCompiled: read('models', 'long-epyc-avx2'),
   modelsOnAvx2: read('models', 'epyc-avx2'),

@@ -1,4 +1,4 @@
-// The blocks of docs/measured.md about time series, streams, agents and files.
+// The blocks of docs/measured.md about time series, streams, agents, MapReduce and files.
 import { bothSides, comparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
 import { fromNote, only, results, select } from './results.mjs'
 
@@ -23,6 +23,17 @@ export function streams() {
     comparison(rows, { more: { Score: score } }),
     `tutti needs ${number(memory.ours)} ${memory.unit} for ${memory.case.replace('memory of ', '')}, and river ${number(memory.peer)} ${memory.unit} for a shorter stream.`,
   ]
+}
+
+export function mapReduce() {
+  const copies = (row) => `${row.ours.toFixed(1)} of ${/\d+ MB/.exec(row.case)}`
+  const lines = select(results.mapReduce, /: start;/).map((row) => {
+    const [name] = row.case.split(':')
+    const [start, small, large, fixed, further] = select(results.mapReduce, new RegExp(`^${name}:`))
+    return [name, Math.round(start.ours), copies(small), copies(large), Math.round(fixed.ours), further.ours.toFixed(1)]
+  })
+  const head = ['Case', 'Start, MB', 'Copies, small', 'Copies, large', 'Fixed, MB', 'Copies of each further row']
+  return [sourceOf(results.mapReduce).caption, table(head, lines)]
 }
 
 export function rl() {
