@@ -1,3 +1,4 @@
+import { warn } from '../data/metrics/warn.ts'
 import { type AutoOptions, choosesWorkers, fastestWorkers, mayBeFewer, mostWorkers } from '../run/launch/auto-workers.ts'
 import { workersFor, workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
@@ -5,13 +6,15 @@ import type { FitOptions } from './estimator.ts'
 /**
  * Limits the workers to the number of parts of a fit, because further ones would have no work. A number is not limited if the caller sets a
  * fabric, a system, a partition, faults, a network, hosts or threads per process. A number that is only an upper limit becomes `auto`.
+ * @param why - The warning for a user who asks for more
  */
-export function atMostWorkers(most: number, how: FitOptions & AutoOptions): FitOptions & AutoOptions {
+export function atMostWorkers(most: number, how: FitOptions & AutoOptions, why?: string): FitOptions & AutoOptions {
   const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.threadsPerProcess].every(
     (each) => each === undefined,
   )
   const isChosen = how.workers === 'auto' || (isOpen && workersOf(how) === how[mostWorkers])
   if (isChosen) return { ...how, workers: 'auto', [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
+  if (why && workersOf(how) > most) warn(why)
   return isOpen && workersOf(how) > 1 ? { ...how, workers: Math.min(most, workersOf(how)), [mayBeFewer]: true } : how
 }
 

@@ -74,8 +74,8 @@ export class AgglomerativeClustering extends LabelledRows<AgglomerativeClusterin
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { nClusters, distanceThreshold, linkage, metric } = this.options
     const [rows, width] = [data.rows, widthOf(data)]
-    const most = storesPairs(linkage, rows, width) ? 1 : rows
-    const run = await super.learn(data, plan, atMostWorkers(most, how))
+    const why = `AgglomerativeClustering: ${linkage} linkage uses only one worker for these rows, because it stores all distances in one table`
+    const run = await super.learn(data, plan, storesPairs(linkage, rows, width) ? atMostWorkers(1, how, why) : atMostWorkers(rows, how))
     const { children, distances } = run.state
     if (!children) return run
     const k = nClusters === 'none' ? 1 + distances.values.filter((distance) => distance >= (distanceThreshold as number)).length : nClusters

@@ -170,10 +170,12 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     const { outputs } = outputsOf({ classes: data.classes!.length })
     // The dual solver tests the gradients of single rows, so its tolerance is not scaled by the number of rows.
     const systemOptions = { ...plan.systemOptions, tol: this.options.tol }
+    const used = outputs === 1 ? 'one worker for two classes' : 'one worker per class'
+    const why = `LinearSVC: the dual solver uses only ${used}, because each update needs the last one (the system lin-newton-cg uses all workers)`
     return super.learn(
       data,
       { ...plan, system: 'lin-dual', systemOptions, seed: how.seed ?? this.options.seed },
-      atMostWorkers(outputs, how),
+      atMostWorkers(outputs, how, why),
     )
   }
 }
