@@ -45,5 +45,5 @@ export function scoredRows(
   const codes = new Map(found.map((value) => [value, numbers.get(nameOf(value))]))
   const unknown = found.find((value) => codes.get(value) === undefined)
   if (unknown !== undefined) throw new DataError(`${who}: class ${nameOf(unknown)} has no scores — expected one of ${labels.join(', ')}`)
-  return { labels, truth: Int32Array.from(right, (value) => codes.get(value)!), scores, width }
+  return { labels, truth: new Int32Array(right.length).map((_, row) => codes.get(right[row])!), scores, width }
 }

@@ -13,6 +13,7 @@ import { ConfigError } from '../../base/errors.ts'
 import type { ClassOptions, Label, Truth } from './labels.ts'
 import { positive } from './precision-recall.ts'
 import { type Scored, type Scores, scoredRows } from './probabilities.ts'
+import { sortByScore } from '../rows/order.ts'
 import { warn } from './warn.ts'
 import { weightAt } from './weights.ts'
 
@@ -145,22 +146,23 @@ function ofEachClass(who: string, scored: Scored, options: RankingOptions, score
 /** Counts the rows by descending score. Rows with equal scores share one threshold. */
 function cutsOf({ truth, scores, width }: Scored, label: number, { sampleWeight }: ClassOptions): Cuts {
   const scoreOf = (row: number): number => scores[width === 1 ? row : row * width + label]
-  const own = Float64Array.from(truth, (_, row) => scoreOf(row))
-  // Rows with weight 0 add no threshold.
-  const order = Int32Array.from(truth, (_, row) => row)
-    .filter((row) => weightAt(sampleWeight, row) !== 0)
-    .sort((a, b) => own[b] - own[a])
+  const [falling, rows] = [new Float64Array(truth.length), new Int32Array(truth.length)]
+  let count = 0
+  for (let row = 0; row < truth.length; row++) {
+    falling[row] = 0 - scoreOf(row)
+    // Rows with weight 0 add no threshold.
+    if (weightAt(sampleWeight, row) !== 0) rows[count++] = row
+  }
+  sortByScore(falling, rows.subarray(0, count))
   const cuts: Cuts = { hits: [], falsePositives: [], thresholds: [] }
-  let [hits, falsePositives] = [0, 0]
-  order.forEach((row, at) => {
-    const weight = weightAt(sampleWeight, row)
-    if (truth[row] === label) hits += weight
-    else falsePositives += weight
-    const next = order[at + 1]
-    if (next !== undefined && own[next] === own[row]) return
+  for (let at = 0, hits = 0, falsePositives = 0; at < count; at++) {
+    const row = rows[at]
+    if (truth[row] === label) hits += weightAt(sampleWeight, row)
+    else falsePositives += weightAt(sampleWeight, row)
+    if (at + 1 < count && falling[rows[at + 1]] === falling[row]) continue
     cuts.hits.push(hits)
     cuts.falsePositives.push(falsePositives)
-    cuts.thresholds.push(own[row])
-  })
+    cuts.thresholds.push(Number(scoreOf(row)))
+  }
   return cuts
 }

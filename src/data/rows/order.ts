@@ -6,6 +6,7 @@ const orderStream = 6
 
 const digitBits = 11
 const digits = 1 << digitBits
+const digitCounts = new Uint32Array(digits + 1)
 
 /**
  * The order in which an epoch visits the rows: by ascending u(seed, 6, row, epoch), with ties broken by row number. It depends only on the
@@ -48,11 +49,23 @@ export function sortByKey(keys: Uint32Array, values: Int32Array): void {
   if (fromValues !== values) values.set(fromValues)
 }
 
+/** Sorts row numbers by their scores, in place. It is stable, and much faster than comparisons. */
+export function sortByScore(scores: Float64Array, rows: Int32Array): Int32Array {
+  const words = new Int32Array(scores.buffer, scores.byteOffset, 2 * scores.length)
+  const keys = new Uint32Array(rows.length)
+  for (let half = 0; half < 2; half++) {
+    // The bits of negative scores are inverted, so that they come first.
+    for (let at = 0; at < rows.length; at++) keys[at] = words[2 * rows[at] + half] ^ ((words[2 * rows[at] + 1] >> 31) | (half << 31))
+    sortByKey(keys, rows)
+  }
+  return rows
+}
+
 // Each loop has its own function. Otherwise V8 compiles the whole sort once for each loop, in every worker.
 
 /** Element d + 1 is the number of keys with digit d. */
 function countDigits(keys: Uint32Array, shift: number): Uint32Array {
-  const counts = new Uint32Array(digits + 1)
+  const counts = digitCounts.fill(0)
   for (let i = 0; i < keys.length; i++) counts[((keys[i] >>> shift) & (digits - 1)) + 1]++
   return counts
 }

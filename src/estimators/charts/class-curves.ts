@@ -30,7 +30,7 @@ function onlyClass(who: string, scored: Scored, { posLabel }: ranking.CurveOptio
 }
 
 function oneClass({ labels, truth, scores, width }: Scored, label: number): OneClass {
-  const own = Float64Array.from(truth, (_, row) => scores[width === 1 ? row : row * width + label]!)
+  const own = new Float64Array(truth.length).map((_, row) => scores[width === 1 ? row : row * width + label]!)
   return { label: labels[label]!, truth: truth.map((each) => Number(each === label)), scores: own }
 }
 

@@ -48,15 +48,27 @@ export type Scores = ClassScores | ValueScores
 /** The weights of the scored rows and of the training rows. */
 type Weights = { readonly [Part in 'test' | 'train']?: Float64Array | undefined }
 
+/** Takes the place of the last step of a pipeline. It gets all rows in their order. */
+export type Predictor = { predict(x: Dataset): ArrayLike<number> | Promise<ArrayLike<number>> }
+
 /** Scores a fitted pipeline on `rows`. Memory does not grow with their number. @param train - The rows that define the baseline */
-export async function scoreRows(model: Pipeline, rows: Dataset, train: Dataset, weights: Weights = {}): Promise<Scores> {
+export async function scoreRows(
+  model: Pipeline,
+  rows: Dataset,
+  train: Dataset,
+  weights: Weights = {},
+  predictor?: Predictor,
+): Promise<Scores> {
   const numbers = new Map(rows.classes?.map((name, at) => [name, at]))
   const places = rows.classes && model.classes_.map((name) => numbers.get(String(name))!)
   const usual = usualTarget(train, weights.train)
   const tally = rows.classes ? classTally(rows.classes, usual) : valueTally(usualTarget(rows, weights.test), usual)
   let row = 0
-  await eachPrediction(model, rows, (predicted, right) =>
-    tally.add(places ? places[predicted] : predicted, right, weights.test?.[row++] ?? 1),
+  await eachPrediction(
+    model,
+    rows,
+    (predicted, right) => tally.add(places ? places[predicted] : predicted, right, weights.test?.[row++] ?? 1),
+    predictor,
   )
   return tally.scores()
 }
@@ -82,13 +94,18 @@ export const mainScore = (scores: Scores): number => (scores.task === 'classes' 
 const scoresAtOnce = 2 ** 21
 
 /** Calls `visit` with the prediction and the target of each row. */
-export async function eachPrediction(model: Pipeline, rows: Dataset, visit: (predicted: number, target: number) => void): Promise<void> {
+export async function eachPrediction(
+  model: Pipeline,
+  rows: Dataset,
+  visit: (predicted: number, target: number) => void,
+  predictor: Predictor = model.estimator_,
+): Promise<void> {
   const most = Math.ceil(scoresAtOnce / (rows.classes?.length ?? 1))
   for (const { block } of datasetBlocks(model.transform(rows)))
     for (let start = 0; start < block.rows; start += most) {
       const numbers = (): number[] => upTo(Math.min(most, block.rows - start)).map((at) => start + at)
       const some = block.rows <= most ? block : take(block, numbers())
-      const [predicted, targets] = [await model.estimator_.predict(some), some.target?.values]
+      const [predicted, targets] = [await predictor.predict(some), some.target?.values]
       for (let row = 0; row < predicted.length; row++) visit(predicted[row], targets?.[row] ?? 0)
     }
 }

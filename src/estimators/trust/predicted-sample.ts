@@ -1,8 +1,11 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { mostDots } from '../charts/value-plots.ts'
+import { labelsOf } from '../classifier.ts'
+import { KNeighborsClassifier } from '../neighbours/k-neighbors-classifier.ts'
 import type { Pipeline } from '../pipeline.ts'
-import { evenSample, evenValues } from './sample.ts'
+import type { Predictor } from './held-out-scores.ts'
+import { evenRows, evenSample, evenValues } from './sample.ts'
 
 /** The outputs of a model for some of the scored rows. */
 export interface PredictedSample {
@@ -19,11 +22,29 @@ export interface PredictedSample {
 /** The maximum number of rows in a sample, for a model with this many classes. */
 export const sampleSize = (classes: number): number => (classes === 0 ? mostDots : Math.min(10_000, Math.ceil(2 ** 19 / classes)))
 
-/** Predicts a sample of the rows. */
-export async function predictSample(model: Pipeline, all: Dataset, weights?: Float64Array): Promise<PredictedSample> {
+/** For nearest neighbours, whose predictions are costly: a predictor for `scoreRows` that keeps the probabilities of the sample. */
+export function sampleKeeper({ estimator_: last }: Pipeline, all: Dataset): (Predictor & { readonly values: Float64Array }) | undefined {
+  if (!(last instanceof KNeighborsClassifier)) return undefined
+  const width = last.classes_.length
+  const rows = evenRows(all.rows, sampleSize(width))
+  const values = new Float64Array(rows.length * width)
+  let [first, kept] = [0, 0]
+  const predict = async (x: Dataset): Promise<Int32Array> => {
+    const shares = await last.predictProba(x)
+    for (; rows[kept] < first + x.rows; kept++)
+      for (let c = 0; c < width; c++) values[kept * width + c] = shares[(rows[kept] - first) * width + c]
+    first += x.rows
+    return labelsOf(shares, last.classes_)
+  }
+  return { predict, values }
+}
+
+/** Predicts a sample of the rows. @param kept - Its probabilities, from a {@link sampleKeeper} */
+export async function predictSample(model: Pipeline, all: Dataset, weights?: Float64Array, kept?: Float64Array): Promise<PredictedSample> {
   const classes = all.classes ? model.classes_.map(String) : []
   const rows = evenSample(all, sampleSize(classes.length))
-  const found = all.classes ? await classScoresOf(model, rows) : { values: Float64Array.from(await model.predict(rows)) }
+  const known = kept && { values: kept, areProbabilities: true }
+  const found = all.classes ? (known ?? (await classScoresOf(model, rows))) : { values: Float64Array.from(await model.predict(rows)) }
   return { truth: rows.target!.values, weights: weights && evenValues(weights, rows.rows), classes, values: new Float64Array(0), ...found }
 }
 

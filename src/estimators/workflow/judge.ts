@@ -10,7 +10,7 @@ import { fitWarnings } from '../trust/fit-warnings.ts'
 import { eachPrediction, mainScore, scoreRows } from '../trust/held-out-scores.ts'
 import { type ColumnUse, columnUses } from '../trust/column-uses.ts'
 import { driversOf } from '../trust/drivers.ts'
-import { predictSample } from '../trust/predicted-sample.ts'
+import { predictSample, sampleKeeper } from '../trust/predicted-sample.ts'
 import type { Findings } from '../trust/report/findings.ts'
 import { rankingOf, untested, verdictOf } from '../trust/verdict.ts'
 import { effortAfterFit, effortWithin, fullEffort } from './ranking-effort.ts'
@@ -45,10 +45,11 @@ export async function judge(
   if (task === 'nothing') return { clusters: folder && (await countClusters(scored, rows)), columns, warnings: [], importances: [] }
   const trainWeights = parts.weights && labelledWeights(parts.train, parts.weights.train)
   const weights = parts.weights?.test ?? trainWeights
-  const scores = (known.test ?? folder) && (await scoreRows(scored, rows, known.train, { test: weights, train: trainWeights }))
+  const keeper = sampleKeeper(scored, rows)
+  const scores = (known.test ?? folder) && (await scoreRows(scored, rows, known.train, { test: weights, train: trainWeights }, keeper))
   const warnings = await fitWarnings(scored, known, scores, search)
   if (!folder || !scores) return { scores, warnings, importances: [] }
-  const sample = await predictSample(scored, rows, weights)
+  const sample = await predictSample(scored, rows, weights, keeper?.values)
   if (task === 'values' && !search && hasWrongSigns(sample.values, known.all)) listener.onNote(wrongSigns)
   const verdict = known.test ? verdictOf(scores, sample, warnings) : untested('Score it on new rows with tutti evaluate.')
   const unranked = { scores, sample, verdict, columns, warnings, importances: [] }

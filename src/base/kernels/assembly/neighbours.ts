@@ -78,9 +78,11 @@ export function neighbourSearch(
     }
     const length = sqrt(norm)
     const factor = (LENGTH / length) as f32
-    scoreAll(p, listFloats(p, row, records, factor), norm == 0 ? 0 : ((p.step / (factor as f64)) as f32))
+    const least = scoreAll(p, listFloats(p, row, records, factor), norm == 0 ? 0 : ((p.step / (factor as f64)) as f32))
     const spare = p.slope * length * (1 + UNIT) + p.offset - load<f64>(apart) / 2
     let limit = atMost(most / 2 + spare)
+    // After the first few tables, most have no nearer row.
+    if (least > f32x4.extract_lane(limit, 0)) continue
     for (let v: usize = 0; v < p.vectors; v++) {
       for (let bits = i32x4.bitmask(f32x4.le(v128.load(p.scores + (v << 4)), limit)); bits != 0; bits &= bits - 1) {
         const c = (v << 2) + (ctz(bits) as usize)

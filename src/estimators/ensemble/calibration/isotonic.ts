@@ -1,4 +1,4 @@
-import { sortByKey } from '../../../data/rows/order.ts'
+import { sortByScore } from '../../../data/rows/order.ts'
 
 /** A rising function, which is linear between its points and constant outside them. */
 export interface Isotonic {
@@ -11,15 +11,9 @@ const resolution = 1e-15
 
 /** Fits the rising function with the least squared error, by pooling adjacent violators. */
 export function fitIsotonic(scores: Float64Array, targets: ArrayLike<number>, weights?: ArrayLike<number>): Isotonic {
-  const all = new Int32Array(scores.length).map((_, row) => row)
-  const order = weights ? all.filter((row) => weights[row] > 0) : all
-  // A radix sort by both halves of the bits is much faster than comparisons. Negative scores are inverted, so that they come first.
-  const words = new Int32Array(scores.buffer, scores.byteOffset, 2 * scores.length)
-  const keys = new Uint32Array(order.length)
-  for (let half = 0; half < 2; half++) {
-    for (let at = 0; at < order.length; at++) keys[at] = words[2 * order[at] + half] ^ ((words[2 * order[at] + 1] >> 31) | (half << 31))
-    sortByKey(keys, order)
-  }
+  const all = new Int32Array(scores.length)
+  for (let row = 0; row < all.length; row++) all[row] = row
+  const order = sortByScore(scores, weights ? all.filter((row) => weights[row] > 0) : all)
   const pools: { first: number; last: number; sum: number; weight: number }[] = []
   for (let at = 0; at < order.length; ) {
     const score = scores[order[at]]

@@ -86,7 +86,7 @@ function curves(scores: ClassScores, found: PredictedSample): Markup[] {
   const names = Array.from(found.truth, (label) => scores.classes[label])
   const isUsed = (row: number): boolean => known.has(names[row]) && found.weights?.[row] !== 0
   const truth = names.filter((_, row) => isUsed(row))
-  const values = found.values.filter((_, at) => isUsed(Math.floor(at / width)))
+  const values = truth.length === names.length ? found.values : found.values.filter((_, at) => isUsed(Math.floor(at / width)))
   if (new Set(truth).size < 2 || !values.every(Number.isFinite)) return []
   // Of two classes, the rarer one is usually the one to find.
   const posLabel = classes.length > 2 ? undefined : width === 2 && classes[1] === usual ? classes[0] : classes[1]
