@@ -13,6 +13,9 @@ const visitsPerStep = 20
 /** Gradients below this fraction of the largest gradient of the last sweep are skipped. */
 const shareOfLargest = 0.1
 
+/** A row is dropped if it is pushed outwards by this fraction of the largest gradient. With the hinge loss, dropped rows return more often. */
+const shrinking = { squaredHinge: 0.5, hinge: 1 }
+
 /** The random stream for the order of the rows. */
 const orderStream = 32
 
@@ -23,7 +26,7 @@ const orderStream = 32
  *
  *   step:  rows ← all rows, in random order
  *          repeat:  for each of the rows:  g = yᵢ·w·xᵢ − 1 + bᵢαᵢ
- *                     drop the row                if αᵢ is at a bound, and g pushes outwards by more than the last max |g|
+ *                     drop the row                if αᵢ is at a bound, and g pushes outwards by a share of the last max |g|
  *                     αᵢ ← αᵢ − g / (|xᵢ|² + bᵢ)  clipped to its bounds; update w
  *          until    no |g| exceeds the tolerance
  *   stop when the first sweep of a step, which covers all rows, is within the tolerance
@@ -77,7 +80,7 @@ export const linDual = defineRoleSystem({
         let [most, least] = [Number.POSITIVE_INFINITY, options.tol]
         for (let count = counted.length, visits = 0, sweeps = 0; visits < visitsPerStep * counted.length; sweeps++) {
           visits += count
-          count = kernels.sweep(rows, machine, count, { most, least, seed: orders + sweeps })
+          count = kernels.sweep(rows, machine, count, { most: shrinking[options.loss] * most, least, seed: orders + sweeps })
           most = largest[0]
           if (most <= options.tol) return sweeps === 0
           least = shareOfLargest * most
