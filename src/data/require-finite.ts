@@ -1,4 +1,5 @@
 import { DataError } from '../base/errors.ts'
+import { areFinite, suitsKernel } from '../base/kernels/row-steps.ts'
 import type { Dataset } from './dataset.ts'
 import { tensorBlocks } from './disk/blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
@@ -59,6 +60,7 @@ export function findNotFinite(
 
 /** Tests the exponent bits of each value, which takes a third of the time of testing the numbers. */
 function firstNotFinite(values: ArrayLike<number>, missing: boolean, asFloat32: boolean): number {
+  if (suitsKernel(values) && areFinite(values)) return -1
   if (!(values instanceof Float32Array || values instanceof Float64Array)) return -1
   const step = values instanceof Float32Array ? 1 : 2
   const exponent = step === 1 ? 0x7f800000 : 0x7ff00000

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, expectTypeOf, it } from 'vitest'
 import {
+  CalibratedClassifierCV,
   crossValScore,
   data,
   type FitOptions,
@@ -52,6 +53,23 @@ it('keeps small jobs on one worker, and uses a number as it is', async () => {
   const forest = await new RandomForestClassifier({ nEstimators: 3 }).fit(rows)
   expect(await crossValScore(forest, rows, { workers: 'auto' })).toEqual(await crossValScore(forest, rows))
   expect(await permutationImportance(forest, rows, { workers: 'auto' })).toEqual(await permutationImportance(forest, rows))
+})
+
+it('calibrates short fits at the same time, unless their result depends on the workers', async () => {
+  const rows = await data.readCsv(table(60, 3))
+  const bayes = await new CalibratedClassifierCV({ estimator: new GaussianNB(), cv: 3 }).fit(rows, { workers: 2 })
+  expect(bayes.estimators_.map(({ run_ }) => run_.config.workers)).toEqual([2, 1, 1])
+  const alone = (await bayes.clone().fit(rows)).predictProba(rows)
+  for (const [at, share] of bayes.predictProba(rows).entries()) expect(share).toBeCloseTo(alone[at]!, 6)
+  const network = await new CalibratedClassifierCV({ estimator: new MLPClassifier({ maxIter: 1 }), cv: 2 }).fit(rows, { workers: 2 })
+  expect(network.estimators_.map(({ run_ }) => run_.config.workers)).toEqual([2, 2])
+})
+
+it('says when a method cannot use a second worker', slow, async () => {
+  const file = table(60, 3)
+  expect((await fitFile(file, 'agglomerative', '--workers', '2')).stderr).toContain('ward linkage uses only one worker')
+  expect((await fitFile(file, 'agglomerative')).stderr).not.toContain('only one worker')
+  expect((await fitFile(file, 'linear-svm', '--system', 'lin-dual', '--workers', '2')).stderr).toContain('only one worker for two classes')
 })
 
 it('lets programs compute with the option workers', () => {

@@ -29,6 +29,8 @@ export function machineMemory(read: ReadText = readText): MachineMemory {
   return { totalBytes, freeBytes }
 }
 
+/** Each run asks for the memory twice, so the absence of a limit is remembered for a second. */
+let unlimitedUntil = 0
 let knownQuota: number | undefined
 
 /** The number of cores that this process may keep busy. On Node 20, `os.availableParallelism()` ignores the CPU quota of a container. */
@@ -136,7 +138,10 @@ function systemFreeBytes(): number {
 }
 
 function memoryGroups(read: ReadText): MemoryGroup[] {
-  return controlGroups(read, 'memory').flatMap(({ folder, isUnified }) => group(read, folder, isUnified ? unified : legacy))
+  if (read === readText && performance.now() < unlimitedUntil) return []
+  const groups = controlGroups(read, 'memory').flatMap(({ folder, isUnified }) => group(read, folder, isUnified ? unified : legacy))
+  if (read === readText && groups.length === 0) unlimitedUntil = performance.now() + 1000
+  return groups
 }
 
 /** The folders of the control groups of this process and of their ancestors. Version 2 is unified: one folder has all controllers. */

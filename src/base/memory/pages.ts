@@ -1,7 +1,7 @@
 /** Tells Linux how memory will be used. On other systems, or without koffi, these functions do nothing. */
 import { koffi } from './koffi.ts'
 
-const advices = { dontNeed: 4, hugePage: 14 }
+const advices = { dontNeed: 4, hugePage: 14, populate: 23 }
 let madvise: ((address: number, bytes: number, advice: number) => number) | undefined
 
 function advise(array: ArrayBufferView, advice: number): void {
@@ -14,8 +14,12 @@ function advise(array: ArrayBufferView, advice: number): void {
 /** Frees the pages of a WebAssembly memory. They read as 0 afterwards. */
 export const freePages = (buffer: ArrayBufferLike): void => advise(new Uint8Array(buffer), advices.dontNeed)
 
-/** Asks for pages of 2 MiB for a large new array, as NumPy does. Filling it then takes one page fault instead of 512. */
+/**
+ * Asks for pages of 2 MiB for a large new array, as NumPy does. Filling it then takes one page fault instead of 512. A smaller array gets
+ * all its pages in one call.
+ */
 export function withHugePages<View extends ArrayBufferView>(array: View): View {
   if (array.byteLength >= 2 ** 22) advise(array, advices.hugePage)
+  else if (array.byteLength >= 2 ** 18) advise(array, advices.populate)
   return array
 }

@@ -14,10 +14,10 @@ import { type Labelled, withTargetInMemory } from '../matrix.ts'
 import { type Member, optionalMember, type Parts } from '../meta-estimator.ts'
 import type { RawRows } from '../pipeline.ts'
 import { type Calibration, type CalibrationMethod, calibrated, fitCalibration, logitsOf, lowerCalibrated } from './calibration.ts'
-import { foldsOf, heldOutAnswers, type Splitting, splitting } from './cross-fit.ts'
+import { fitEach, foldsOf, heldOutAnswers, type Splitting, splitting } from './cross-fit.ts'
 import { type Answer, ClassEnsemble } from './ensemble.ts'
 import { lowerMember } from './lower-member.ts'
-import { ask, classesOf, firstMethod, fitMember, lastStep, type Method, weightedMean } from './members.ts'
+import { ask, classesOf, firstMethod, lastStep, type Method, weightedMean } from './members.ts'
 
 /** Options of {@link CalibratedClassifierCV}, with scikit-learn's names and meanings. */
 export interface CalibratedClassifierOptions<Inner extends Member = Member> {
@@ -72,7 +72,7 @@ export class CalibratedClassifierCV<Inner extends Member = LinearSVC> extends Cl
     const { estimator, cv, ensemble } = this.options
     const folds = foldsOf(who, cv, data, how)
     const trained = ensemble ? folds.map(([train]) => train) : [undefined]
-    const members = await inTurn(trained, (rows) => fitMember(estimator, data, how, rows))
+    const members = await fitEach(estimator, data, how, trained)
     const method = await firstMethod(members[0], methods, data)
     const classes = data.classes!.length
     const calibrate = (scores: Float64Array, rows?: Int32Array): Calibration => {

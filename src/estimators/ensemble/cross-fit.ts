@@ -4,8 +4,11 @@ import { consecutiveFolds, rowsBy, rowsOfFolds, stratifiedFolds } from '../../da
 import { take } from '../../data/rows/take.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
-import type { FitOptions } from '../estimator.ts'
-import type { Member } from '../meta-estimator.ts'
+import { choosesWorkers } from '../../run/launch/auto-workers.ts'
+import { fitSize } from '../../systems/job-sizes.ts'
+import { Estimator, type FitOptions } from '../estimator.ts'
+import { inLanes } from '../model-selection/in-lanes.ts'
+import { type Member, MetaEstimator } from '../meta-estimator.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { warn } from '../../data/metrics/warn.ts'
 import { unseenClasses } from '../model-selection/fold-classes.ts'
@@ -64,6 +67,32 @@ function splitRows(who: string, cv: Splitting, data: Dataset, groups: GroupedFit
       `${who}: ${most} rows${byClass ? ' of the largest class' : ''} are too few for ${cv} folds — expected a smaller cv`,
     )
   return rowsOfFolds(byClass ? stratifiedFolds(byClass, cv) : consecutiveFolds(data.rows, cv), cv)
+}
+
+const shortFitSeconds = 0.1
+
+/** Fits a member on each set of rows. If the first fit was too short to repay several workers, the others get one worker each. */
+export async function fitEach(
+  member: Member,
+  data: Dataset,
+  how: FitOptions,
+  sets: readonly (Int32Array | undefined)[],
+): Promise<Member[]> {
+  const fitted = [await fitMember(member, data, how, sets[0])]
+  const lanes = lanesAfter(fitted[0], data, how)
+  await inLanes(sets.slice(1), { lanes, signal: how.signal }, async (rows, signal, at) => {
+    fitted[at + 1] = await fitMember(member, data, lanes > 1 ? { ...how, workers: 1, signal } : how, rows)
+  })
+  return fitted
+}
+
+function lanesAfter(first: Member, data: Dataset, how: FitOptions): number {
+  const { workers, fabric = 'threads', system, memory } = how
+  const run = first instanceof Estimator && !(first instanceof MetaEstimator) && first.lastRun
+  if (!run || typeof workers !== 'number' || workers === 1 || fabric !== 'threads' || system || memory) return 1
+  // A system has a size only if its result does not depend on the workers.
+  const size = choosesWorkers({ ...how, workers: 'auto' }) && fitSize({ ...run.config, data, maxSteps: run.summary.steps })
+  return size && size.seconds < shortFitSeconds ? workers : 1
 }
 
 /**

@@ -106,10 +106,12 @@ export function expOfPair(x: v128): v128 {
   const rounding = f64x2.splat(6755399441055744)
   const rounded = f64x2.add(f64x2.mul(x, f64x2.splat(Math.LOG2E)), rounding)
   const r = f64x2.sub(x, f64x2.mul(f64x2.sub(rounded, rounding), f64x2.splat(Math.LN2)))
-  let y = horner(f64x2.splat(1.0 / 39916800), r, 1.0 / 3628800)
-  y = horner(horner(horner(y, r, 1.0 / 362880), r, 1.0 / 40320), r, 1.0 / 5040)
-  y = horner(horner(horner(y, r, 1.0 / 720), r, 1.0 / 120), r, 1.0 / 24)
-  y = horner(horner(horner(horner(y, r, 1.0 / 6), r, 0.5), r, 1), r, 1)
+  // Three short chains run side by side.
+  const low = horner(horner(horner(f64x2.splat(1.0 / 6), r, 0.5), r, 1), r, 1)
+  const middle = horner(horner(horner(f64x2.splat(1.0 / 5040), r, 1.0 / 720), r, 1.0 / 120), r, 1.0 / 24)
+  const high = horner(horner(horner(f64x2.splat(1.0 / 39916800), r, 1.0 / 3628800), r, 1.0 / 362880), r, 1.0 / 40320)
+  const fourth = f64x2.mul(f64x2.mul(r, r), f64x2.mul(r, r))
+  const y = f64x2.add(low, f64x2.mul(fourth, f64x2.add(middle, f64x2.mul(fourth, high))))
   return i64x2.add(y, i64x2.shl(rounded, 52))
 }
 
@@ -150,24 +152,58 @@ export function mixtureShares(shares: usize, count: usize, k: usize, stride: usi
     for (let at: usize = 0; at < bytes; at += 16) v128.store(own + at, f64x2.mul(v128.load(own + at), v128.load(scratch + at)))
 }
 
+// Writes the mean and the variance of each row's logits under softmax(factor·logits). logits: [k, count], at most 0. `count` is even.
+export function softmaxMoments(logits: usize, means: usize, variances: usize, count: usize, k: usize, factor: f64): void {
+  const least = f64x2.splat(-700)
+  for (let row: usize = 0; row < count << 3; row += 16) {
+    let sum = f64x2.splat(0)
+    let mean = sum
+    let square = sum
+    for (let at = logits + row; at < logits + ((k * count) << 3); at += count << 3) {
+      const logit = v128.load(at)
+      const scaled = f64x2.mul(logit, f64x2.splat(factor))
+      const share = v128.and(f64x2.ge(scaled, least), expOfPair(f64x2.pmax(least, scaled)))
+      sum = f64x2.add(sum, share)
+      mean = f64x2.add(mean, f64x2.mul(share, logit))
+      square = f64x2.add(square, f64x2.mul(f64x2.mul(share, logit), logit))
+    }
+    mean = f64x2.div(mean, sum)
+    v128.store(means + row, mean)
+    v128.store(variances + row, f64x2.sub(f64x2.div(square, sum), f64x2.mul(mean, mean)))
+  }
+}
+
 // Adds Σ r·(x − mean) and Σ r·(x − mean)² of the listed rows. An entry has the address of a row and, 8 bytes later, its share r.
 function addMoments(list: usize, end: usize, d: usize, mean: usize, sums: usize, squares: usize): void {
-  for (let j: usize = 0; j < d << 3; j += 16) {
-    const m = v128.load(mean + j)
-    let sum = v128.load(sums + j)
-    let square = v128.load(squares + j)
+  // Four columns at a time keep the adders busy.
+  for (let j: usize = 0; j < d << 3; j += 32) {
+    const lowMean = v128.load(mean + j)
+    const highMean = v128.load(mean + j, 16)
+    let lowSum = v128.load(sums + j)
+    let highSum = v128.load(sums + j, 16)
+    let lowSquare = v128.load(squares + j)
+    let highSquare = v128.load(squares + j, 16)
     for (let entry = list; entry < end; entry += 16) {
-      const x = f64x2.sub(v128.load(load<usize>(entry) + j), m)
-      const weighted = f64x2.mul(x, v128.load64_splat(entry, 8))
-      sum = f64x2.add(sum, weighted)
-      square = f64x2.add(square, f64x2.mul(x, weighted))
+      const row = load<usize>(entry) + j
+      const share = v128.load64_splat(entry, 8)
+      const low = f64x2.sub(v128.load(row), lowMean)
+      const high = f64x2.sub(v128.load(row, 16), highMean)
+      lowSum = f64x2.add(lowSum, f64x2.mul(low, share))
+      highSum = f64x2.add(highSum, f64x2.mul(high, share))
+      lowSquare = f64x2.add(lowSquare, f64x2.mul(low, f64x2.mul(low, share)))
+      highSquare = f64x2.add(highSquare, f64x2.mul(high, f64x2.mul(high, share)))
     }
-    v128.store64_lane(sums + j, sum, 0)
-    v128.store64_lane(squares + j, square, 0)
-    if (j + 8 == d << 3) return
-    v128.store64_lane(sums + j + 8, sum, 1)
-    v128.store64_lane(squares + j + 8, square, 1)
+    storeFirst(d - (j >> 3), sums + j, lowSum, highSum)
+    storeFirst(d - (j >> 3), squares + j, lowSquare, highSquare)
   }
+}
+
+@inline
+function storeFirst(count: usize, at: usize, low: v128, high: v128): void {
+  v128.store64_lane(at, low, 0)
+  if (count > 1) v128.store64_lane(at + 8, low, 1)
+  if (count > 2) v128.store64_lane(at + 16, high, 0)
+  if (count > 3) v128.store64_lane(at + 24, high, 1)
 }
 
 // Adds rows [count, d] to the statistic of mixture-sums.ts, which has `length` values for each component. scratch: as for `scatter`, and at

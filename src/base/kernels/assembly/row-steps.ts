@@ -57,6 +57,31 @@ export function correlateColumns(rows: usize, n: usize, width: usize, origin: us
   }
 }
 
+@inline
+function curved(at: usize, step: usize, center: v128, curve: v128): v128 {
+  const apart = f64x2.sub(v128.load64_lane(at + step, v128.load64_zero(at), 1), center)
+  return f64x2.mul(f64x2.mul(apart, apart), curve)
+}
+
+/** into [n, k] = offset − Σ curve·(x − center)², in float64. `rows` and `into` need room for a multiple of four rows. */
+export function curvedScores(rows: usize, offsets: usize, centers: usize, curves: usize, into: usize, n: i32, width: usize, k: usize): void {
+  for (const step = width << 3; n > 0; n -= 4, rows += step << 2, into += 24 * k)
+    for (let c: usize = 0, own: usize = 0; c < k; c++, into += 8) {
+      let low = v128.load64_splat(offsets + (c << 3))
+      let high = low
+      for (let at = rows; at < rows + step; at += 8, own += 8) {
+        const center = v128.load64_splat(centers + own)
+        const curve = v128.load64_splat(curves + own)
+        low = f64x2.sub(low, curved(at, step, center, curve))
+        high = f64x2.sub(high, curved(at + 2 * step, step, center, curve))
+      }
+      v128.store64_lane(into, low, 0)
+      v128.store64_lane(into + 8 * k, low, 1)
+      v128.store64_lane(into + 16 * k, high, 0)
+      v128.store64_lane(into + 24 * k, high, 1)
+    }
+}
+
 /** Expands each row to 1 and its products. A run has three int32: a column, and the start and end of the products that it multiplies. */
 export function expandRows(rows: usize, n: usize, width: usize, runs: usize, runsEnd: usize, into: usize): void {
   for (; n > 0; n--, rows += width << 2) {

@@ -1,3 +1,6 @@
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
+
 /** The logarithm of the temperature is limited to this size, as in scikit-learn. */
 const mostLog = 10
 
@@ -8,11 +11,12 @@ const mostLog = 10
  * @see Guo, Pleiss, Sun, Weinberger, On calibration of modern neural networks, ICML 2017
  */
 export function fitTemperature(logits: ArrayLike<number>, labels: ArrayLike<number>, weights?: ArrayLike<number>): number {
+  const derivatives = derivativesOf(logits, labels, weights)
   // The loss is convex in 1 / T, so the sign of its slope tells on which side the minimum lies.
   let [low, high, log] = [-mostLog, mostLog, 0]
   for (let step = 0; step < 100; step++) {
     const factor = Math.exp(log)
-    const { slope, curve } = derivatives(logits, labels, weights, factor)
+    const { slope, curve } = derivatives(factor)
     if (slope === 0) break
     if (slope > 0) high = log
     else low = log
@@ -26,33 +30,24 @@ export function fitTemperature(logits: ArrayLike<number>, labels: ArrayLike<numb
   return Math.exp(-log)
 }
 
-/** The first two derivatives of the loss with respect to the factor 1 / T. */
-function derivatives(
-  logits: ArrayLike<number>,
-  labels: ArrayLike<number>,
-  weights: ArrayLike<number> | undefined,
-  factor: number,
-): { readonly slope: number; readonly curve: number } {
+/** Returns a function for the first two derivatives of the loss with respect to the factor 1 / T. */
+function derivativesOf(logits: ArrayLike<number>, labels: ArrayLike<number>, weights?: ArrayLike<number>) {
   const classes = logits.length / labels.length
-  let slope = 0
-  let curve = 0
+  const count = labels.length + (labels.length % 2)
+  const [below, means, variances] = workbench((allocate) => [classes, 1, 1].map((each) => allocate('float64', each * count, 'logits')))
   for (let row = 0, first = 0; row < labels.length; row++, first += classes) {
     let most = logits[first]
     for (let c = 1; c < classes; c++) most = Math.max(most, logits[first + c])
-    let sum = 0
-    let mean = 0
-    let square = 0
-    for (let c = 0; c < classes; c++) {
-      const logit = logits[first + c] - most
-      const share = logit === 0 ? 1 : Math.exp(factor * logit)
-      sum += share
-      mean += share * logit
-      square += share * logit * logit
-    }
-    mean /= sum
-    const weight = weights ? weights[row] : 1
-    slope += weight * (mean - (logits[first + labels[row]] - most))
-    curve += weight * (square / sum - mean * mean)
+    for (let c = 0; c < classes; c++) below[c * count + row] = logits[first + c] - most
   }
-  return { slope, curve }
+  return (factor: number) => {
+    exportsOn(below).softmaxMoments(...addressesOf(below, means, variances), count, classes, factor)
+    let [slope, curve] = [0, 0]
+    for (let row = 0; row < labels.length; row++) {
+      const weight = weights ? weights[row] : 1
+      slope += weight * (means[row] - below[labels[row] * count + row])
+      curve += weight * variances[row]
+    }
+    return { slope, curve }
+  }
 }

@@ -1,5 +1,7 @@
 import type { SparseRows } from '../../../data/sparse.ts'
 import { DataError } from '../../../base/errors.ts'
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
+import { workbench } from '../../../data/metrics/workbench.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { State } from '../../../engine/roles/role.ts'
 import type { ClassMoments } from '../../shared/moments/class-moments.ts'
@@ -137,23 +139,17 @@ export function meanScore({ offset, slope, center, curve }: ClassScores, { all, 
 /** offset − Σ curve·(x − center)² of every row, `[rows, classes]`. */
 export function curvedScores({ offset, center, curve }: ClassScores, x: Float64Array, width: number): Float64Array {
   const classes = offset.length
-  const scores = new Float64Array((x.length / width) * classes)
-  // Two rows at a time share the reads of a class. The last of an odd number of rows is computed twice.
-  for (let row = 0, rows = x.length / width; row < rows; row += 2) {
-    const next = row + 1 < rows ? row + 1 : row
-    for (let c = 0, of = 0; c < classes; c++) {
-      let sum = offset[c]
-      let nextSum = sum
-      for (let j = row * width, k = next * width, end = j + width; j < end; j++, k++, of++) {
-        const apart = x[j] - center[of]
-        const nextApart = x[k] - center[of]
-        sum -= apart * apart * curve[of]
-        nextSum -= nextApart * nextApart * curve[of]
-      }
-      scores[row * classes + c] = sum
-      scores[next * classes + c] = nextSum
-    }
-  }
+  const rows = x.length / width
+  const lengths = [(rows + 3) * width, classes, center.length, curve.length, (rows + 3) * classes]
+  const [block, offsets, centers, curves, into] = workbench((allocate) =>
+    lengths.map((length) => allocate('float64', length, 'class scores')),
+  )
+  block.fill(0, x.length).set(x)
+  offsets.set(offset)
+  centers.set(center)
+  curves.set(curve)
+  exportsOn(into).curvedScores(...addressesOf(block, offsets, centers, curves, into), rows, width, classes)
+  const scores = into.slice(0, rows * classes)
   for (let at = 0, first = 0; at < scores.length; first += width) {
     let most = Number.NEGATIVE_INFINITY
     for (let c = 0; c < classes; c++, at++) if (scores[at] > most) most = scores[at]
