@@ -27,7 +27,9 @@ export function classical() {
     source.caption,
     threadComparison(rows, { source, label: withBaseline }),
     [
-      `- **Slower on one thread**, in ${slower(oneThread).length} of ${oneThread.length} comparisons, depending on options and data: ${listOf(slower(oneThread), estimatorOf)}.`,
+      slower(oneThread).length === 0
+        ? `- **Slower on one thread** in none of ${oneThread.length} comparisons.`
+        : `- **Slower on one thread**, in ${slower(oneThread).length} of ${oneThread.length} comparisons, depending on options and data: ${listOf(slower(oneThread), estimatorOf)}.`,
       `- **More than twice the baseline's memory**, in some cases: ${listOf(large, estimatorOf)}.`,
     ].join('\n'),
   ]

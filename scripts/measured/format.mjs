@@ -92,7 +92,7 @@ export function threadComparison(rows, { label = titleOf, source = sourceOf(rows
 /** One line for each group of rows. @param groups - The rows of each group, by its title */
 export function groupComparison(groups, source) {
   const lines = Object.entries(groups).map(([title, rows]) => [
-    title + source.mark(rows[0]),
+    title + distinct(rows.map(source.mark)).join(''),
     range(rows),
     medianRatio(rows),
     `${slower(rows).length} of ${rows.length}`,

@@ -9,8 +9,7 @@ const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).l
 
 /** Ten lines, each with a task, the cases in which tutti is faster, and those in which it is slower. */
 export function summary() {
-  const { allreduce, busy, classical, data, models, modelsOnAvx2, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } =
-    results
+  const { allreduce, busy, classical, data, models, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } = results
   const steps = select(models, /2 thr.*ms\/step; PyTorch/)
   const withoutOneDnn = select(modelsOnXeon, /^[\w-]+, 1 thr, without; ms\/step/)
   const twoThreads = select(systems, /2 threads; .*; solo/)
@@ -22,7 +21,7 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}; two threads on a crowded host: down to ${lowest(select(modelsOnAvx2, /2 thr, with oneDNN; ms\/step; PyTorch/))}`,
+      `without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
     ],
     [
       '[Fine-tuning](#pretrained-models-pretrained), against PyTorch',

@@ -37,7 +37,7 @@ export const results = {
   mapReduce: read('map-reduce', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),
   modelsCompiled: read('models', 'long-epyc-avx2'),
-  modelsOnAvx2: read('models', 'epyc-avx2'),
+  modelsOnAvx2: newestOf('models', 'v0.4-epyc-avx2', 'epyc-avx2'),
   modelsOnXeon: read('models', 'cascade-lake'),
   plan: read('plan', 'epyc-avx2'),
   precision: read('precision', 'epyc-avx512'),
