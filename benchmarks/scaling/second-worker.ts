@@ -4,8 +4,9 @@ import { coreLatency } from './core-latency.ts'
 import { freshRun } from './fresh-run.ts'
 
 const [threads, mpi, apart] = ['2 threads', '2 MPI processes', '2 independent processes']
+const fastestRounds = ', fastest rounds'
 
-export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
+export async function secondWorker({ dir, quick, rounds = quick ? 1 : 5 }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
   const seconds = async (workers: string): Promise<number> => (await freshRun(dir, `${flags} --workers ${workers}`)).trainSeconds
   const side = (title: string, measure: () => Promise<number>) => ({ title, measure, times: [] as number[] })
   const one = side('one worker', () => seconds('1'))
@@ -28,10 +29,15 @@ export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: Bench
     const values = { ours: median(times), peer: median(one.times), ratio: median(ratios), spread: relativeSpread(ratios) }
     return { case: `${name}: ${title}`, unit: 's', peerName: one.title, ...values }
   }
+  // Other guests of the host only ever add time, so the fastest rounds come closest to a machine of one's own.
+  const fastest = ({ title, times }: typeof one): BenchRow => {
+    const [ours, peer] = [Math.min(...times), Math.min(...one.times)]
+    return { case: `${name}: ${title}${fastestRounds}`, unit: 's', ours, peer, peerName: one.title, ratio: peer / ours, spread: 0 }
+  }
   // By Amdahl's law, two workers take 1 + s times the time of a perfect division, where s is the serial share.
   const serialShare = Math.max(0, median(onThreads.times) / median(limit.times) - 1)
   return [
-    ...sides.filter((each) => each !== one).map(speedUp),
+    ...sides.filter((each) => each !== one).flatMap((each) => [speedUp(each), fastest(each)]),
     figure(`${name}: serial share`, '%', 100 * serialShare),
     figure(`${name}: without a core`, '%', 100 * median(profile.queued)),
     figure(`${name}: exchanging or waiting`, '%', 100 * median(profile.exchanging)),
@@ -41,7 +47,8 @@ export async function secondWorker({ dir, quick, rounds = quick ? 1 : 3 }: Bench
 
 /** The geometric means of the speed-ups. */
 export function meanSpeedUps(rows: readonly BenchRow[]): BenchRow[] {
-  return [threads, mpi, apart].flatMap((title) => {
+  const titles = [threads, mpi, apart].flatMap((title) => [title, title + fastestRounds])
+  return titles.flatMap((title) => {
     const logs = rows.filter((row) => row.case.endsWith(`: ${title}`)).map(({ ratio }) => Math.log(ratio!))
     return logs.length > 1 ? figure(`geometric mean of ${logs.length} jobs: ${title}`, 'speed-up', Math.exp(mean(logs))) : []
   })

@@ -47,7 +47,7 @@ export const sharedVersions = Object.entries(reports[0].versions).filter(([name,
  */
 export function sourceOf(rows) {
   const files = distinct(rows.map((row) => row.report))
-  const signs = ['', '†', '‡', '§']
+  const signs = ['', '†', '‡', '§', '¶']
   const machines = files.map(({ machine, versions, load, path }, index) => {
     const processor = `${machine.cpu.replaceAll(/\(R\)|Processor @ /g, '')}, ${machine.simd[0].replace(' VNNI', '')}, ${machine.cores} cores`
     const own = Object.entries(versions).filter(([name]) => name !== 'numpy' && !sharedVersions.some(([shared]) => shared === name))
@@ -80,12 +80,12 @@ export const bothSides = (row) => (row === undefined ? ['', ''] : [`${number(row
 
 /** One line for each case, with its times in ms on one and on two threads. */
 export function threadComparison(rows, { label = titleOf, source = sourceOf(rows), more = {} } = {}) {
-  const lines = threadPairs(rows).map(([one, two]) => [
-    label(one) + source.mark(one),
-    ...bothSides(one),
-    ...bothSides(two),
-    ...Object.values(more).map((cell) => cell(one)),
-  ])
+  const lines = threadPairs(rows).map(([one, two]) => {
+    // If the two halves come from different files, each half has its own sign.
+    const isMixed = two !== undefined && two.report !== one.report
+    const half = (row) => bothSides(row).map((cell, index) => (isMixed && index === 0 ? cell + source.mark(row) : cell))
+    return [label(one) + (isMixed ? '' : source.mark(one)), ...half(one), ...half(two), ...Object.values(more).map((cell) => cell(one))]
+  })
   return table(['Case', '1 thread, ms', 'Ratio', '2 threads, ms', 'Ratio', ...Object.keys(more)], lines)
 }
 

@@ -30,8 +30,8 @@ export function summary() {
     ],
     [
       '[Two workers](#two-workers-scaling-busy), against one',
-      `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads/).ours)}`,
-      `of these jobs, ${losses(jobs)}; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
+      `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads;/).ours)}`,
+      `${slower(jobs).length} of these jobs; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
     ],
     [
       '[Communication](#systems-systems)',

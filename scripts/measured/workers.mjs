@@ -33,28 +33,35 @@ export function secondWorker() {
   const rows = results.scaling
   const find = (job, part, unit = '') => rows.find((row) => row.case === `${job}: ${part}` && row.unit.startsWith(unit))
   const sides = ['2 threads', '2 MPI processes', '2 independent processes']
-  const lines = select(rows, /: serial share/).map((share) => {
-    const [job] = share.case.split(': ')
+  const jobs = select(rows, /: serial share/).map((share) => share.case.split(': ')[0])
+  const speedUps = jobs.map((job) => [
+    job,
+    number(find(job, sides[0]).peer, 2),
+    ...sides.map((side) => ratio(find(job, side))),
+    ratio(find(job, `${sides[0]}, fastest rounds`)),
+  ])
+  const losses = jobs.map((job) => {
     const counts = (unit, divisor) =>
       [8, 32]
         .map((workers) => find(job, `${workers} workers`, unit))
         .map((row) => (row ? number(row.ours / divisor) : '–'))
         .join(' / ')
-    const speedUps = sides.map((side) => ratio(find(job, side)))
-    return [
-      job,
-      number(find(job, sides[0]).peer, 2),
-      ...speedUps,
-      percent(share.ours / 100),
-      counts('operations', 1),
-      counts('bytes', 1000),
-    ]
+    const shares = ['serial share', 'without a core', 'exchanging or waiting'].map((part) => percent(find(job, part).ours / 100))
+    return [job, ...shares, number(find(job, 'from core to core').ours, 2), counts('operations', 1), counts('bytes', 1000)]
   })
-  const [threads, mpi, apart] = sides.map((side) => factor(only(rows, new RegExp(`^geometric.*${side}`)).ours))
+  const means = (suffix) => sides.map((side) => only(rows, new RegExp(`^geometric.*${side}${suffix};`)).ours)
+  const [[threads, mpi, apart], fastest] = [means(''), means(', fastest rounds')]
+  const meanShare = (part) => jobs.reduce((sum, job) => sum + find(job, part).ours / 100, 0) / jobs.length
+  const queued = meanShare('without a core')
   return [
     sourceOf(rows).caption,
-    table(['Job', 'One worker, s', ...sides, 'Serial share', 'Operations', 'kB'], lines),
-    `The geometric means are ${threads} on threads, ${mpi} with MPI, and ${apart} for independent processes.`,
+    table(['Job', 'One worker, s', ...sides, '2 threads, fastest rounds'], speedUps),
+    `The geometric means are ${factor(threads)} on threads, ${factor(mpi)} with MPI, and ${factor(apart)} for independent processes. ` +
+      `The fastest rounds give ${factor(fastest[0])}, ${factor(fastest[1])} and ${factor(fastest[2])}.`,
+    'The next table shows where two threads lose time. Its last two columns count what a worker sends in a step, with 8 / 32 simulated workers.',
+    table(['Job', 'Serial share', 'Without a core', 'Exchanging or waiting', 'Core to core, ns', 'Operations', 'kB'], losses),
+    `On average, a worker has no core for ${percent(queued)} of the time, and exchanges or waits for ${percent(meanShare('exchanging or waiting'))}. ` +
+      `The first share alone lowers the limit of ${factor(apart)} to ${factor(apart * (1 - queued))}.`,
   ]
 }
 
@@ -103,18 +110,28 @@ export function allreduce() {
 }
 
 export function plan() {
-  const lines = [...new Set(select(results.plan, /; a run of/).map((row) => /^(.*(?=:)|[^/]*)/.exec(row.case)[0]))].map((network) => {
-    const rows = select(results.plan, new RegExp(`^${network}`))
-    const errors = select(rows, /; a run of/).map((row) => Math.abs(row.ratio - 1))
-    const chosen = Math.max(...select(rows, /the best way/).map((row) => row.ratio))
-    return [network, errors.length, percent(median(errors)), percent(Math.max(...errors)), factor(chosen)]
+  const cases = select(results.plan, /; a run of/)
+  const source = sourceOf(cases)
+  const errorOf = (row) => Math.abs(row.ratio - 1)
+  const largest = (rows) => percent(Math.max(...rows.map(errorOf)))
+  const lines = [...new Set(cases.map((row) => /^(.*(?=:)|[^/]*)/.exec(row.case)[0]))].map((group) => {
+    const rows = select(cases, new RegExp(`^${group}`))
+    const chosen = Math.max(...select(results.plan, new RegExp(`^${group}.*the best way`)).map((row) => row.ratio))
+    return [group + source.mark(rows[0]), rows.length, percent(median(rows.map(errorOf))), largest(rows), factor(chosen)]
   })
-  const [middle, largest, pairs] = [/^median error/, /^largest error/, /^pairs/].map((pattern) => only(results.plan, pattern))
-  const errors = (side) => `a median of ${percent(middle[side] / 100)}, and by up to ${percent(largest[side] / 100)}`
+  const onHosts = select(cases, /hosts/)
+  const queuedIn = (row) => results.plan.find((other) => other.case === row.case && other.unit === '% without a core').ours
+  const [crowded, free] = [onHosts.filter((row) => queuedIn(row) > 25), onHosts.filter((row) => queuedIn(row) <= 25)]
+  const missed = (rows) =>
+    `${rows.filter((row) => errorOf(row) > 0.25).length} have an error above 25 %, and the largest is ${largest(rows)}`
+  const [noise, pairs] = [/^largest error/, /^pairs/].map((pattern) => only(results.plan, pattern))
   return [
-    sourceOf(results.plan).caption,
+    source.caption,
     table(['Group', 'Cases', 'Median error', 'Largest error', 'Recommended / fastest'], lines),
-    `The forecasts miss by ${errors('ours')}. Two identical real runs differ by ${errors('peer')}. ` +
-      `Of ${pairs.peer} pairs of systems whose real times differ by a fifth, ${pairs.ours} are in the right order.`,
+    `The forecasts miss by a median of ${percent(median(cases.map(errorOf)))}. ` +
+      `In ${crowded.length} cases on hosts, a worker had no core for over a quarter of the time. Of these, ${missed(crowded)}. ` +
+      `Of the other ${free.length} cases on hosts, ${missed(free)}.`,
+    `Two identical real runs on hosts differ by up to ${percent(noise.peer / 100)}. ` +
+      `Of ${pairs.peer} pairs of systems whose real times on hosts differ by a fifth, ${pairs.ours} are in the right order.`,
   ]
 }
