@@ -76,6 +76,31 @@ export function compareRatio(a: readonly Sample[], b: readonly Sample[], singleB
   return { ratio, low, high, runs, outcome }
 }
 
+/** The mean of the middle half of the values (Agarwal et al., Deep reinforcement learning at the edge of the statistical precipice, 2021). */
+function interquartileMean(values: readonly number[]): number {
+  const cut = Math.floor(values.length / 4)
+  return mean(values.toSorted((a, b) => a - b).slice(cut, values.length - cut))
+}
+
+/** A typical value, and the limits of its range or interval. */
+export interface Estimate {
+  readonly value: number
+  readonly low: number
+  readonly high: number
+}
+
+/** The median and the range. */
+export function medianAndRange(values: readonly number[]): Estimate {
+  return { value: median(values), low: Math.min(...values), high: Math.max(...values) }
+}
+
+/** The interquartile mean and its 95 % bootstrap interval. */
+export function robustMean(values: readonly number[]): Estimate {
+  const next = sequence(4)
+  const resampled = Array.from({ length: numDraws }, () => interquartileMean(values.map(() => values[Math.floor(next() * values.length)])))
+  return { value: interquartileMean(values), low: quantile(resampled, 0.025), high: quantile(resampled, 0.975) }
+}
+
 /** Log ratios by seed, or undefined when the seeds differ or repeat. */
 function pairedLogs(a: readonly Sample[], b: readonly Sample[]): number[] | undefined {
   const bySeed = new Map(b.map((sample) => [sample.seed, sample.value]))

@@ -5,8 +5,8 @@ import { positive } from '../../data/metrics/precision-recall.ts'
 import { type Scored, scoredRows, type Scores } from '../../data/metrics/probabilities.ts'
 import * as ranking from '../../data/metrics/ranking.ts'
 import { weightAt } from '../../data/metrics/weights.ts'
-import { plot, type Series } from './plot.ts'
-import { shortened } from './svg.ts'
+import { plot, type Series } from '../../base/charts/plot.ts'
+import { shortened } from '../../base/charts/svg.ts'
 
 /** Options of {@link rocCurve} and {@link precisionRecallCurve}. */
 export interface CurveChartOptions extends ranking.CurveOptions {

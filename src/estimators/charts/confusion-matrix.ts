@@ -2,7 +2,7 @@ import { formatPercent } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
 import { confusionMatrix as count, type ConfusionOptions } from '../../data/metrics/classification.ts'
 import { type Label, pairsOf, type Truth } from '../../data/metrics/labels.ts'
-import { colours, greys, image, narrow, roomFor, shortened } from './svg.ts'
+import { colours, greys, image, narrow, roomFor, shortened } from '../../base/charts/svg.ts'
 
 /** With more classes, zeros are left out. */
 const fewClasses = 4

@@ -1,6 +1,6 @@
 import { ShapeError } from '../../base/errors.ts'
 import { html } from '../../base/text/html.ts'
-import { colours, image } from './svg.ts'
+import { colours, image } from '../../base/charts/svg.ts'
 
 const [left, top, width, height] = [76, 40, 420, 160]
 

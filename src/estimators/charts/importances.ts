@@ -1,6 +1,6 @@
 import { html } from '../../base/text/html.ts'
 import { ShapeError } from '../../base/errors.ts'
-import { characterWidth, colours, image, roomFor, shortened } from './svg.ts'
+import { characterWidth, colours, image, roomFor, shortened } from '../../base/charts/svg.ts'
 
 /** Options of {@link importances}. */
 export interface ImportanceOptions {

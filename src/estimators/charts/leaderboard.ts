@@ -1,7 +1,7 @@
 import { formatMetric } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
-import { plot, rangeOf, scaleOf, ticksOf } from './plot.ts'
-import { colours, greys, image, narrow, shortened } from './svg.ts'
+import { plot, rangeOf, scaleOf, ticksOf } from '../../base/charts/plot.ts'
+import { colours, greys, image, narrow, shortened } from '../../base/charts/svg.ts'
 
 /** One model of a comparison. */
 export interface LeaderboardRow {

@@ -1,5 +1,5 @@
 import { html } from '../../base/text/html.ts'
-import { colours, image } from './svg.ts'
+import { colours, image } from '../../base/charts/svg.ts'
 
 const [left, top, side] = [12, 36, 224]
 

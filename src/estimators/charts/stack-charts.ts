@@ -1,7 +1,7 @@
 /** Several charts in one file, each below its caption. The charts must come from the functions of this folder, because they are not escaped. */
 import { html, Markup } from '../../base/text/html.ts'
 import { htmlPage } from '../../base/text/page.ts'
-import { characterWidth, image } from './svg.ts'
+import { characterWidth, image } from '../../base/charts/svg.ts'
 
 type Charts = readonly (readonly [caption: string, svg: string])[]
 

@@ -1,7 +1,7 @@
 /** Scatter plots of the predictions of a regressor. */
 import { type Truth, truthValues } from '../../data/metrics/labels.ts'
 import { requireComparable } from '../../data/metrics/weights.ts'
-import { plot, rangeOf } from './plot.ts'
+import { plot, rangeOf } from '../../base/charts/plot.ts'
 
 /** The largest number of rows in a plot. */
 export const mostDots = 1500

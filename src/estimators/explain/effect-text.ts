@@ -1,7 +1,7 @@
 /** Predictions, values and curves in words. */
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatNumber, formatPercent } from '../../base/text/format.ts'
-import { shortened } from '../charts/svg.ts'
+import { shortened } from '../../base/charts/svg.ts'
 import type { ShownValue } from './aligned-rows.ts'
 import type { ClassName, Unit } from './model-outputs.ts'
 import type { Dependence } from './partial-dependence.ts'

@@ -1,6 +1,6 @@
 import { counted, formatNumber, formatPercent, formatShare } from '../../base/text/format.ts'
 import { rocAucScore } from '../../data/metrics/ranking.ts'
-import { shortened } from '../charts/svg.ts'
+import { shortened } from '../../base/charts/svg.ts'
 import type { ClassScores, Scores } from './held-out-scores.ts'
 import type { PredictedSample } from './predicted-sample.ts'
 import type { Warning } from './warning.ts'

@@ -1,7 +1,7 @@
 import { sumOf } from '../../../base/sums.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
 import * as charts from '../../charts/index.ts'
-import { shortened } from '../../charts/svg.ts'
+import { shortened } from '../../../base/charts/svg.ts'
 import { formatCount, formatPercent, formatShort } from '../../../base/text/format.ts'
 import type { ClassScores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'

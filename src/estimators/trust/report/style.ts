@@ -1,4 +1,4 @@
-import { colours, greys } from '../../charts/svg.ts'
+import { colours, greys } from '../../../base/charts/svg.ts'
 
 /** Lighter versions of the chart colours, in the same order. */
 const lighter = ['#56b0ee', '#f0924b', '#35c495', '#dc93cc', '#e9bd3f', '#b9e2fa']

@@ -1,5 +1,5 @@
-import { shownText } from '../../base/text/fault-text.ts'
-import { html, type Markup } from '../../base/text/html.ts'
+import { shownText } from '../text/fault-text.ts'
+import { html, type Markup } from '../text/html.ts'
 
 /** The approximate width of a character in a label, in pixels. */
 export const characterWidth = 8.2

@@ -1,11 +1,13 @@
-import { html, type Markup } from '../../base/text/html.ts'
+import { html, type Markup } from '../text/html.ts'
+import { marker, pointLabels } from './markers.ts'
 import { colours, greys, image, narrow, shortened } from './svg.ts'
 
 /** The label of an axis, and its smallest and largest value. */
 export interface Axis {
   readonly label: string
   readonly range: readonly [low: number, high: number]
-  /** The labelled values of an x axis (default: round numbers). */
+  readonly isLog?: boolean
+  /** The labelled values (default: round numbers). */
   readonly ticks?: readonly { readonly value: number; readonly label: string }[]
 }
 
@@ -24,6 +26,9 @@ export interface Series {
   readonly isJoined?: boolean
   /** The edges of a shaded area around the line. */
   readonly band?: readonly [lower: readonly number[], upper: readonly number[]]
+  /** In a chart for print: whether the markers are hollow, and a text beside each. */
+  readonly isHollow?: boolean
+  readonly labels?: readonly string[]
 }
 
 /** A chart with two axes. */
@@ -34,10 +39,17 @@ export interface Plot {
   readonly series: readonly Series[]
   /** A dashed line for comparison, given by its y values at both ends of the x axis. */
   readonly guide?: readonly [left: number, right: number] | undefined
+  /** Gives each series its own dashes and markers, so that the chart is readable in grey. */
+  readonly isForPrint?: boolean
+  /** Lines of small text at the bottom. */
+  readonly notes?: readonly string[]
 }
 
 const [left, top, width, height] = [72, 40, 296, 260]
-const legendStep = 18
+const [legendStep, noteStep] = [18, 12]
+const printDashes = ['none', '7 3', '2 3', '9 3 2 3', '4 2', '12 4', '1 4', '6 2 1 2 1 2']
+/** A longer line has only this many markers. */
+const mostMarkers = 8
 
 /** The range of the finite values, with a small margin on both sides. */
 export function rangeOf(...lists: readonly ArrayLike<number>[]): [number, number] {
@@ -70,27 +82,37 @@ export function scaleOf([low, high]: Axis['range'], start: number, end: number):
   return (value) => Math.round(10 * (start + ((value - low) / (high - low)) * (end - start))) / 10
 }
 
+function scaleOn({ range: [low, high], isLog }: Axis, start: number, end: number): Scale {
+  if (!isLog) return scaleOf([low, high], start, end)
+  const scale = scaleOf([Math.log(low), Math.log(high)], start, end)
+  return (value) => scale(Math.log(value))
+}
+
 /** Draws a chart with two axes as an SVG image. The legend is below it, so that it fits on a phone. */
-export function plot({ title, x, y, series, guide }: Plot): string {
-  const [across, up] = [scaleOf(x.range, left, left + width), scaleOf(y.range, top + height, top)]
+export function plot({ title, x, y, series, guide, isForPrint = false, notes = [] }: Plot): string {
+  const [across, up] = [scaleOn(x, left, left + width), scaleOn(y, top + height, top)]
   const bottom = top + height
   const columns = (x.ticks ?? ticksOf(x.range)).map(
     ({ value, label }) => html`<path d="M${across(value)} ${top}V${bottom}" stroke="${greys.grid}"/>
 <text x="${across(value)}" y="${bottom + 16}" text-anchor="middle">${label}</text>
 `,
   )
-  const rows = ticksOf(y.range).map(
+  const rows = (y.ticks ?? ticksOf(y.range)).map(
     ({ value, label }) => html`<path d="M${left} ${up(value)}h${width}" stroke="${greys.grid}"/>
 <text x="${left - 6}" y="${up(value) + 4}" text-anchor="end">${label}</text>
 `,
   )
-  const names = series.flatMap(({ name }, at) => {
+  const names = series.flatMap(({ name, isHollow, isJoined = true }, at) => {
     if (name === undefined) return []
     const line = bottom + 58 + legendStep * at
-    return html`<path d="M${left} ${line - 4}h22" ${strokeOf(at)}/><text x="${left + 30}" y="${line}">${shortened(name, 44)}</text>
+    const stroke = (isJoined || !isForPrint) && html`<path d="M${left} ${line - 4}h22" ${strokeOf(at, isForPrint)}/>`
+    const shape = isForPrint && marker({ x: left + 11, y: line - 4 }, at, colourOf(at), isHollow)
+    return html`${stroke}${shape}<text x="${left + 30}" y="${line}">${shortened(name, 44)}</text>
 `
   })
-  return image(narrow, bottom + 48 + legendStep * names.length + (names.length > 0 ? 4 : 0), title, [
+  const end = bottom + 48 + legendStep * names.length + (names.length > 0 ? 4 : 0)
+  const labelled = series.flatMap((each) => (each.labels ?? []).map((label, at) => ({ label, x: across(each.x[at]!), y: up(each.y[at]!) })))
+  return image(narrow, end + noteStep * notes.length + (notes.length > 0 ? 8 : 0), title, [
     ...columns,
     ...rows,
     html`<rect x="${left}" y="${top}" width="${width}" height="${height}" fill="none" stroke="${greys.grid}"/>
@@ -98,17 +120,22 @@ export function plot({ title, x, y, series, guide }: Plot): string {
 <text transform="translate(16 ${top + height / 2}) rotate(-90)" text-anchor="middle">${y.label}</text>
 ${guide && html`<path d="M${left} ${up(guide[0])}L${left + width} ${up(guide[1])}" stroke="${greys.guide}" stroke-dasharray="4 4"/>`}
 `,
-    ...series.map((each, at) => marks(each, at, across, up)),
+    ...pointLabels(labelled, { x: left, y: top, width, height }),
+    ...series.map((each, at) => marks(each, at, [across, up], isForPrint)),
     ...names,
+    ...notes.map((note, at) => html`<text x="12" y="${end + noteStep * (at + 1)}" font-size="9.5">${note}</text>\n`),
   ])
 }
 
-function strokeOf(series: number): Markup {
-  const dashes = series >= colours.length && html` stroke-dasharray="6 3"`
-  return html`fill="none" stroke="${colours[series % colours.length]}" stroke-width="2"${dashes}`
+const colourOf = (series: number): string => colours[series % colours.length]!
+
+function strokeOf(series: number, isForPrint: boolean): Markup {
+  const pattern = isForPrint ? printDashes[series % printDashes.length] : series >= colours.length && '6 3'
+  return html`fill="none" stroke="${colourOf(series)}" stroke-width="${isForPrint ? 1.5 : 2}"${pattern && html` stroke-dasharray="${pattern}"`}`
 }
 
-function marks({ x, y, radius, band, isJoined = true }: Series, series: number, across: Scale, up: Scale): Markup {
+function marks(each: Series, series: number, [across, up]: readonly [Scale, Scale], isForPrint: boolean): Markup {
+  const { x, y, radius, band, isJoined = true, isHollow } = each
   const points = Array.from(x, (value, at) => ({ at, x: across(value), y: up(y[at]!) })).filter((point) =>
     Number.isFinite(point.x + point.y),
   )
@@ -119,10 +146,17 @@ function marks({ x, y, radius, band, isJoined = true }: Series, series: number, 
     last = point
     return true
   })
-  const line = isJoined && html`<polyline points="${corners.map((point) => `${point.x},${point.y}`).join(' ')}" ${strokeOf(series)}/>`
+  const line =
+    isJoined && html`<polyline points="${corners.map((point) => `${point.x},${point.y}`).join(' ')}" ${strokeOf(series, isForPrint)}/>`
+  if (isForPrint) {
+    // The markers of similar curves start at different points, so that they do not cover each other.
+    const every = isJoined && points.length > 1.5 * mostMarkers ? Math.ceil(points.length / mostMarkers) : 1
+    const shown = points.filter((_, at) => (at + series) % every === 0)
+    return html`${line}${shown.map((point) => marker(point, series, colourOf(series), isHollow))}\n`
+  }
   const dots = radius && points.map((point) => html`<circle cx="${point.x}" cy="${point.y}" r="${radius(point.at).toFixed(1)}"/>`)
   const [lower, upper] = band?.map((edge) => edge.map((value, at) => `${across(x[at]!)},${up(value)}`)) ?? []
-  const area = band && html`<polygon points="${[...lower, ...upper.reverse()].join(' ')}" fill="${colours[series]}" fill-opacity="0.2"/>`
-  return html`${area}${line}${dots && html`<g fill="${colours[series % colours.length]}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
+  const area = band && html`<polygon points="${[...lower!, ...upper!.reverse()].join(' ')}" fill="${colours[series]}" fill-opacity="0.2"/>`
+  return html`${area}${line}${dots && html`<g fill="${colourOf(series)}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
 `
 }
