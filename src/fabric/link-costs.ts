@@ -1,5 +1,13 @@
 import type { LinkShape } from './launch.ts'
 
+/** Named networks. The latency is one-way, and the bandwidth is per host and direction. */
+export const networkProfiles = {
+  lan: { latencyMs: 0.2, bandwidthBytesPerS: 125e6 },
+  '10gbit': { latencyMs: 0.05, bandwidthBytesPerS: 1.25e9 },
+  '100mbit': { latencyMs: 0.2, bandwidthBytesPerS: 12.5e6 },
+  wan: { latencyMs: 20, bandwidthBytesPerS: 1.25e6 },
+} as const satisfies Readonly<Record<string, LinkShape>>
+
 /** The fraction of a link's bandwidth that carries data. The rest is Ethernet, IP and TCP headers, and acknowledgements. */
 const dataShare = 0.94
 

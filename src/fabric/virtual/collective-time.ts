@@ -31,9 +31,13 @@ export function collectiveSeconds(operation: CollectiveOperation, size: number, 
   return rounds * latencySeconds + chain * secondsPerByte
 }
 
-/** On a network, a `native` all-reduce becomes the faster of ring and halving-doubling. The tree never beats both. */
+/**
+ * On a network, a `native` all-reduce becomes the faster of ring and halving-doubling. The tree never beats both. Machines with several
+ * ranks first add within their memory, as on `hybrid`.
+ */
 export function withBestAlgorithm(operation: CollectiveOperation, size: number, costs: VirtualCosts): CollectiveOperation {
   if (!costs.isNetwork || operation.kind !== 'allReduce' || (operation.algorithm ?? 'native') !== 'native') return operation
+  if (costs.machineOf) return { ...operation, algorithm: 'hierarchical' }
   const halving = { ...operation, algorithm: 'halving-doubling' } as const
   return collectiveSeconds(halving, size, costs) < collectiveSeconds(operation, size, costs) ? halving : operation
 }

@@ -14,6 +14,8 @@ export interface VirtualCosts {
   readonly secondsPerByte: number
   /** Whether the ranks are machines in a network, and not threads that share memory. */
   readonly isNetwork?: boolean
+  /** The machine of each world rank, if a machine has several. Its ranks share its link, and reach each other through memory. */
+  readonly machineOf?: readonly number[]
   /** The costs of native collectives if they differ, for example because threads reduce in place without messages. */
   readonly collectives?: Pick<VirtualCosts, 'latencySeconds' | 'secondsPerByte'>
 }
@@ -29,6 +31,10 @@ export function costsOfLinks(shape: LinkShape | undefined): VirtualCosts {
     secondsPerByte: Math.max(secondsPerByte, defaultCosts.secondsPerByte),
     isNetwork: shape !== undefined,
   }
+}
+
+function costsBetween(from: number, to: number, costs: VirtualCosts): VirtualCosts {
+  return costs.machineOf && costs.machineOf[from] === costs.machineOf[to] ? defaultCosts : costs
 }
 
 export interface Posted {
@@ -109,7 +115,7 @@ export class VirtualGroup {
 
   /** Stores a message that has no matching receive yet. */
   post(posted: Posted, from: number, to: number, tag: number): void {
-    const { latencySeconds, secondsPerByte } = this.costs
+    const { latencySeconds, secondsPerByte } = costsBetween(this.worldRanks[from] as number, this.worldRanks[to] as number, this.costs)
     const arrives = posted.time + latencySeconds + posted.data.byteLength * secondsPerByte
     const key = `${to} ${tag}`
     push(this.sends, key, { ...posted, from, arrives })
@@ -149,11 +155,18 @@ export class VirtualPorts {
   readonly #out = new Map<number, number>()
   readonly #in = new Map<number, number>()
   readonly #both = new Map<number, number>()
+  readonly #machineOut = new Map<number, number>()
+  readonly #machineIn = new Map<number, number>()
 
   /** Reserves the ports for a message, and returns its arrival time. */
-  carry(from: number, to: number, bytes: number, posted: number, costs: VirtualCosts): number {
+  carry(from: number, to: number, bytes: number, posted: number, links: VirtualCosts): number {
+    const costs = costsBetween(from, to, links)
     const seconds = bytes * costs.secondsPerByte
-    const { latencySeconds } = costs
+    const { latencySeconds, machineOf } = costs
+    if (machineOf) {
+      const linkEnds = (ports: Map<number, number>, rank: number): number => book(ports, machineOf[rank] ?? rank, posted, seconds)
+      return Math.max(linkEnds(this.#machineOut, from), linkEnds(this.#machineIn, to)) + latencySeconds
+    }
     const sent = book(this.#out, from, posted, seconds)
     // The connections of a machine share its link, so a busy sender does not hold up the other messages to its receiver.
     if (costs.isNetwork) return Math.max(sent, book(this.#in, to, posted, seconds)) + latencySeconds

@@ -5,6 +5,7 @@
  * Waiting is timed for every operation of at least 64 KiB. Of smaller ones, every 16th is timed and counts 16 times, because reading the
  * clock twice is a large part of a small collective.
  */
+import { present } from '../../base/present.ts'
 import type { LinkTraffic, PhaseTraffic, TrafficCounters } from '../communicator.ts'
 
 /** Operations of fewer bytes are sampled. */
@@ -15,6 +16,8 @@ const sampleEvery = 16
 export class TrafficCounter implements TrafficCounters {
   readonly #links = new Map<string, LinkTraffic>()
   readonly #phases = new Map<string, PhaseCounter>()
+  /** The plan of the rank's faults, which counts in its own way. */
+  faults: { readonly operations: number } | undefined
 
   get links(): readonly LinkTraffic[] {
     return [...this.#links.values()]
@@ -47,7 +50,8 @@ export class TrafficCounter implements TrafficCounters {
 
   /** The counters as plain data, which a rank reports at its end. */
   toJSON(): TrafficCounters {
-    return { links: this.links.map((link) => ({ ...link })), phases: this.phases }
+    const links = this.links.map((link) => ({ ...link }))
+    return { links, phases: this.phases, ...(this.faults && { faultOperations: this.faults.operations }) }
   }
 }
 
@@ -94,5 +98,6 @@ export function mergeTraffic(...all: readonly (TrafficCounters | undefined)[]): 
     phase.operations += operations
     phase.algorithm = algorithm ?? phase.algorithm
   }
-  return sum.toJSON()
+  const faultOperations = all.find((each) => each?.faultOperations !== undefined)?.faultOperations
+  return { ...sum.toJSON(), ...present({ faultOperations }) }
 }

@@ -1,4 +1,5 @@
 import type { ErrorJSON } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import type { LaunchResult } from '../../fabric/launch.ts'
 import { mergeTraffic } from '../../fabric/wrappers/counting.ts'
 import type {
@@ -57,6 +58,7 @@ export function assembleRecord(observed: Observed, launched: Launched): RunRecor
       waitSeconds: (result?.exchangeSeconds ?? 0) * (1 - (times?.communicateShare ?? 0)),
       otherSeconds: result?.otherSeconds ?? 0,
       queuedSeconds: result?.queuedSeconds ?? 0,
+      ...present({ operations: launched.traffic[rank]?.faultOperations }),
       cpuSeconds: usage.cpuSeconds,
       peakRssBytes: usage.peakRssBytes,
       ...(result?.staleness ? { staleness: result.staleness } : {}),

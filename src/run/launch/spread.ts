@@ -80,14 +80,14 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
       ? (options.threadsPerProcess ?? Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2))))
       : fabric === 'mpi'
         ? 1
-        : workers
+        : ((fabric === 'virtual' ? options.threadsPerProcess : undefined) ?? workers)
   if ((options.threadsPerProcess ?? threadsPerProcess) !== threadsPerProcess)
     throw new ConfigError(
-      `threadsPerProcess: ${fabric} has ${threadsPerProcess} for ${workers} workers, got ${options.threadsPerProcess} — expected fabric hybrid, which accepts any number`,
+      `threadsPerProcess: ${fabric} has ${threadsPerProcess} for ${workers} workers, got ${options.threadsPerProcess} — expected fabric hybrid or virtual, which accept any number`,
     )
-  if (fabric === 'hybrid' && workers % threadsPerProcess !== 0) {
+  if (workers % threadsPerProcess !== 0) {
     throw new ConfigError(
-      `hybrid: ${workers} workers cannot be split into processes of ${threadsPerProcess} threads — expected a multiple of ${threadsPerProcess}`,
+      `${fabric}: ${workers} workers cannot be split into processes of ${threadsPerProcess} threads — expected a multiple of ${threadsPerProcess}`,
     )
   }
   const { faults: _, ...launched } = options
