@@ -13,6 +13,7 @@ const inner = [
   'cli/program.js',
   'run/prepare/train-plan.js',
   'experiments/claim-text.js',
+  'experiments/hosts/emulated-hosts.js',
   'experiments/measure-claims.js',
   'experiments/workloads/run.js',
   'data/rows/batches.js',

@@ -1,76 +1,19 @@
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { describeProcess, kill, type Running } from '../failures/processes.ts'
+import { EmulatedHosts, type HostOptions } from '../../dist/experiments/hosts/emulated-hosts.js'
+import { describeProcess, type Running } from '../failures/processes.ts'
 
-export interface HostOptions {
-  /** Limits each link in each direction, such as `100mbit` (default: no limit). */
-  readonly rate?: string
-  /** The `PATH` of all hosts, which selects their Open MPI (default: that of this process). */
-  readonly path?: string | undefined
-}
-
-const remoteShell = fileURLToPath(new URL('./remote-shell.mjs', import.meta.url))
-const run = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' })
-let clusters = 0
-
-/**
- * Hosts on one switch, simulated with namespaces. Each has its own name, address, process ids, shared memory and {@link local} folder. All
- * have a bridge with the same address, as with Docker. They need root and iproute2. Methods take the index of a host.
- */
-export class SimulatedHosts {
-  readonly addresses: readonly string[]
-  /** The name of each host, and of its network namespace. */
-  readonly names: readonly string[]
+/** Emulated hosts, with the files, flags and insights that only tests need. */
+export class SimulatedHosts extends EmulatedHosts {
   readonly subnet = '10.77.0.0/24'
-  /** The name of the network interface on every host. */
-  readonly link = 'wire'
-  /** A folder that all hosts share. */
-  readonly shared = mkdtempSync(join(tmpdir(), 'hosts-'))
-  /** A folder with different contents on each host, which also contains its `TMPDIR`. Read it through {@link localOf}. */
-  readonly local = join(this.shared, 'own')
   /** All hosts with two slots each, for `--hostfile`. */
   readonly hostfile = join(this.shared, 'hosts')
-  /** Makes mpirun use the replacement of ssh. */
-  readonly mpirunArgs = ['--mca', 'plm_rsh_agent', join(this.shared, 'agent.sh')] as const
-  /** The same as flags of tutti. */
+  /** `mpirunArgs` as flags of tutti. */
   readonly flags = this.mpirunArgs.map((arg) => `--mpirun-arg=${arg}`)
-  readonly #switch = `tutti-${process.pid}${clusters++}`
-  readonly #servers: ChildProcess[] = []
-  readonly #variables: readonly string[]
 
-  constructor(count: number, { rate, path = process.env['PATH'] }: HostOptions = {}) {
-    this.addresses = Array.from({ length: count }, (_, host) => `10.77.0.${host + 1}`)
-    this.names = this.addresses.map((_, host) => `${this.#switch}-${host + 1}`)
-    this.#variables = [`PATH=${path}`, `HOME=${process.env['HOME']}`, `TMPDIR=${this.local}/tmp`]
-    try {
-      mkdirSync(this.local)
-      writeFileSync(this.hostfile, this.addresses.map((address) => `${address} slots=2\n`).join(''))
-      writeFileSync(this.mpirunArgs[2], `#!/bin/sh\nexec '${process.execPath}' '${remoteShell}' "$@"\n`, { mode: 0o755 })
-      run('ip', 'netns', 'add', this.#switch)
-      run('ip', '-n', this.#switch, 'link', 'add', 'switch', 'up', 'type', 'bridge')
-      for (const host of this.names.keys()) {
-        this.#connect(host, rate)
-        this.#boot(host)
-      }
-    } catch (error) {
-      this.close()
-      throw error
-    }
-  }
-
-  /** The path at which this process finds a file of a host's {@link local} folder. */
-  localOf(host: number, ...names: string[]): string {
-    return join(this.shared, String(host), ...names)
-  }
-
-  /** The arguments of `spawn` or `execFile` that run a program on a host. The program is the child of the spawned process. */
-  command(host: number, ...words: readonly string[]): [string, string[]] {
-    const pid = this.#servers[host]?.pid
-    const namespaces = [`--target=${pid}`, '--net', '--uts', '--mount', `--pid=/proc/${pid}/ns/pid_for_children`]
-    return ['nsenter', [...namespaces, 'env', `--chdir=${this.local}`, ...this.#variables, ...words]]
+  constructor(count: number, options?: HostOptions) {
+    super(count, options)
+    writeFileSync(this.hostfile, this.addresses.map((address) => `${address} slots=2\n`).join(''))
   }
 
   /** Sets shell commands that a host runs at each login. A `mount` there affects only that login. */
@@ -78,72 +21,9 @@ export class SimulatedHosts {
     writeFileSync(this.localOf(host, 'before'), commands)
   }
 
-  /** Runs `ip` on a host. */
-  ip(host: number, ...args: readonly string[]): void {
-    run('ip', '-n', this.names[host] as string, ...args)
-  }
-
   /** The processes of one host or of all, without those that simulate the host. */
   processes(host?: number): Running[] {
-    if (host === undefined) return this.names.flatMap((_, each) => this.processes(each))
-    const pids = run('ip', 'netns', 'pids', this.names[host] as string).match(/\d+/g) ?? []
-    return pids.map((pid) => describeProcess(Number(pid))).filter(({ command }) => !/^$|^nsenter |remote-shell.mjs --serve/.test(command))
-  }
-
-  /** Kills all processes of a host, which then refuses logins. To simulate a power failure, {@link cut} its link first. */
-  kill(host: number): void {
-    writeFileSync(this.localOf(host, 'down'), '')
-    for (const each of this.processes(host)) kill(each)
-  }
-
-  /** Drops all packets from and to a host. Its processes continue. */
-  cut(host: number): void {
-    run('ip', '-n', this.#switch, 'link', 'set', `port${host}`, 'nomaster')
-  }
-
-  /** Brings a host back after {@link kill} or {@link cut}. */
-  restore(host: number): void {
-    rmSync(this.localOf(host, 'down'), { force: true })
-    run('ip', '-n', this.#switch, 'link', 'set', `port${host}`, 'master', 'switch', 'up')
-  }
-
-  close(): void {
-    // The end of a host's first process ends all its others.
-    for (const server of this.#servers) server.kill('SIGKILL')
-    for (const name of [...this.names, this.#switch]) spawnSync('ip', ['netns', 'delete', name])
-    rmSync(this.shared, { recursive: true, force: true, maxRetries: 5 })
-  }
-
-  [Symbol.dispose](): void {
-    this.close()
-  }
-
-  #connect(host: number, rate: string | undefined): void {
-    const name = this.names[host] as string
-    run('ip', 'netns', 'add', name)
-    this.ip(host, 'link', 'add', this.link, 'type', 'veth', 'peer', 'name', `port${host}`, 'netns', this.#switch)
-    this.ip(host, 'addr', 'add', `${this.addresses[host]}/24`, 'dev', this.link)
-    this.ip(host, 'link', 'add', 'docker0', 'type', 'bridge')
-    this.ip(host, 'addr', 'add', '172.17.0.1/16', 'dev', 'docker0')
-    for (const link of [this.link, 'lo', 'docker0']) this.ip(host, 'link', 'set', link, 'up')
-    this.restore(host)
-    if (!rate) return
-    // The bucket would cut larger segments into single packets, and then the cores could not fill a fast link.
-    this.ip(host, 'link', 'set', this.link, 'gso_max_size', '24000')
-    // A token bucket. Its `latency` is the longest time that a packet may wait in it, not a delay.
-    run('tc', '-n', name, 'qdisc', 'add', 'dev', this.link, 'root', 'tbf', 'rate', rate, 'burst', '32kb', 'latency', '50ms')
-  }
-
-  #boot(host: number): void {
-    const [name, folder] = [this.names[host] as string, this.localOf(host)]
-    mkdirSync(join(folder, 'tmp'), { recursive: true })
-    this.before(host, '')
-    // The shell stays as the first process, because that process must collect orphans.
-    const script = `hostname ${name} && mount --bind ${folder} ${this.local} && mount -t tmpfs shm /dev/shm && "$@"; exit`
-    const server = [process.execPath, remoteShell, '--serve', this.addresses[host] as string, folder]
-    const isolated = ['unshare', '--uts', '--pid', '--mount-proc', '--kill-child', 'env', '-i', ...this.#variables]
-    const args = ['netns', 'exec', name, ...isolated, '/bin/sh', '-c', script, 'sh', ...server]
-    this.#servers.push(spawn('ip', args, { stdio: ['pipe', 'ignore', 'inherit'] }))
-    run('timeout', '60', 'sh', '-c', `until [ -f ${folder}/ready ]; do sleep 0.02; done`)
+    const pids = host === undefined ? this.names.flatMap((_, each) => this.pids(each)) : this.pids(host)
+    return pids.map(describeProcess).filter(({ command }) => command !== '')
   }
 }
