@@ -1,14 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { data, runWorkload, workloads } from 'tutti'
 import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from 'tutti/bench'
 import { writeArrays } from './write-arrays.ts'
-
-interface Target {
-  readonly target: number
-  readonly better: 'higher' | 'lower'
-}
 
 const only = process.env['TUTTI_BENCH_WORKLOADS']?.split(',')
 let seen: Readonly<Record<string, string>> = {}
@@ -17,14 +12,14 @@ export const threads = '2: bsp on two workers (one for batch norm and graphs); P
 
 /** Trains every network workload that has a target, and compares its final scores with PyTorch's on the same arrays. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
-  const targets = JSON.parse(readFileSync(join(context.dir, 'targets.json'), 'utf8')) as Record<string, Target>
-  for (const [id, target] of Object.entries(targets)) {
-    if (only !== undefined && !only.includes(id)) continue
-    yield await measure(id, target, context)
+  for (const { id, kind, target, defaultSystems } of Object.values(workloads)) {
+    // Federated workloads need their own systems.
+    if (kind !== 'deep' || target === undefined || defaultSystems[0] !== 'solo' || only?.includes(id) === false) continue
+    yield await measure(id, target.value, context)
   }
 }
 
-async function measure(id: string, { target, better }: Target, context: BenchContext): Promise<BenchRow> {
+async function measure(id: string, target: number, context: BenchContext): Promise<BenchRow> {
   const workload = workloads[id]
   if (workload?.kind !== 'deep') throw new Error(`accuracy: ${id} is not a network workload`)
   const epochs = context.quick ? 1 : workload.epochs
@@ -34,11 +29,12 @@ async function measure(id: string, { target, better }: Target, context: BenchCon
   const normalises = workload.model(rows).graph.nodes.some(({ op }) => op === 'batchNorm')
   const workers = workload.recipe.globalBatchSize > 1 && !normalises ? 2 : 1
   const ours: number[] = []
-  let metric = ''
+  let [metric, better] = ['', 'higher']
   for (const seed of seeds) {
     const options = { system: workers > 1 ? 'bsp' : 'solo', fabric: 'threads', workers, seed, until: { epochs } } as const
     const { summary, config } = await runWorkload(id, options, { signal: context.signal }, rows)
     metric = config.metric.name
+    better = config.metric.better
     ours.push(summary.finalMetric as number)
     context.log(
       `accuracy: ${id}, seed ${seed}: ${metric} ${ours.at(-1)?.toFixed(4)} in ${summary.trainSeconds.toFixed(0)} s (target ${target})`,

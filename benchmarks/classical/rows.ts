@@ -89,6 +89,11 @@ export type RowsName = keyof typeof sources
 export async function writeRows(name: RowsName, folder: string): Promise<void> {
   const rows = await sources[name]()
   if (name === 'reviews') writeFileSync(join(folder, 'texts.json'), JSON.stringify(rows.categories![0]))
+  writeDataset(rows, folder)
+}
+
+/** {@link writeRows} for any dataset. */
+export function writeDataset(rows: Dataset, folder: string): void {
   const sets = Object.entries({ fit: rows, test: rows.test }).flatMap(([set, some]) => (some ? [[set, some] as const] : []))
   const described = sets.map(([set, some]) => {
     const write = (what: string, values: Float32Array | Int32Array): void =>

@@ -8,8 +8,8 @@ import { root } from './pages.ts'
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = read('docs/measured.md')
 
-/** The results of `claims` and `quality` are on the pages of the systems. */
-const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !['claims', 'quality'].includes(name))
+/** The results of `claims` and `quality` are on the pages of the systems, and `suite` has its own report. */
+const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !['claims', 'quality', 'suite'].includes(name))
 
 describe('the page of benchmarks', () => {
   it('starts with ten tasks', () => {

@@ -64,6 +64,7 @@ function formatWorkload(workload: Workload): string {
     if (options.length > 0) facts.push(['options', options.join(', ')])
   }
   if (workload.kind === 'statistic' && workload.scoring) facts.push(['score', scoringText(workload.scoring)])
+  if (workload.target) facts.push(['target', `${workload.target.value}, from ${workload.target.origin}`])
   return `${workload.id}: ${workload.title}\n\n${formatFacts(facts)}`
 }
 

@@ -49,6 +49,18 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
   },
   {
     kind: 'statistic',
+    id: 'gbt/friedman',
+    title: 'boosted regression trees, 100,000 generated rows × 50, of which five columns matter',
+    data: 'friedman',
+    dataOptions: { rows: 100_000, testRows: 0, dims: 50 },
+    defaultSystems: ['gbt-hist', 'gbt-hist'],
+    maxSteps: 100,
+    systemOptions: { leaves: 63 },
+    scoring: { metric: 'rmse' },
+    source: 'Friedman 1991',
+  },
+  {
+    kind: 'statistic',
     id: 'boosting/thresholds',
     title: 'boosted stumps, 65,536 generated rows that one threshold separates, with one wrong label in 10,000',
     data: 'thresholds',

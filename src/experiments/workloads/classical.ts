@@ -224,6 +224,16 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     source: 'Breiman 2001',
   },
   {
+    id: 'forest/covtype',
+    title: 'random forest, seven kinds of forest by soil and terrain',
+    data: 'covtype',
+    defaultSystems: ['rf-dist', 'rf-dist'],
+    maxSteps: 100,
+    systemOptions: { features: 7 },
+    scoring: { metric: 'accuracy' },
+    source: 'Breiman 2001',
+  },
+  {
     ...svm,
     id: 'svm/ringnorm',
     title: 'kernel SVM, two nested Gaussians, 2,000 generated rows × 20',

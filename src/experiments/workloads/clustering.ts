@@ -53,6 +53,7 @@ export const clusteringWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 2,
     systemOptions: {},
     quickTest: { steps: 5, score: 0.5 },
+    isOrdered: true,
     scoring: { metric: 'accuracy' },
     source: 'Tsoumakas, Angelis, Vlahavas 2004',
   },

@@ -1,6 +1,7 @@
 /** All workloads. */
 import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
+import { present } from '../../base/present.ts'
 import { boostingWorkloads } from './boosting.ts'
 import { classicalWorkloads } from './classical.ts'
 import { clusteringWorkloads } from './clustering.ts'
@@ -15,6 +16,7 @@ import { miningWorkloads } from './mining.ts'
 import { matrixWorkloads } from './matrices.ts'
 import { svmWorkloads } from './svm.ts'
 import { tableWorkloads } from './tables.ts'
+import { targets } from './targets.ts'
 import { textWorkloads } from './texts.ts'
 import { treeStreamWorkloads } from './tree-streams.ts'
 import type { Workload } from './workload.ts'
@@ -37,7 +39,7 @@ export const workloads: Readonly<Record<string, Workload>> = Object.fromEntries(
     ...treeStreamWorkloads,
     ...agentWorkloads,
     ...gameWorkloads,
-  ].map((workload) => [workload.id, workload]),
+  ].map((workload) => [workload.id, { ...workload, ...present({ target: targets[workload.id] }) }]),
 )
 
 /** Finds a workload by id. The name of an environment is a workload, too. @throws {ConfigError} that suggests the nearest id */

@@ -39,6 +39,19 @@ const networks = deepWorkloads([
     source: 'Breiman et al. 1984',
   },
   {
+    id: 'fed/mnist',
+    title: 'a 784-200-10 perceptron on 6,000 handwritten digits, for 20 clients with uneven classes',
+    data: 'mnist',
+    dataOptions: { rows: 6000 },
+    model: () => mlp([784, 200, 10]),
+    recipe: { ...sgd(0.05, 32), partition: { kind: 'dirichlet', alpha: 0.3 } },
+    defaultSystems: ['fl-fedavg', 'fl-fedavg'],
+    systemOptions: { clients: 20, share: 0.5, epochs: 5 },
+    // These are 60 rounds, in each of which half of the clients make five passes.
+    epochs: 150,
+    source: 'McMahan et al. 2017',
+  },
+  {
     id: 'softmax/waveform-users',
     title: 'multinomial logistic regression on generated waveforms, for 2000 clients with five rows each',
     data: 'waveform-21',

@@ -25,7 +25,7 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type AgentSpec, planAgent, trainAgent } from '../../run/agents/train-agent.ts'
 import { describeTrainingByRoles, roleSystemOf } from '../../run/train-by-roles.ts'
 import { targetOf } from './environment-workload.ts'
-import { findWorkload } from './index.ts'
+import { findWorkload, workloads } from './index.ts'
 import type { AgentWorkload, AnyWorkload, DeepWorkload, OwnWorkload, StatisticWorkload, Workload } from './workload.ts'
 import { requireTaken, type WorkloadOptions } from './workload.ts'
 
@@ -120,7 +120,8 @@ export async function runWhole(
   }
   const { state, ofRows, ...record } = await fit(fitSpec(workload, options, dataset), named)
   const whole = { learned: state, ofRows }
-  if (workload.data !== 'linear' || state['coef']?.values.length !== widthOf(dataset)) return { ...record, ...whole }
+  const isGenerated = workload.data === 'linear' && Object.hasOwn(workloads, workload.id)
+  if (!isGenerated || state['coef']?.values.length !== widthOf(dataset)) return { ...record, ...whole }
   const complete = withRelativeError(
     record,
     stateArray({ ...record, state, ofRows: {} }, 'coef') as Float64Array,
@@ -134,8 +135,8 @@ export async function runWhole(
  * @returns the `config` that the record of such a run would have
  * @throws {ConfigError} if the options are invalid
  */
-export async function planWorkload(id: string, options: WorkloadOptions, data: Dataset): Promise<RunConfig> {
-  const { job, described } = await describeWorkload(findWorkload(id), options, data)
+export async function planWorkload(id: string | AnyWorkload, options: WorkloadOptions, data: Dataset): Promise<RunConfig> {
+  const { job, described } = await describeWorkload(typeof id === 'string' ? findWorkload(id) : id, options, data)
   return runConfig(job, described, new Date(), installedVersions())
 }
 

@@ -28,6 +28,8 @@ interface WorkloadBase {
     readonly score?: number
     readonly systemOptions?: Readonly<Record<string, unknown>>
   }
+  /** The score that counts as learned in the suite, and the library whose runs gave it. */
+  readonly target?: { readonly value: number; readonly origin: string }
   /** The publication that describes the model or the dataset. */
   readonly source: string
 }
@@ -84,6 +86,8 @@ export interface StatisticWorkload extends WorkloadBase {
   readonly stepsOf?: (data: Dataset, systemOptions: Readonly<Record<string, unknown>>) => number | undefined
   /** Every listed workload has it. */
   readonly scoring?: Scoring
+  /** The order of its rows has a meaning, so a comparison does not shuffle them. */
+  readonly isOrdered?: boolean
   readonly systemOptions: Readonly<Record<string, unknown>>
 }
 
@@ -148,7 +152,7 @@ export function takes({ kind }: Pick<Workload, 'kind'>, option: string): boolean
 }
 
 /** Keeps the options that a workload accepts. A comparison needs this, because it passes the same options to all workloads. */
-export function ownTraining(workload: Workload, { until = {}, train = {} }: Training): Training {
+export function ownTraining(workload: AnyWorkload, { until = {}, train = {} }: Training): Training {
   const own = (options: object, prefix: string) =>
     Object.fromEntries(Object.entries(options).filter(([name]) => takes(workload, `${prefix}${name}`)))
   return { until: own(until, 'until.'), train: own(train, '') }

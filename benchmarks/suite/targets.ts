@@ -1,0 +1,27 @@
+/** Prints the targets of the classical workloads, from runs of scikit-learn on the same rows: `npx tsx benchmarks/suite/targets.ts [ID…]`. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { data, workloads } from 'tutti'
+import { writeDataset } from '../classical/rows.ts'
+
+const script = fileURLToPath(new URL('./peers/targets.py', import.meta.url))
+const python = (...args: string[]): string =>
+  execFileSync(process.env['TUTTI_PYTHON'] || 'python3', [script, ...args], { encoding: 'utf8' }).trim()
+
+for (const id of process.argv.length > 2 ? process.argv.slice(2) : python().split('\n')) {
+  const workload = workloads[id]
+  if (workload?.kind !== 'statistic') throw new Error(`targets: ${id} is no classical workload`)
+  const { testRows: _, ...options } = workload.dataOptions
+  // A workload is scored on 5,000 test rows of a generator, and on all test rows of a file.
+  const isGenerated = data.registry[workload.data].kind === 'generated'
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-targets-'))
+  try {
+    writeDataset(await data.load(workload.data, { ...options, ...(isGenerated && { testRows: 5000 }) }), folder)
+    console.log(python(id, folder))
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
