@@ -132,7 +132,7 @@ describe('a signal', () => {
     const { error, pids } = await watch({ cases: [regression, endless, network], out }, stop, controller.signal)
     expect(error).toMatchObject({
       name: 'AbortError',
-      message: expect.stringMatching(/^compare: stopped after 1 of 3 runs \(start it again; a comparison cannot be resumed\)$/),
+      message: expect.stringMatching(/^compare: stopped after 1 of 3 runs$/),
     })
     const soFar = comparisonSoFar(error)!
     expect(soFar.records.map(({ summary }) => summary.status)).toEqual(['done'])
@@ -287,7 +287,7 @@ describe('tutti compare', () => {
     expect(await command.ended).toBe(130)
     const report = join(out, 'report.html')
     expect(command.stderr().trim().split('\n').at(-1)).toBe(
-      `tutti: compare: stopped after 1 of 2 runs (start it again; a comparison cannot be resumed); the report so far: ${report}`,
+      `tutti: compare: stopped after 1 of 2 runs; the report so far: ${report}; continue with: tutti compare --resume ${out}`,
     )
     expect(existsSync(report)).toBe(true)
     expect(existsSync(join(out, 'results.json'))).toBe(true)

@@ -5,7 +5,20 @@ import { isBrokerUrl } from '../../fabric/broker/broker-url.ts'
 import { flagOf, type Output } from '../terminal/output.ts'
 
 /** The options that may name a file or folder that is read. The arguments of commands may do so too. */
-const readOptions = ['data', 'background', 'model', 'embed', 'config', 'resume', 'standby', 'hostsFrom', 'system', 'systems', 'environment']
+const readOptions = [
+  'data',
+  'background',
+  'model',
+  'embed',
+  'config',
+  'resume',
+  'standby',
+  'against',
+  'hostsFrom',
+  'system',
+  'systems',
+  'environment',
+]
 const writtenOptions = ['output', 'save', 'out', 'chart']
 
 const textsOf = (value: unknown): string[] => [value].flat(2).filter((each) => typeof each === 'string')

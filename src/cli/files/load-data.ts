@@ -7,7 +7,7 @@ import type { Output } from '../terminal/output.ts'
 import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
 import { withTableFlagsIn } from '../options/table-flags.ts'
 import type { DataProgress } from '../../data/index.ts'
-import { MemoryError } from '../../base/errors.ts'
+import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { createProgress } from '../terminal/progress.ts'
 import { present } from '../../base/present.ts'
@@ -95,6 +95,15 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
+}
+
+/** Applies `--split`. Without it, the workload holds out random rows. */
+export async function withTestRows(data: Dataset, { split, seed }: Pick<RunSettings, 'split' | 'seed'>): Promise<Dataset> {
+  if (split === undefined) return data
+  const { holdOut } = await import('../../estimators/model-selection/hold-out.ts')
+  const { train, test } = holdOut(data, { split, seed })
+  if (test) return train
+  throw new ConfigError(`--split: ${split} holds out none of the ${data.rows} rows — expected a share above 0%, and at least 5 rows`)
 }
 
 /**

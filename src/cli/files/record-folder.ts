@@ -39,7 +39,10 @@ function commandThatResumes(dir: string, isDone: boolean): string | undefined {
 /** Like {@link requireFreeRunFolder}, for a comparison. */
 export function requireFreeComparisonFolder(dir: string): void {
   if (existsSync(join(dir, 'results.json')))
-    throw taken(`compare: ${dir} contains the report of a comparison`, 'choose another --out, or overwrite it with --force')
+    throw taken(
+      `compare: ${dir} contains the report of a comparison`,
+      'continue it with --resume, choose another --out, or overwrite it with --force',
+    )
 }
 
 function taken(what: string, mend: string): ConfigError {

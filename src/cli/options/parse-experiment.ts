@@ -1,19 +1,12 @@
 /** Parsers for flags with their own notation: networks, faults, schedules, partitions and hosts. */
 import { ConfigError } from '../../base/errors.ts'
 import type { FaultSpec, LinkShape } from '../../fabric/launch.ts'
+import { networkProfiles } from '../../fabric/link-costs.ts'
 import { parseHosts as checkHosts } from '../../fabric/mpi/host-list.ts'
 import { type ScheduleSpec, schedule } from '../../nn/schedule.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { PartitionSpec } from '../../engine/job/job.ts'
 import { parseBytes, parseInteger, parseList, parseNumber, parseOneOf } from '../terminal/parse.ts'
-
-/** Named networks. The latency is one-way, and the bandwidth is per host and direction. */
-export const networkProfiles = {
-  lan: { latencyMs: 0.2, bandwidthBytesPerS: 125e6 },
-  '10gbit': { latencyMs: 0.05, bandwidthBytesPerS: 1.25e9 },
-  '100mbit': { latencyMs: 0.2, bandwidthBytesPerS: 12.5e6 },
-  wan: { latencyMs: 20, bandwidthBytesPerS: 1.25e6 },
-} as const satisfies Readonly<Record<string, LinkShape>>
 
 /** A profile's name, or `DELAY:BANDWIDTH`, such as `5ms:12.5mb`. */
 export function parseNetwork(text: string): LinkShape {
@@ -45,6 +38,18 @@ export function parseFault(text: string): FaultSpec {
   const kind = parseOneOf(faultKinds)(match[1]!)
   const factor = match[4] === undefined ? {} : { factor: parseNumber(match[4], { min: 1 }) }
   return { kind, rank: parseInteger(match[2]!), afterOperations: parseInteger(match[3]!), ...factor }
+}
+
+/** Like {@link parseFault}, but the rank may be `last`, and the time a percentage of the run: `crash:last@50%`. */
+export function parseComparedFault(text: string): FaultSpec {
+  const share = /@([1-9]\d?)%/.exec(text)?.[1]
+  try {
+    const fault = parseFault(text.replace(':last@', ':0@').replace(/(?<=@[1-9]\d?)%/, ''))
+    return { ...fault, ...(text.includes(':last@') && { rank: -1 }), ...(share && { afterOperations: Number(share) / 100 }) }
+  } catch (error) {
+    if (!(error instanceof ConfigError) || !error.message.startsWith('expected KIND')) throw error
+    throw new ConfigError(`expected KIND:RANK@OPERATIONS such as crash:1@100 or crash:last@50% (${faultKinds.join(', ')}), got '${text}'`)
+  }
 }
 
 /** `constant`, `cosine` (or `cosine:FLOOR`), `step:EVERY` (or `step:EVERY:FACTOR`), `polynomial` (or `polynomial:POWER`), `inverse-sqrt:STEPS`. */

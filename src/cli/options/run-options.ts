@@ -1,12 +1,11 @@
 /**
- * The flags of `tutti run`, `plan` and `compare`. Most take their help and parser from the declaration of the library option (see
+ * The flags of `tutti run` and `plan`. Most take their help and parser from the declaration of the library option (see
  * `flags-of.ts`). Configuration files are read with the same rows, so a key and its flag always mean the same.
  */
 import { type Command, Option } from 'commander'
-import type { CompareSpec } from '../../experiments/compare/spec.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { fabricNames } from '../../fabric/launch.ts'
-import { compareSpec, ending, trainSpec } from '../../run/options/option-table.ts'
+import { ending, trainSpec } from '../../run/options/option-table.ts'
 import type { Ending, TrainSpec } from '../../run/options/spec.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { fineTuning } from './fine-tuning-options.ts'
@@ -18,7 +17,6 @@ import {
   parseBytes,
   parseCells,
   parseCount,
-  parseListOf,
   parseNotNegative,
   parseNumber,
   parseOneOf,
@@ -251,11 +249,12 @@ export const trainingNames = Object.keys(training) as readonly (keyof typeof tra
 export const spreadOf = (settings: Settings) => inLibrary(spreading, settings)
 /** The training flags that are also library options. */
 export const trainingOf = (settings: Settings) => inLibrary(training, settings)
-/** The flags that apply to all runs of a comparison, as library options. */
-export const limitsOf = (settings: Settings) => inLibrary(limits, settings)
 
-const tableOf = (group: string, entries: Readonly<Record<string, Omit<RunOption, 'name' | 'group'>>>): RunOption[] =>
+export const tableOf = (group: string, entries: Readonly<Record<string, Omit<RunOption, 'name' | 'group'>>>): RunOption[] =>
   Object.entries(entries).map(([name, entry]) => ({ name, group, ...entry }))
+
+/** The flags that `tutti compare` shares with `tutti run`. */
+export const sharedFlags = { rows, spreading, budget, training }
 
 /** The flags for reading the user's table, in every command that reads one. */
 export const readingOptions: readonly RunOption[] = tableOf('Reading a table:', reading)
@@ -323,43 +322,6 @@ export const planOptions: readonly RunOption[] = [
     backend: training.backend,
     precision: training.precision,
   }),
-]
-
-const ofCompare = flagsOf<CompareSpec>(compareSpec)
-
-/** These flags take lists, where `run` takes one value. */
-const compared = ofCompare({
-  systems: { value: 'a,b', takes: 'ids from `tutti systems`, or your own files', parse: parseListOf(String) },
-  workloads: { value: 'a,b', takes: 'ids from `tutti workloads`', default: 'a preset', parse: parseListOf(String) },
-  fabrics: { value: 'a,b', takes: fabricNames.join(', '), parse: parseListOf(parseOneOf(fabricNames)) },
-  workers: { value: '1,2,4', parse: parseListOf(parseCount) },
-  rows: { value: '1k,10k', parse: parseListOf(parseSize) },
-  repeat: {},
-  reach: { value: 'metric=value', takes: 'such as accuracy=0.98', parse: parseUntil },
-})
-
-const limits = {
-  hosts: spreading.hosts,
-  network: spreading.network,
-  ...ofCompare({ memoryLimit: { of: 'memoryLimitBytes', value: 'bytes', takes: 'such as 512mb or 2GiB', parse: parseBytes } }),
-  reproducible: spreading.reproducible,
-  timeoutMs: spreading.timeoutMs,
-  mpirunArg: spreading.mpirunArg,
-  restarts: spreading.restarts,
-  fault: { ...spreading.fault, doc: 'repeat each run that has several workers with this fault, such as crash:1@100' },
-}
-
-/** The settings of `tutti compare`. */
-export type CompareSettings = ValuesOf<
-  typeof compared & typeof limits & typeof budget & typeof training & Pick<typeof rows, 'set' | 'environment'>
->
-
-/** Options of `tutti compare`. */
-export const compareOptions: readonly RunOption[] = [
-  ...tableOf('What to compare:', { ...compared, environment: rows.environment, set: rows.set }),
-  ...tableOf('Workers and fabric:', limits),
-  ...tableOf('When to stop:', budget),
-  ...tableOf('Training of networks (overrides the workloads):', training),
 ]
 
 /** Adds the options to a command, under their headings. */

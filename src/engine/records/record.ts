@@ -46,6 +46,22 @@ export interface RunConfig {
   readonly version: string
 }
 
+/** The facts that a comparison adds to a record, as `config.options.comparison`. */
+export interface ComparisonFacts {
+  /** A hash of everything that determines the run. A resumed comparison keeps the runs whose keys it needs. */
+  readonly key: string
+  /** The Git commit of tutti, if it runs from a clone. */
+  readonly commit?: string
+  /** Runs of different groups are not compared with each other. */
+  readonly group?: string
+  /** The system with its own settings, such as `ssp:staleness=8`. */
+  readonly variant?: string
+  /** Describes the hosts, if they were network namespaces of one machine. */
+  readonly emulated?: string
+  /** The run has the times of `plan`, and learned nothing. */
+  readonly isForecast?: boolean
+}
+
 /** The step count for runs that stop by their own criterion. */
 export const anySteps = 1e9
 
@@ -130,6 +146,8 @@ export interface RankRecord {
   readonly otherSeconds: number
   /** The part of `trainSeconds` and `otherSeconds` in which the worker was ready, but had no core. Only Linux reports it; elsewhere it is 0. */
   readonly queuedSeconds?: number
+  /** The operations that a fault counts. Only a worker with an injected fault has them. */
+  readonly operations?: number
   readonly cpuSeconds: number
   readonly peakRssBytes: number
   /** Histogram of the staleness (in updates) of the parameters that each gradient was computed on. */
@@ -210,6 +228,8 @@ export interface RunSummary {
   readonly whyUnscored?: string
   /** In a comparison: the cores that other programs left idle, as the lower of two samples before and after the run. */
   readonly idleCores?: number
+  /** In the suite: the time of a fixed computation before or after the run, divided by its time at the start. */
+  readonly slowdown?: number
   readonly finalLoss?: number
   /** For a translation workload: the BLEU score of its test sentences, from 0 to 100. */
   readonly bleu?: number

@@ -10,6 +10,8 @@ export interface RankLoss {
   readonly ranks: readonly number[]
   readonly injected: boolean
   readonly level: 0 | 1 | 2 | 3
+  /** Present if the worker ended before its injected fault was due, so that the run says nothing about losses. */
+  readonly isMissed?: boolean
   /** The step at which the run ended. `plannedSteps` is 0 if unknown. */
   readonly step: number
   readonly plannedSteps: number
@@ -63,7 +65,10 @@ export function rankLoss(record: RunRecord): RankLoss | undefined {
   if (summary.status === 'interrupted') return undefined
   const named = summary.error ? ranksIn(summary.error.details) : [...new Set(replaced?.map(({ rank }) => rank))]
   const resumable = summary.status === 'failed' && summary.checkpoint !== undefined
+  const hasEnded = ({ rank = -1 }: Fault): boolean => record.ranks[rank]?.operations !== undefined && !record.ranks[rank].error
+  const isMissed = summary.status === 'done' && !replaced && !recovery && faults.every(hasEnded)
   return {
+    ...(isMissed && { isMissed }),
     ranks: named.length > 0 ? named : faults.flatMap((fault) => (fault.rank === undefined ? [] : [fault.rank])),
     injected: faults.length > 0,
     level: summary.status === 'done' ? 3 : resumable ? 2 : summary.error ? 1 : 0,

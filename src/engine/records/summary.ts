@@ -1,7 +1,7 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
 import { present } from '../../base/present.ts'
 import { scoreOfRun } from './run-score.ts'
-import type { MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
+import type { ComparisonFacts, MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
 import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
@@ -39,9 +39,10 @@ export interface RankShare {
 /** The summary of a run, which is one row of `results.json`. */
 export interface RunRow
   extends RoleFacts,
+    Omit<ComparisonFacts, 'key'>,
     Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
-    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores'>,
+    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores' | 'slowdown'>,
     Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'> {
   readonly hosts: number
   /** The simulated network, as given in the run's options. */
@@ -83,6 +84,12 @@ export interface RunRow
   readonly waitShare: number
   readonly ranks: readonly RankShare[]
   readonly stepCheck?: StepCheck
+  /** The mean step of the slowest worker, after the first quarter of the run. */
+  readonly warmStepSeconds?: number
+  /** The mean fraction of the time in which a worker was ready, but had no core. */
+  readonly queuedShare?: number
+  /** Present if the rows did not fit into memory, so that the run read them from the disk in passes. */
+  readonly inPasses?: boolean
   /** For an agent: the mean policy lag in updates, if the system reports it, and the part of `trainSeconds` that evaluations took. */
   readonly policyLag?: number
   readonly evaluationSeconds?: number
@@ -96,6 +103,7 @@ export function summarizeRun(record: RunRecord): RunRow {
   const check = stepCheck(record)
   const network = networkOf(config)
   const finalMetric = summary.finalMetric ?? curveOf(record).at(-1)?.metric
+  const { key: _, ...compared } = comparisonFacts(config)
   return {
     id: config.id,
     workload: config.workload,
@@ -119,7 +127,8 @@ export function summarizeRun(record: RunRecord): RunRow {
     faulty: isFaulty(config),
     ...(loss ? { loss } : {}),
     ...(summary.restarts && { restarts: summary.restarts }),
-    ranksPerHost: ranksPerHost(record),
+    // Emulated hosts share the cores of one machine.
+    ranksPerHost: compared.emulated ? config.workers : ranksPerHost(record),
     cores: config.machine.cores,
     steps: summary.steps,
     epochs: summary.epochs,
@@ -141,7 +150,28 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...sharesOf(record),
     ...(check ? { stepCheck: check } : {}),
     ...actingOf(record),
+    ...compared,
+    ...present({ slowdown: summary.slowdown, inPasses: config.options['inPasses'] as boolean | undefined }),
+    ...(record.ranks.length > 0 && { warmStepSeconds: warmStepSeconds(record), queuedShare: queuedShare(record) }),
   }
+}
+
+/** Empty for a run that belongs to no comparison. */
+export function comparisonFacts({ options }: RunConfig): Partial<ComparisonFacts> {
+  return (options['comparison'] ?? {}) as Partial<ComparisonFacts>
+}
+
+/** A median would ignore work that only some steps do. */
+function warmStepSeconds({ ranks }: RunRecord): number {
+  const warmMean = ({ stepTimes }: RunRecord['ranks'][number]): number =>
+    mean(stepTimes.slice(stepTimes.length >> 2).map(([, compute, communicate, wait]) => compute + communicate + wait))
+  return ranks.reduce((longest, rank) => Math.max(longest, warmMean(rank)), 0)
+}
+
+function queuedShare({ ranks }: RunRecord): number {
+  return mean(
+    ranks.map(({ queuedSeconds = 0, trainSeconds, otherSeconds }) => queuedSeconds && queuedSeconds / (trainSeconds + otherSeconds)),
+  )
 }
 
 function actingOf({ metrics }: RunRecord): Pick<RunRow, 'policyLag' | 'evaluationSeconds'> {

@@ -15,6 +15,8 @@ export interface CaseSpec {
   readonly workload: string
   readonly options: Omit<WorkloadOptions, 'system' | 'out'>
   readonly system: SystemReference
+  /** The user's dataset and model, if the workload is made from them. */
+  readonly own?: { readonly data: DataReference; readonly test: DataReference; readonly model: string }
   /** Replaces `options.train.validation` if that is a dataset. */
   readonly validation?: DataReference
   /** The folder for the record. */

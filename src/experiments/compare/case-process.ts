@@ -1,4 +1,5 @@
-import { type ChildProcess, fork } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { errorFromJSON, type TuttiError } from '../../base/errors.ts'
 import { caseVariable, type CaseSpec, type FromCase, type ToCase } from './case-messages.ts'
 import type { RunEvent } from '../../run/options/events.ts'
@@ -12,6 +13,8 @@ export type CaseEnd =
 /** The abort signal and the listeners for a child process. */
 export interface CaseOptions {
   readonly signal?: AbortSignal | undefined
+  /** Wraps the command of the process, so that it runs on an emulated host. */
+  readonly onHost?: ((...words: string[]) => [string, string[]]) | undefined
   onStart(pid: number | undefined): void
   onEvent(event: RunEvent): void
 }
@@ -20,8 +23,8 @@ export interface CaseOptions {
  * Runs a case in a child process. Resolves when that process has ended, for any reason.
  * @throws the error of a listener, after the run has stopped
  */
-export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }: CaseOptions): Promise<CaseEnd> {
-  const child = startProcess()
+export async function runInProcess(spec: CaseSpec, { signal, onHost, onStart, onEvent }: CaseOptions): Promise<CaseEnd> {
+  const child = startProcess(onHost)
   let last: CaseEnd | undefined
   let thrown: { readonly by: unknown } | undefined
   const stop = (): void => tell(child, { type: 'stop' })
@@ -62,10 +65,11 @@ export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }:
   }
 }
 
-function startProcess(): ChildProcess {
-  return fork(new URL('./compare-case.js', import.meta.url), {
-    // The Node flags of this process are not inherited, because the loaders of development tools must not affect a run.
-    execArgv: [],
+/** The Node flags of this process are not passed on, because the loaders of development tools must not affect a run. */
+function startProcess(onHost: CaseOptions['onHost']): ChildProcess {
+  const script = fileURLToPath(new URL('./compare-case.js', import.meta.url))
+  const [program, args] = onHost?.('env', `--chdir=${process.cwd()}`, process.execPath, script) ?? [process.execPath, [script]]
+  return spawn(program, args, {
     // Losses may be NaN or infinite, which JSON cannot represent.
     serialization: 'advanced',
     // The child prints to stderr, because stdout is reserved for the result of the command (--json).

@@ -1,17 +1,26 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { denseBytes } from '../../data/disk/lazy-tensor.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { AbortError, ConfigError, TransportError, TuttiError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import type { FabricName } from '../../fabric/launch.ts'
-import { mpirunVersion } from '../../fabric/requirements.ts'
+import { fabricRequirements, mpirunVersion } from '../../fabric/requirements.ts'
 import { formatBytes } from '../../base/text/format.ts'
-import type { RunConfig } from '../../engine/records/record.ts'
+import type { ComparisonFacts, RunConfig } from '../../engine/records/record.ts'
 import { slugOf } from '../../run/launch/run-config.ts'
+import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
-import { planWorkload, workloadData, type WorkloadOptions } from '../workloads/run.ts'
+import { planWorkload, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
-import { ownTraining, type Workload } from '../workloads/workload.ts'
+import { isModelName } from '../workloads/own-defaults.ts'
+import { type AnyWorkload, ownTraining } from '../workloads/workload.ts'
+import { faultsOf } from './case-faults.ts'
+import { emulationText, placement } from './case-hosts.ts'
+import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
+import { planForecast } from './forecast-case.ts'
+import { checkReach, reachOf } from './reach.ts'
+import { keyOf } from './stored-runs.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
@@ -19,10 +28,22 @@ export interface PlannedCase {
   /** Name of its folder. */
   readonly name: string
   readonly system: AnySystem
+  readonly own: OwnTask | undefined
   /** All options except the output folder. */
   readonly options: WorkloadOptions
   /** The configuration of its run, or the reason why it is skipped. */
   readonly plan: RunConfig | { readonly reason: string }
+  readonly facts: ComparisonFacts
+  /** The score that it should reach. */
+  readonly reach: number | undefined
+}
+
+/** How {@link planCases} works. */
+export interface Planning {
+  readonly own: OwnTask | undefined
+  readonly signal: AbortSignal | undefined
+  /** Skips every case that cannot run, instead of rejecting the comparison. */
+  readonly isLenient: boolean
 }
 
 /**
@@ -30,39 +51,113 @@ export interface PlannedCase {
  * its number of workers is skipped, as long as another case remains.
  * @throws {ConfigError} for an invalid option or Program; {DataError} if a dataset is unavailable; {TransportError} if MPI is missing
  */
-export async function planCases(cases: readonly CompareCase[], spec: CompareSpec, shelf: DataShelf): Promise<PlannedCase[]> {
+export async function planCases(cases: readonly CompareCase[], spec: CompareSpec, planning: Planning): Promise<PlannedCase[]> {
   checkSystems(cases, spec.systemOptions ?? {})
-  if (cases.some((one) => one.workers > 1 && isOnMpi(one.fabric))) await requireMpi()
-  // If networks are compared with other models, each case takes only the options that apply to it. Otherwise, such options are errors.
-  const isMixed = cases.some(({ workload }) => findWorkload(workload).kind === 'deep')
+  if (!planning.own) checkReach([...new Set(cases.map(({ workload }) => workload))].map(findWorkload), spec)
+  const planner = new CasePlanner(cases, spec, planning)
   const planned: PlannedCase[] = []
-  const refused: ConfigError[] = []
-  // If some cases use MPI, only they get `hosts`. If none does, `hosts` is an error.
-  const { hosts: _, mpirunArgs: __, ...ofThisHost } = spec
-  const ofOthers = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(isOnMpi) ? ofThisHost : spec
-  for (const one of cases) {
-    const system = findSystem(one.system)
-    const given = optionsOf(one, system, isOnMpi(one.fabric) ? spec : ofOthers)
-    const options = isMixed ? { ...given, ...ownTraining(findWorkload(one.workload), given) } : given
-    const dataset = await shelf.take(one)
-    const reason = whyNot(one, system, dataset, spec.memoryLimitBytes)
-    const plan =
-      reason === undefined
-        ? await planWorkload(one.workload, options, dataset).catch((error: unknown) => {
-            if (!(error instanceof ConfigError) || error.details['unfitWorkers'] === undefined) throw error
-            refused.push(error)
-            return { reason: error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}` }
-          })
-        : { reason }
-    planned.push({ case: one, name: unusedName(nameOf(one, system), planned), system, options, plan })
-  }
-  if (refused[0] !== undefined && planned.every(({ plan }) => 'reason' in plan)) throw refused[0]
+  // Cases with the same rows follow each other, so that these are loaded only once.
+  const sorted = [...cases.entries()].toSorted(([, a], [, b]) => rowsKey(a).localeCompare(rowsKey(b)))
+  for (const [at, one] of sorted) planned[at] = await planner.plan(one)
+  if (planning.own) checkReach([...planner.workloads], spec)
+  if (planner.refusal && !planning.isLenient && planned.every(({ plan }) => 'reason' in plan)) throw planner.refusal
   if (spec.network && planned.every(({ options }) => !options.network))
     process.emitWarning(
       'compare: the network slows no run, because it only links processes (add the fabric mpi or virtual)',
       'TuttiWarning',
     )
   return planned
+}
+
+const rowsKey = ({ workload, rows }: CompareCase): string => `${workload} ${rows}`
+
+class CasePlanner {
+  readonly workloads = new Set<AnyWorkload>()
+  /** The first error that led to a skipped case. */
+  refusal: TuttiError | undefined
+  readonly #spec: CompareSpec
+  readonly #planning: Planning
+  /** If networks are compared with other models, each case takes only the options that apply to it. Otherwise, such options are errors. */
+  readonly #isMixed: boolean
+  /** If some cases use MPI, only they get `hosts`. If none does, `hosts` is an error. */
+  readonly #hasMpi: boolean
+  #loaded: { readonly key: string; readonly rows: Promise<LoadedCase> } | undefined
+  /** How often each key has occurred. A case may be listed twice. */
+  readonly #keys = new Map<string, number>()
+  #namespacesProblem: Promise<string | undefined> | undefined
+
+  constructor(cases: readonly CompareCase[], spec: CompareSpec, planning: Planning) {
+    this.#spec = spec
+    this.#planning = planning
+    const isDeep = (one: CompareCase): boolean => (planning.own ? findSystem(one.system) : findWorkload(one.workload)).kind === 'deep'
+    this.#isMixed = cases.some(isDeep)
+    if (spec.workerBatchSize !== undefined && (!this.#isMixed || spec.train?.globalBatchSize !== undefined))
+      throw new ConfigError('compare: workerBatchSize does not apply — expected a network, and no globalBatchSize')
+    this.#hasMpi = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(isOnMpi)
+  }
+
+  async plan(one: CompareCase): Promise<PlannedCase> {
+    const { own, isLenient } = this.#planning
+    const system = findSystem(one.system)
+    const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
+    const given = optionsOf(one, system, isOnMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
+    const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
+    const facts = present({
+      group: one.group,
+      variant,
+      emulated: one.emulate && emulationText(one.emulate),
+      isForecast: one.forecast || undefined,
+    })
+    const common = { case: one, name: nameOf(one, system), system, own, options: given, facts: { key: '', ...facts }, reach: undefined }
+    try {
+      await this.#requireMachine(one)
+      const loaded = await this.#load(one, system)
+      const { workload, data } = loaded
+      this.workloads.add(workload)
+      const options = this.#isMixed ? { ...given, ...ownTraining(workload, given) } : given
+      const reason = whyNot(one, system, data, this.#spec.memoryLimitBytes)
+      if (reason !== undefined) return { ...common, plan: { reason } }
+      const checked = {
+        ...options,
+        ...placement(one.emulate?.hosts ?? 1, one.workers),
+        ...(one.faults && { faults: faultsOf(one, () => 1) }),
+      }
+      const plan = one.forecast ? await planForecast(loaded, system, options) : await planWorkload(workload, checked, data)
+      const files = [referenceToSystem(system)?.file, own?.model].filter((file) => typeof file === 'string' && !isModelName(file))
+      const { restarts, memory, timeoutMs, reproducible, train: { costs } = {} } = options
+      const hash = keyOf(plan, { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs }, files as string[])
+      this.#keys.set(hash, (this.#keys.get(hash) ?? 0) + 1)
+      const key = `${hash}-${this.#keys.get(hash)}`
+      return { ...common, options, plan, facts: { key, ...facts }, reach: one.reach ?? reachOf(workload, this.#spec) }
+    } catch (error) {
+      const isUnfit = error instanceof ConfigError && error.details['unfitWorkers'] !== undefined
+      if (!(error instanceof TuttiError) || error instanceof AbortError || !(isUnfit || isLenient)) throw error
+      this.refusal ??= error
+      return {
+        ...common,
+        plan: { reason: !isUnfit || error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}` },
+      }
+    }
+  }
+
+  /** Keeps the last rows. Each case loads its own again, as part of its total time. */
+  #load(one: CompareCase, system: AnySystem): Promise<LoadedCase> {
+    const { own, signal } = this.#planning
+    const key = `${rowsKey(one)} ${own && system.id}`
+    if (this.#loaded?.key !== key)
+      this.#loaded = { key, rows: loadCase(one.workload, { system, ...present({ rows: one.rows }) }, own, signal) }
+    return this.#loaded.rows
+  }
+
+  async #requireMachine({ workers, fabric, emulate, forecast, faults }: CompareCase): Promise<void> {
+    if (forecast && (fabric !== 'virtual' || faults))
+      throw new ConfigError('compare: a forecast starts no workers — expected no faults, and no fabric other than virtual')
+    if (workers > 1 && isOnMpi(fabric)) await requireMpi()
+    if (!emulate) return
+    this.#namespacesProblem ??= fabricRequirements().then(({ namespacesProblem }) => namespacesProblem)
+    const problem = await this.#namespacesProblem
+    if (problem !== undefined) throw new TransportError(problem)
+  }
 }
 
 function isOnMpi(fabric: FabricName): boolean {
@@ -74,56 +169,28 @@ async function requireMpi(): Promise<void> {
   if (residentWorld() === undefined) await mpirunVersion()
 }
 
-/** Caches the last dataset. This is enough, because cases are sorted by workload. */
-export class DataShelf {
-  readonly #signal: AbortSignal | undefined
-  #key = ''
-  #dataset: Dataset | undefined
-
-  constructor(signal: AbortSignal | undefined) {
-    this.#signal = signal
-  }
-
-  async take({ workload, rows }: CompareCase): Promise<Dataset> {
-    const found: Workload = findWorkload(workload)
-    const key = JSON.stringify([found.data, found.dataOptions, rows, 'convert' in found && found.id])
-    if (this.#dataset === undefined || this.#key !== key) {
-      this.clear()
-      this.#dataset = await workloadData(findWorkload(workload), rows, this.#signal ? { signal: this.#signal } : {})
-      this.#key = key
-    }
-    return this.#dataset
-  }
-
-  /** Frees the dataset, because each case loads its own, as part of its total time. */
-  clear(): void {
-    this.#dataset = undefined
-  }
-}
-
 function nameOf({ workload, fabric, workers, rows, faults, seed }: CompareCase, { id }: AnySystem): string {
   const parts = [slugOf(workload), id, fabric, workers, rows, faults ? 'lost' : undefined, `s${seed ?? 1}`]
   return parts.filter((part) => part !== undefined).join('-')
 }
 
-/** Cases may differ only in fields that their names lack, such as the factor of a fault. */
-function unusedName(name: string, planned: readonly PlannedCase[]): string {
-  const numEarlier = planned.filter((other) => other.name === name || other.name.startsWith(`${name}-`)).length
-  return numEarlier === 0 ? name : `${name}-${numEarlier + 1}`
+/** Threads share memory, so the network limits only the links between processes. One simulated host has no such links. */
+function networkOn({ fabric, workers, threadsPerProcess }: CompareCase, network: CompareSpec['network']): CompareSpec['network'] {
+  if (network === undefined || fabric === 'threads' || (fabric === 'virtual' && threadsPerProcess === workers)) return undefined
+  return fabric === 'hybrid' || threadsPerProcess !== undefined ? { ...network, onlyBetweenProcesses: true } : network
 }
 
-/** Threads share memory, so the network limits only the links between processes. */
-function networkOn(fabric: FabricName, { network }: CompareSpec): CompareSpec['network'] {
-  if (network === undefined || fabric === 'threads') return undefined
-  return fabric === 'hybrid' ? { ...network, onlyBetweenProcesses: true } : network
-}
-
-function optionsOf({ workload: _, ...spread }: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
-  const network = networkOn(spread.fabric, spec)
-  const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, train } = spec
-  const systemOptions = spec.systemOptions && ownOptions(system, spec.systemOptions)
-  const all = { network, hosts, mpirunArgs, timeoutMs, reproducible, restarts, systemOptions, train, ...spread, system }
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
+function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
+  const { workload: _, group: __, reach: ___, forecast: ____, emulate, network = spec.network, ...spread } = one
+  const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, workerBatchSize } = spec
+  const common = spec.systemOptions && ownOptions(system, spec.systemOptions)
+  const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }
+  return present({
+    ...{ hosts, mpirunArgs, timeoutMs, reproducible, restarts, ...spread, system },
+    network: emulate ? undefined : networkOn(one, network),
+    systemOptions: (common ?? one.systemOptions) && { ...common, ...one.systemOptions },
+    train: (spec.train ?? batch ?? one.train) ? { ...spec.train, ...batch, ...one.train } : undefined,
+  })
 }
 
 /** The given options that a system accepts. */

@@ -3,23 +3,22 @@ import { ConfigError } from '../../base/errors.ts'
 import { requireOptions, shown } from '../../base/option-checks.ts'
 import { capital, isShareMetric, joinWords } from '../../base/text/format.ts'
 import { streamMetrics } from '../../systems/streams/parts/stream-code.ts'
-import { findWorkload } from '../workloads/index.ts'
-import { metricOfWorkload } from '../workloads/workload.ts'
-import type { CompareCase, CompareSpec } from './spec.ts'
+import { type AnyWorkload, metricOfWorkload } from '../workloads/workload.ts'
+import type { CompareSpec } from './spec.ts'
 
-/** The target for a case. Undefined if its workload has another metric. */
-export function reachOf(one: CompareCase, spec: CompareSpec): number | undefined {
-  const name = metricOfCase(one, spec)
+/** The target for a workload. Undefined if it has another metric. */
+export function reachOf(workload: AnyWorkload, spec: CompareSpec): number | undefined {
+  const name = metricOfCase(workload, spec)
   return name && spec.reach && [name, `test${capital(name)}`].includes(spec.reach.metric) ? spec.reach.value : undefined
 }
 
 /** @throws {ConfigError} if no workload has the metric of `reach`, or its value is impossible */
-export function checkReach(cases: readonly CompareCase[], spec: CompareSpec): void {
+export function checkReach(workloads: readonly AnyWorkload[], spec: CompareSpec): void {
   if (spec.reach === undefined) return
   requireOptions('reach', spec.reach, { metric: true, value: true })
   const { metric, value } = spec.reach
-  if (cases.every((one) => reachOf(one, spec) === undefined)) {
-    const names = [...new Set(cases.flatMap((one) => metricOfCase(one, spec) ?? []))]
+  if (workloads.every((one) => reachOf(one, spec) === undefined)) {
+    const names = [...new Set(workloads.flatMap((one) => metricOfCase(one, spec) ?? []))]
     throw new ConfigError(
       `reach: no workload has the metric ${shown(metric)} — expected ${joinWords(names, 'or') || 'a workload with a score'}`,
     )
@@ -31,8 +30,7 @@ export function checkReach(cases: readonly CompareCase[], spec: CompareSpec): vo
   )
 }
 
-function metricOfCase({ workload: id }: CompareCase, { train }: CompareSpec): string | undefined {
-  const workload = findWorkload(id)
+function metricOfCase(workload: AnyWorkload, { train }: CompareSpec): string | undefined {
   if (workload.kind === 'agent') return 'return'
   if (workload.kind === 'deep') return metricOfWorkload({ recipe: { ...workload.recipe, ...train } })
   const { scoring } = workload

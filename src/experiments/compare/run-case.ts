@@ -2,20 +2,22 @@ import { workersOf } from '../../run/launch/spread.ts'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ErrorJSON, TuttiError } from '../../base/errors.ts'
+import type { ErrorJSON } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder.ts'
 import { referenceTo } from '../../engine/rows/data-reference.ts'
 import type { CaseSpec } from './case-messages.ts'
-import { type CaseEnd, runInProcess } from './case-process.ts'
+import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
 import type { RunEvent } from '../../run/options/events.ts'
-import type { DataShelf, PlannedCase } from './plan-cases.ts'
+import type { PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
-import { runWorkload } from '../workloads/run.ts'
+import { CaseHosts } from './case-hosts.ts'
+import { runLoaded } from './case-workload.ts'
+import { forecastCase } from './forecast-case.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The output folder and the listeners for a case. */
-export interface RunCaseOptions {
+export interface RunCaseOptions extends Pick<CaseOptions, 'onHost'> {
   /** The folder for the record. If it is undefined, the record is not saved. */
   readonly dir: string | undefined
   readonly signal: AbortSignal | undefined
@@ -25,19 +27,23 @@ export interface RunCaseOptions {
 }
 
 /**
- * Runs a case in a child process, so that its memory is measured alone. It runs in this process if the system cannot be loaded from a file,
- * or if this process is part of the MPI job.
+ * Runs a case in a child process, so that its memory is measured alone. It runs in this process if its system or model cannot be loaded
+ * from a file, or if this process is part of the MPI job.
  * @returns the record, even if the run failed or its process died
  * @throws the error if the run could not start
  */
-export async function runCase(planned: PlannedCase, shelf: DataShelf, options: RunCaseOptions): Promise<RunRecord> {
+export async function runCase(planned: PlannedCase, options: RunCaseOptions): Promise<RunRecord> {
+  const { case: one, own } = planned
   const system = referenceToSystem(planned.system)
-  shelf.clear()
-  if (system === undefined || (await ranksAreHere(planned))) return runHere(planned, options)
+  if (one.forecast) return forecastCase(planned, options)
+  if (system === undefined || (own && typeof own.model !== 'string') || (await ranksAreHere(planned))) return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
-    return await runElsewhere(planned, { ...plain(planned), system, dir, temporary }, options)
+    const spec = { ...plain(planned), system, dir, temporary }
+    if (!one.emulate) return await runElsewhere(planned, spec, options)
+    using hosts = new CaseHosts(one.emulate)
+    return await runElsewhere(planned, { ...spec, options: hosts.placed(spec.options) }, hosts.watched(options))
   } finally {
     if (temporary) rmSync(dir, { recursive: true, force: true })
   }
@@ -50,26 +56,19 @@ async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean>
   return residentWorld() !== undefined
 }
 
-async function runHere(planned: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
-  const own = { ...planned.options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
+function runHere({ case: one, options, own }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()
-  try {
-    return await runWorkload(planned.case.workload, own, { ...(signal ? { signal } : {}), onEvent })
-  } catch (error) {
-    const record = error instanceof TuttiError ? (error as { record?: RunRecord }).record : undefined
-    if (record === undefined) throw error
-    return record
-  }
+  const all = { ...options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
+  return runLoaded(one.workload, all, own, { ...(signal ? { signal } : {}), onEvent })
 }
 
-async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
+async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { onEvent, ...options }: RunCaseOptions): Promise<RunRecord> {
   const started = performance.now()
   const startedAt = new Date().toISOString()
   let hasBegun = false
   let checkpoint: string | undefined
   const end = await runInProcess(spec, {
-    signal,
-    onStart,
+    ...options,
     onEvent(event) {
       if (event.type === 'preflight') hasBegun = true
       if (event.type === 'checkpoint') checkpoint = event.dir
@@ -86,12 +85,13 @@ async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { signal, onSt
   return record
 }
 
-/** The options as plain data. A validation dataset is passed by reference, in the same way as to workers. */
-function plain({ case: { workload }, options }: PlannedCase): Pick<CaseSpec, 'workload' | 'options' | 'validation'> {
+/** The options as plain data. Datasets are passed by reference, in the same way as to workers. */
+function plain({ case: { workload }, options, own }: PlannedCase): Pick<CaseSpec, 'workload' | 'options' | 'validation' | 'own'> {
   const { system: _, out: __, ...rest } = options
   const { validation, ...train } = rest.train ?? {}
-  if (typeof validation !== 'object') return { workload, options: rest }
-  return { workload, options: { ...rest, train }, validation: referenceTo(validation, false) }
+  const task = own && { own: { data: referenceTo(own.data, false), test: referenceTo(own.data.test!, false), model: own.model as string } }
+  if (typeof validation !== 'object') return { workload, options: rest, ...task }
+  return { workload, options: { ...rest, train }, validation: referenceTo(validation, false), ...task }
 }
 
 function lossOf({ name, options }: PlannedCase, { pid, how }: Extract<CaseEnd, { type: 'died' }>): ErrorJSON {

@@ -139,8 +139,19 @@ export const compareSpec = {
   skipped: { doc: 'Runs that were left out of `cases`, with the reasons', kind: 'array' },
   systems: { doc: 'Systems to compare', default: "the workload's systems", kind: 'array' },
   workloads: { doc: 'Workloads to run', kind: 'array' },
+  data: { doc: 'Your own dataset, instead of `workloads`' },
+  model: {
+    doc: 'The network for `data`: a model as for `train`, a name such as `mlp:64,32`, or the file that exports it',
+    default: 'as for `runWorkload`',
+  },
   fabrics: { doc: 'Where workers run', default: 'threads', kind: 'array' },
   workers: { doc: 'Numbers of workers', default: '1,2', kind: 'array' },
+  threadsPerProcess: { doc: 'Workers of each process on `hybrid`, and of each simulated host on `virtual`', kind: 'count' },
+  workerBatchSize: {
+    doc: 'Rows that each worker of a network processes in a step, so that the global batch grows with the workers',
+    kind: 'count',
+  },
+  forecast: { doc: 'Take the times of networks from `plan`, without learning', default: false, kind: 'flag' },
   rows: { doc: 'Numbers of training rows', default: 'set by the workload', kind: 'array' },
   faults: { doc: 'Repeat each run that has several workers with these faults', kind: 'array' },
   repeat: { doc: 'Runs per combination, with seeds 1, 2, …', default: 1, kind: 'count' },
@@ -150,4 +161,7 @@ export const compareSpec = {
   systemOptions: { doc: 'Options of the systems, by name', kind: 'object' },
   train: { doc: 'Options of `train` that override those of the workloads' },
   out: { doc: 'Folder for the records, with one subfolder per run', kind: 'text' },
+  resume: { doc: 'Keep the runs that have ended in `out`, and run only the others', default: false, kind: 'flag' },
+  retryFailed: { doc: 'When resuming, also repeat the runs that failed', default: false, kind: 'flag' },
+  minutes: { doc: 'Start no further run after this many minutes', kind: 'positive' },
 } as const satisfies OptionTable

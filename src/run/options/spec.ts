@@ -30,7 +30,7 @@ export interface SpreadOptions {
   readonly fabric?: FabricName
   /** Number of workers, or `auto` for the fastest number that changes only rounding errors. @default 1 */
   readonly workers?: Count | 'auto'
-  /** Worker threads in each process, for the fabric `hybrid`. @default one process per host, and at least two processes */
+  /** Worker threads in each process, for the fabric `hybrid`. On `virtual`, it is the number of workers of a simulated host. @default one process per host, and at least two processes */
   readonly threadsPerProcess?: Count
   /** Hosts and their numbers of slots, as for mpirun. For example, `['a:8', 'b:8']`. */
   readonly hosts?: readonly string[]

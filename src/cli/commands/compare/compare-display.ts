@@ -43,10 +43,10 @@ export class CompareDisplay implements Disposable {
       }
       case 'end':
         this.close()
-        if (!this.#output.json) this.#output.note(`${title}: ${endText(event.record)}`)
+        if (!this.#output.json && !event.isKept) this.#output.note(`${title}: ${endText(event.record)}`)
         return
       case 'skipped':
-        if (!this.#output.json) this.#output.note(`${title}: left out, ${event.reason}`)
+        if (!this.#output.json && !event.isPostponed) this.#output.note(`${title}: left out, ${event.reason}`)
         return
       case 'unsaved':
         this.#output.note(`${title}: ${unsavedText(event)}`)
@@ -90,6 +90,7 @@ function endText(record: RunRecord): string {
   const { config, summary } = record
   const loss = rankLoss(record)
   if (loss?.injected) {
+    if (loss.isMissed) return `rank ${loss.ranks.join(', ')} ended before its fault was due`
     const who = `rank ${loss.ranks.join(', ')} was lost`
     if (loss.level === 3) return `${who} and the run continued to its end`
     return `${who} at step ${loss.step}; ${loss.level === 2 ? 'resumable' : 'not resumable'}`

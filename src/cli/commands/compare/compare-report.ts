@@ -5,6 +5,7 @@ import { reportedText, scoreText } from '../../../engine/records/run-score.ts'
 import type { ResultsDocument } from '../../../experiments/compare/report/results.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { Skipped } from '../../../experiments/compare/verdict/missing.ts'
+import type { Section } from '../../../experiments/publish/section.ts'
 import { dimensionTitles } from '../../../experiments/compare/verdict/verdict.ts'
 import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../base/text/format.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
@@ -28,7 +29,12 @@ export interface ReportPaths {
 }
 
 /** Formats the table of results, the overall verdicts, the skipped runs and the paths of the report. */
-export function formatComparison(results: ResultsDocument, paths: ReportPaths, skipped: readonly Skipped[] = []): string {
+export function formatComparison(
+  results: ResultsDocument,
+  paths: ReportPaths,
+  skipped: readonly Skipped[] = [],
+  answers: readonly Section[] = [],
+): string {
   const runs = new Map(results.rows.map((row) => [row.id, row]))
   const rows = results.cases.flatMap(({ workload, rows: numRows, metric, score, cells }) =>
     cells.map((cell): TableRow => {
@@ -42,7 +48,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
   const table = formatTable(rows, [
     { title: 'workload', value: (row) => row.workload },
     { title: 'rows', value: (row) => (row.rows === 0 ? undefined : formatCount(row.rows)), align: 'right' },
-    { title: 'system', value: (row) => row.cell.system },
+    { title: 'system', value: (row) => row.cell.variant ?? row.cell.system },
     {
       title: 'mode',
       value: (row) => [spreadOf(row.cell), ...row.conditions].join(', '),
@@ -77,7 +83,10 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
   )
   const files = formatFacts([...leftOut(skipped), ['report', shortPath(paths.reportPath)], ['results', shortPath(paths.resultsPath)]])
   const warnings = results.warnings.map((warning) => `Warning: ${warning}`).join('\n')
-  return [[table, ...notes].join('\n'), factsOf(results.overall), ...between, warnings, files].filter(Boolean).join('\n\n')
+  const answered = answers.map(({ title, sentences }) =>
+    formatFacts([['', title], ...sentences.map((sentence) => ['-', sentence] as const)]).trimStart(),
+  )
+  return [[table, ...notes].join('\n'), factsOf(results.overall), ...between, ...answered, warnings, files].filter(Boolean).join('\n\n')
 }
 
 /** `solo`, `parallel, threads ×2`, `hybrid ×4`. */
@@ -99,7 +108,8 @@ function targetOf(row: TableRow): string | undefined {
 }
 
 /** `rank 1 lost on purpose at step 48; resumable`. */
-function lossText({ ranks, step, level, recovery }: NonNullable<RunRow['loss']>): string {
+function lossText({ ranks, step, level, recovery, isMissed }: NonNullable<RunRow['loss']>): string {
+  if (isMissed) return `rank ${ranks.join(', ')} ended before its fault was due`
   const end = { 3: 'continued', 2: 'resumable', 1: 'not resumable', 0: 'end unknown' }[level]
   return `rank ${ranks.join(', ')} lost on purpose${level === 3 ? '' : ` at step ${step}`}; ${end}${costText(recovery)}`
 }
@@ -115,7 +125,7 @@ function leftOut(skipped: readonly Skipped[]): (readonly [string, string])[] {
 }
 
 /** A relative path if the file is inside the working directory. */
-function shortPath(path: string): string {
+export function shortPath(path: string): string {
   const short = relative('', path)
   return short.startsWith('..') ? path : short
 }

@@ -1,6 +1,8 @@
+import { Option } from 'commander'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
-import type { CompareCase, Comparison } from '../../../experiments/compare/compare.ts'
+import type { CompareCase, CompareProgress, Comparison } from '../../../experiments/compare/compare.ts'
 import { errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { counted } from '../../../base/text/format.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
@@ -8,16 +10,23 @@ import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { requireFreeComparisonFolder } from '../../files/record-folder.ts'
-import { addOptions, type CompareSettings, compareOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
+import { type CompareSettings, compareOptions } from '../../options/compare-options.ts'
+import { requireNamedModule } from '../../options/named-module.ts'
+import { addOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
+import { formatFlag } from './format-flag.ts'
+import { extendedComparison, rememberComparison } from './saved-comparison.ts'
+import type { Format } from '../../../experiments/publish/formats.ts'
 
 const examples = `
 Examples:
-  tutti compare                                   the preset: a network, a clustering and a regression on real and generated data
+  tutti compare                                   the preset: several systems, a slow network and a lost worker
   tutti compare --workloads lenet-5/mnist --systems solo,bsp,local --fabrics threads,mpi --workers 1,2 --repeat 3
   tutti compare --workloads ols/linear --fabrics threads,mpi --workers 1,2,4 --rows 1k,10k,100k,1M
   tutti compare --workloads mlp/mnist --fabrics mpi --workers 2 --network 100mbit --epochs 1
   tutti compare --workloads mlp/waveform --systems bsp,ssp,asp --workers 2 --reach accuracy=0.85 --repeat 3
   tutti compare --environment cart-pole --systems rl-a3c,rl-impala,rl-ppo --workers 2 --repeat 3
+  tutti compare --data people.csv --target income --systems bsp,ssp:staleness=1,ssp:staleness=8 --workers 2 --out runs/mine
+  tutti compare --resume runs/mine --systems local --format all
 
 Writes one record per run, report.html (opens from disk, needs no network) and results.json.`
 
@@ -30,6 +39,10 @@ export const addCompare: AddCommand = (program, context) => {
   addOptions(command, compareOptions)
     .optionsGroup('Record and output:')
     .option('--config <file>', 'read options from a JSON file or a module; flags override them')
+    .addOption(
+      new Option('--resume <dir>', 'continue the comparison in this folder; lists such as --systems extend it').conflicts(['out', 'force']),
+    )
+    .addOption(formatFlag('none'))
     .option('--out <dir>', 'folder for the records and the report (default: runs/TIME-compare)')
     .option('--force', 'overwrite the report in --out')
     .option('--json', 'print one JSON document: results.json')
@@ -43,40 +56,58 @@ interface CompareFlags extends Readonly<Record<string, unknown>> {
   readonly config?: string
   readonly out?: string
   readonly force?: boolean
+  readonly resume?: string
+  readonly format?: readonly Format[]
 }
 
 async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
   const api = await apiLayer()
   const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), compareOptions, flags.config)
-  const settings: CompareSettings = settingsOver(settingsOver({}, fromFile), settingsOf(flags, compareOptions))
-  const out = flags.out ?? api.defaultRunFolder('compare', new Date())
+  const given: CompareSettings = settingsOver(settingsOver({}, fromFile), settingsOf(flags, compareOptions))
+  const settings = flags.resume === undefined ? given : extendedComparison(flags.resume, given)
+  for (const option of ['environment', 'workloads']) requireNamedModule(option, settings, [given])
+  const out = flags.resume ?? flags.out ?? api.defaultRunFolder('compare', new Date())
   using stop = interrupts()
-  const spec = await api.planComparison(settings, output)
+  const spec = { ...(await api.planComparison(settings, output)), out, resume: flags.resume !== undefined }
   // The folder is checked only now, because another comparison may have finished there in the meantime.
-  if (flags.force !== true) requireFreeComparisonFolder(out)
+  if (flags.force !== true && !spec.resume) requireFreeComparisonFolder(out)
   using display = new CompareDisplay(output, api.scoreOf)
-  const command = ['tutti', ...process.argv.slice(2).map(withoutLogin)].join(' ')
+  let [isRemembered, numPostponed] = [false, 0]
+  const onProgress = (progress: CompareProgress): void => {
+    // The first event shows that the settings are valid.
+    if (!isRemembered) rememberComparison(out, settings, api.defaultLists(spec))
+    isRemembered = true
+    if (progress.event.type === 'skipped' && progress.event.isPostponed) numPostponed++
+    display.onProgress(progress)
+  }
+  const written = { command: ['tutti', ...process.argv.slice(2).map(withoutLogin)].join(' '), formats: flags.format ?? [] }
   stop.listen('the report of the runs so far')
-  const comparison = await api
-    .compare({ ...spec, out }, { signal: stop.signal, onProgress: display.onProgress })
-    .catch(async (error: unknown) => {
-      display.close()
-      throw asTyped(await withReportSoFar(error, api.comparisonSoFar(error), { out, command }))
-    })
+  const comparison = await api.compare(spec, { signal: stop.signal, onProgress }).catch(async (error: unknown) => {
+    display.close()
+    throw asTyped(await withReportSoFar(error, api.comparisonSoFar(error), out, written))
+  })
   display.close()
-  const { reportPath, resultsPath, results } = await comparison.write(out, { command })
-  output.result(results, () => formatComparison(results, { reportPath, resultsPath }, comparison.skipped))
+  const report = await comparison.write(out, written)
+  output.result(report.results, () => formatComparison(report.results, report, comparison.skipped, report.answers))
+  if (numPostponed > 0)
+    output.note(`${counted(numPostponed, 'run')} did not fit into the time; continue with: tutti compare --resume ${out}`)
   // A run with an injected fault is expected to fail.
-  const failed = comparison.records.some(({ summary, config }) => summary.status === 'failed' && config.options.faults === undefined)
+  const failed = comparison.rows.some(({ status, faulty }) => status === 'failed' && !faulty)
   if (failed) endWith(exitCodes.failed)
 }
 
 /** Writes the report of the finished runs, and adds its path to the error that stopped the comparison. */
-async function withReportSoFar(error: unknown, soFar: Comparison | undefined, to: { out: string; command: string }): Promise<unknown> {
+async function withReportSoFar(
+  error: unknown,
+  soFar: Comparison | undefined,
+  out: string,
+  written: Parameters<Comparison['write']>[1],
+): Promise<unknown> {
   if (soFar === undefined || !(error instanceof TuttiError)) return error
-  const { reportPath } = await soFar.write(to.out, { command: to.command })
+  const { reportPath } = await soFar.write(out, written)
   const { code, message, details } = error
-  const named = errorFromJSON({ code, message: `${message}; the report so far: ${reportPath}`, details: { ...details, reportPath } })
+  const text = `${message}; the report so far: ${reportPath}; continue with: tutti compare --resume ${out}`
+  const named = errorFromJSON({ code, message: text, details: { ...details, reportPath } })
   named.cause = error
   return named
 }
@@ -85,9 +116,9 @@ async function withReportSoFar(error: unknown, soFar: Comparison | undefined, to
 async function apiLayer() {
   const { compare, comparisonSoFar } = await import('../../../experiments/compare/compare.ts')
   const { defaultRunFolder } = await import('../../../run/launch/run-config.ts')
-  const { planComparison } = await import('./plan-comparison.ts')
+  const { defaultLists, planComparison } = await import('./plan-comparison.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { scoreOfStep } = await import('../../options/metric-of.ts')
   const scoreOf = ({ system }: CompareCase): string => scoreOfStep(findSystem(system))
-  return { compare, comparisonSoFar, defaultRunFolder, planComparison, scoreOf }
+  return { compare, comparisonSoFar, defaultLists, defaultRunFolder, planComparison, scoreOf }
 }

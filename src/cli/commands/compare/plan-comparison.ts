@@ -2,15 +2,19 @@ import type { CompareSpec } from '../../../experiments/compare/compare.ts'
 import { defaultCases } from '../../../experiments/compare/default-cases.ts'
 import { environmentWorkload } from '../../../experiments/workloads/environment-workload.ts'
 import { findWorkload } from '../../../experiments/workloads/index.ts'
-import type { Workload } from '../../../experiments/workloads/workload.ts'
+import { type AnyWorkload, defaultSystems } from '../../../experiments/workloads/workload.ts'
 import { load } from '../../../data/index.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { fabricRequirements } from '../../../fabric/requirements.ts'
 import type { AnySystem } from '../../../systems/define.ts'
-import { systemNamed } from '../../options/user-system.ts'
-import { showLoading } from '../../files/load-data.ts'
-import type { Output } from '../../terminal/output.ts'
-import { type CompareSettings, limitsOf } from '../../options/run-options.ts'
+import { isSystemFile, systemNamed } from '../../options/user-system.ts'
+import { noteAssumptions, readUserFile, showLoading, withTestRows } from '../../files/load-data.ts'
+import { flagOf, type Output } from '../../terminal/output.ts'
+import { type CompareSettings, limitsOf, ownDataOptions, parseSystem } from '../../options/compare-options.ts'
+import { refuseForListed } from '../../options/run-options.ts'
+import { loadCase } from '../../../experiments/compare/case-workload.ts'
+import { casesOf, ownTaskOf } from '../../../experiments/compare/list-cases.ts'
+import type { SystemVariant } from '../../../experiments/compare/spec.ts'
 import { trainOverrides, untilOf } from '../../options/workload-options.ts'
 import { present } from '../../../base/present.ts'
 
@@ -22,6 +26,12 @@ export async function planComparison(settings: CompareSettings, output: Output):
   const { systems: named, workloads, environment, fabrics, workers, rows, repeat, reach, set } = settings
   const common = { ...limitsOf(settings), ...present({ repeat, reach, systemOptions: set && Object.fromEntries(set) }) }
   const systems = named && (await systemsOf(named))
+  if (settings.data !== undefined) {
+    if ((workloads ?? environment) !== undefined)
+      throw new ConfigError('compare: --data replaces the workloads — expected --data without --workloads and --environment')
+    return ownComparison({ ...common, ...present({ systems, fabrics, workers, rows }) }, settings, output)
+  }
+  refuseForListed('compare', settings, ownDataOptions)
   if (environment !== undefined) {
     if (workloads !== undefined)
       throw new ConfigError(
@@ -32,15 +42,36 @@ export async function planComparison(settings: CompareSettings, output: Output):
     return { ...common, ...commonTraining(settings, [workload]), ...lists, workloads: [workload.id] }
   }
   if (workloads === undefined && systems === undefined) {
-    const lists = present({ fabrics, workers, rows })
-    const [name] = Object.keys(lists)
+    const { forecast, threadsPerProcess } = settings
+    const [name] = Object.keys(present({ fabrics, workers, rows, forecast, threadsPerProcess }))
     if (name !== undefined)
-      throw new ConfigError(`compare: --${name} does not apply to the preset — expected --workloads, too (see tutti workloads)`)
+      throw new ConfigError(`compare: ${flagOf(name)} does not apply to the preset — expected --workloads, too (see tutti workloads)`)
     return { ...common, ...(await presetCases(settings, output)) }
   }
   const chosen = (workloads ?? homesOf(systems ?? [])).map(findWorkload)
   const training = commonTraining(settings, chosen)
   return { ...common, ...training, ...present({ systems, fabrics, workers, rows }), workloads: chosen.map((workload) => workload.id) }
+}
+
+/** The lists that apply if a spec has none of its own. The preset has no lists. */
+export function defaultLists({ cases, workloads, forecast }: CompareSpec): CompareSettings {
+  if (cases) return {}
+  const [first = defaultSystems, ...others] = workloads?.map((id) => findWorkload(id).defaultSystems) ?? []
+  const systems = others.every((ids) => ids.join() === first.join()) ? [...new Set(first)] : undefined
+  return { workers: [1, 2], fabrics: [forecast ? 'virtual' : 'threads'], ...present({ systems }) }
+}
+
+/** Reads the file of `--data`. `--rows` counts training rows, so the whole file is read. */
+async function ownComparison(lists: CompareSpec, settings: CompareSettings, output: Output): Promise<CompareSpec> {
+  const { data: path = '', model, rows: _, ...reading } = settings
+  const read = await readUserFile(path, { ...reading, fixesColumns: model !== undefined && isSystemFile(model) }, output)
+  await noteAssumptions(read, settings.task, output, read)
+  const spec = { ...lists, data: await withTestRows(read, settings), ...present({ model }) }
+  const own = ownTaskOf(spec)!
+  const workloads = []
+  for (const system of new Set(casesOf(spec, own).map((one) => one.system)))
+    workloads.push((await loadCase(own.id, { system }, own)).workload)
+  return { ...spec, data: own.data, ...commonTraining(settings, workloads) }
 }
 
 async function presetCases(settings: CompareSettings, output: Output): Promise<Pick<CompareSpec, 'cases' | 'skipped' | 'train'>> {
@@ -54,7 +85,8 @@ async function presetCases(settings: CompareSettings, output: Output): Promise<P
   return {
     skipped,
     cases: cases
-      .map((one) => ({ ...one, ...present({ restarts: settings.restarts }) }))
+      .map((one) => ({ ...one, ...present({ restarts: settings.restarts, network: one.network && settings.network }) }))
+      .map(({ reach, ...one }) => ({ ...one, ...(settings.reach ? {} : present({ reach })) }))
       .map((one) => (until !== undefined && isDeep(one.workload) ? { ...one, until } : one)),
     ...present({ train }),
   }
@@ -67,22 +99,26 @@ async function hasMnist(output: Output): Promise<boolean> {
     return true
   } catch (error) {
     if (!(error instanceof DataError)) throw error
-    output.note(
-      'MNIST was not found and could not be downloaded, so the preset uses generated waveforms and blobs (tutti data fetch mnist shows why)',
-    )
+    output.note('MNIST was not found and could not be downloaded, so the preset uses generated rows (tutti data fetch mnist shows why)')
     return false
   }
 }
 
-/** Finds or loads systems by id or by file name. */
-async function systemsOf(names: readonly string[]): Promise<AnySystem[]> {
-  const systems: AnySystem[] = []
-  for (const name of names) systems.push(await systemNamed(name))
+/** Finds or loads systems by id or by file name. A file is loaded once, even if it has several settings. */
+async function systemsOf(texts: readonly string[]): Promise<(AnySystem | SystemVariant)[]> {
+  const loaded = new Map<string, AnySystem>()
+  const systems = []
+  for (const { name, set } of texts.map(parseSystem)) {
+    const system = loaded.get(name) ?? (await systemNamed(name))
+    loaded.set(name, system)
+    systems.push(set ? { system, systemOptions: Object.fromEntries(set) } : system)
+  }
   return systems
 }
 
 /** The default workloads of the systems. */
-function homesOf(systems: readonly AnySystem[]): string[] {
+function homesOf(listed: readonly (AnySystem | SystemVariant)[]): string[] {
+  const systems = listed.map((each) => ('system' in each ? (each.system as AnySystem) : each))
   const homeless = systems.find((system) => system.workloads.length === 0)
   if (homeless) throw new ConfigError(`compare: ${homeless.id} has no default workload — expected --workloads (see tutti workloads)`)
   return [...new Set(systems.flatMap((system) => system.workloads.slice(0, 1)))]
@@ -92,7 +128,7 @@ function homesOf(systems: readonly AnySystem[]): string[] {
  * One set of training options for all workloads. Options that modify a network's hyperparameters must give the same result for every
  * network.
  */
-function commonTraining(settings: CompareSettings, workloads: readonly Workload[]): Pick<CompareSpec, 'until' | 'train'> {
+function commonTraining(settings: CompareSettings, workloads: readonly AnyWorkload[]): Pick<CompareSpec, 'until' | 'train'> {
   const deep = workloads.filter((workload) => workload.kind === 'deep')
   const [first, ...others] = (deep.length > 0 ? deep : workloads).map((workload) =>
     present({ until: untilOf(settings, workload), train: trainOverrides(settings, workload) }),

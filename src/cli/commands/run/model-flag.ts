@@ -15,16 +15,5 @@ export async function modelOf(text = ''): Promise<string | TrainSpec['model']> {
     throw new ConfigError(
       `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${ownDefaults.network.name}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json${hubHint(text)}`,
     )
-  const { importUserModule } = await import('../../../run/user-code/user-module.ts')
-  const exported = await importUserModule(text)
-  const { Model } = await import('../../../nn/model.ts')
-  const { TrainedModel } = await import('../../../nn/inference/trained-model.ts')
-  const isModel = (value: unknown): value is TrainSpec['model'] =>
-    value instanceof Model || value instanceof TrainedModel || typeof value === 'function'
-  const found = [exported['default'], ...Object.values(exported)].find(isModel)
-  if (found !== undefined) return found
-  const got = Object.keys(exported).join(', ') || 'no exports'
-  throw new ConfigError(
-    `--model: ${text} exports no model — expected a default export: a model, or (columns, outputs) => nn.mlp([columns, 64, outputs]), got ${got}`,
-  )
+  return (await import('../../../run/user-code/load-model.ts')).loadModelFile(text)
 }

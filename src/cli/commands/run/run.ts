@@ -7,12 +7,10 @@ import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../exp
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
 import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
-import { importsModule } from '../../../systems/reinforcement/parts/gym/gym-id.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
 import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
@@ -20,7 +18,7 @@ import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { showLoading, checkEarly, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { showLoading, checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
@@ -38,6 +36,7 @@ import {
   settingsOver,
 } from '../../options/run-options.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
+import { requireNamedModule } from '../../options/named-module.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
@@ -277,15 +276,6 @@ export async function loadAgain(settings: RunSettings, system: AnySystem, output
   return loadTable(settings, system, output, noCheck)
 }
 
-/** Applies `--split`. Without it, the workload holds out random rows. */
-async function withTestRows(data: Dataset, { split, seed }: RunSettings): Promise<Dataset> {
-  if (split === undefined) return data
-  const { holdOut } = await import('../../../estimators/model-selection/hold-out.ts')
-  const { train, test } = holdOut(data, { split, seed })
-  if (test) return train
-  throw new ConfigError(`run: --split ${split} holds out none of the ${data.rows} rows — expected a share above 0%, and at least 5 rows`)
-}
-
 /** The system of `--system`, unless tutti chooses it. */
 const namedSystem = async ({ system = automatic }: RunSettings) => (system === automatic ? undefined : await systemNamed(system))
 
@@ -298,7 +288,7 @@ async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
   const merged = given.reduce<RunSettings>(settingsOver, resumed)
   // A repeated command keeps the system that its first start has chosen.
   const settings = flags.resumeOrStart && merged.system === automatic ? { ...merged, system: resumed.system ?? automatic } : merged
-  requireNamedModule(settings, given)
+  for (const option of ['environment', 'workload'] as const) requireNamedModule(option, settings, given)
   const { system, workload, data, environment } = settings
   if (system === undefined && workload === undefined && data === undefined && environment === undefined) {
     throw new ConfigError(
@@ -311,15 +301,6 @@ async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
   return data === undefined ? settings : { model: defaultModelFor(await namedSystem(settings), settings.optimizer), ...settings }
-}
-
-/** A run folder may come from someone else, so it never decides which Python module is imported. */
-function requireNamedModule(settings: RunSettings, given: readonly RunSettings[]): void {
-  for (const option of ['environment', 'workload'] as const) {
-    const id = settings[option]
-    if (typeof id === 'string' && importsModule(id) && !given.some((each) => each[option] === id))
-      throw new ConfigError(shownText(`resume: this run imports a Python module (if you trust it, add --${option} ${id})`))
-  }
 }
 
 const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model'].includes(name)), ...readingOptions]

@@ -8,6 +8,8 @@ import { definitions } from './definitions.ts'
 import { head } from './head.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { htmlPage } from '../../../base/text/page.ts'
+import { sectionHtml, sectionStyle } from '../../publish/section-html.ts'
+import type { Section } from '../../publish/section.ts'
 import { overview } from './overview.ts'
 import { uniqueMachines } from './results.ts'
 import { cellColors, style } from './style.ts'
@@ -19,6 +21,7 @@ export interface PageParts {
   readonly records: readonly RunRecord[]
   readonly judged: readonly JudgedCase[]
   readonly overall: readonly OverallVerdict[]
+  readonly answers: readonly Section[]
   readonly view: ReportView
   readonly animationOf: AnimationOf
   readonly title: string
@@ -32,7 +35,7 @@ export interface PageParts {
 export function renderPage(parts: PageParts): string {
   return htmlPage({
     title: `${parts.title} · tutti`,
-    style: style + cellColors(parts.judged.map((entry) => entry.case)),
+    style: style + sectionStyle + cellColors(parts.judged.map((entry) => entry.case)),
     body: body(parts),
     script: { code: parts.script, view: parts.view },
   })
@@ -44,11 +47,12 @@ function repeats(judged: readonly JudgedCase[]): string {
   return counts.every((n) => n === 1) ? 'One run each.' : 'Medians over the repeats.'
 }
 
-function body({ records, judged, overall, title, command, skipped, animationOf }: PageParts): Markup {
+function body({ records, judged, overall, answers, title, command, skipped, animationOf }: PageParts): Markup {
   const machine = uniqueMachines(records)[0] as RunRecord['config']['machine']
   return html`<div class="page">
 ${head(records, title, command)}
 <main>
+${answers.map((section) => sectionHtml(section))}
 ${overview(judged, overall)}
 <section id="all">
 <h2>All configurations</h2>

@@ -1,3 +1,4 @@
+import type { Section } from '../../publish/section.ts'
 import { present } from '../../../base/present.ts'
 import { warningsOf } from '../verdict/warnings.ts'
 import type { MachineInfo, RunRecord } from '../../../engine/records/record.ts'
@@ -31,13 +32,15 @@ export interface ResultsDocument {
   /** One object per run. */
   readonly rows: readonly RunRow[]
   readonly cases: readonly CaseResult[]
+  /** The answers to the questions that the runs can decide, such as the first to reach a target. */
+  readonly answers: readonly Pick<Section, 'name' | 'title' | 'sentences'>[]
   readonly overall: readonly OverallVerdict[]
   /** The overall verdicts between systems within each mode (solo, parallel, …), if `overall` compares the modes. */
   readonly systems: readonly { readonly on: Cell['paradigm']; readonly overall: readonly OverallVerdict[] }[]
 }
 
 /** One workload at one size. */
-export interface CaseResult extends Pick<Case, 'score' | 'target'> {
+export interface CaseResult extends Pick<Case, 'score' | 'target' | 'group'> {
   readonly workload: string
   readonly rows: number
   /** The figure that the first system reports. The verdicts use `score`. */
@@ -71,7 +74,7 @@ export function resultsDocument(
   rows: readonly RunRow[],
   judged: readonly JudgedCase[],
   overall: readonly OverallVerdict[],
-  options: { readonly title: string; readonly skipped: readonly Skipped[] },
+  options: { readonly title: string; readonly skipped: readonly Skipped[]; readonly answers: readonly Section[] },
 ): ResultsDocument {
   const starts = records.map((record) => record.config.startedAt).sort()
   const machines = uniqueMachines(records)
@@ -86,6 +89,7 @@ export function resultsDocument(
     warnings: warningsOf(judged.map((entry) => entry.case)),
     rows,
     cases: judged.map((entry) => caseResult(entry, rows, machines[0] as MachineInfo, options.skipped)),
+    answers: options.answers.map(({ name, title, sentences }) => ({ name, title, sentences })),
     overall,
     systems: paradigms.flatMap((on) => {
       const contests = judged.flatMap((entry) => entry.others.flatMap((other) => (other.on === on ? [{ ...other, case: entry.case }] : [])))
@@ -106,12 +110,12 @@ function caseResult(
   machine: MachineInfo,
   skipped: readonly Skipped[],
 ): CaseResult {
-  const first = rows.find((row) => row.workload === of.workload && row.rows === of.rows) as RunRow
+  const first = rows.find((row) => row.workload === of.workload && row.rows === of.rows && row.group === of.group) as RunRow
   return {
     workload: of.workload,
     rows: of.rows,
     metric: { name: first.metricName, better: first.better },
-    ...present({ score: of.score, target: of.target }),
+    ...present({ score: of.score, target: of.target, group: of.group }),
     cells: of.cells.map(({ key: _key, index: _index, runs, done, ...cell }) => ({
       ...cell,
       runs: runs.map((run) => run.id),

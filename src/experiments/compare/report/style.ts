@@ -1,4 +1,4 @@
-import type { Case, Cell } from '../verdict/case.ts'
+import { type Case, type Cell, nameOfSystem } from '../verdict/case.ts'
 import { seriesOf } from './view.ts'
 
 /**
@@ -133,30 +133,41 @@ thead th,th:first-child{position:static}table{font-size:9px}th,td{padding:3px 5p
 `
 
 /**
- * Defines a colour per configuration. The hue shows the mode, and configurations of one mode differ in lightness and in their dash pattern.
- * The CSS contains only numbers and fixed names, so it needs no escaping.
+ * Defines a colour per configuration. If a case has several systems, each has its own hue throughout the report. Otherwise the hue shows
+ * the mode. The CSS contains only numbers and fixed names, so it needs no escaping.
  */
 export function cellColors(cases: readonly Case[]): string {
+  // Beside systems with several workers, a system with only one is the baseline, and stays grey.
+  const systemsOf = ({ cells }: Case): string[] => [
+    ...new Set(cells.filter(({ workers }) => workers > 1 || cells.every((other) => other.workers === 1)).map(nameOfSystem)),
+  ]
+  const mixed = cases.filter((of) => systemsOf(of).length > 1)
+  const systems = [...new Set(mixed.flatMap(systemsOf))]
   const colors = cases.flatMap((of) =>
-    of.cells.map(
-      (cell) =>
-        `--cell-${cell.index}:${colorOf(
-          cell,
-          of.cells.filter((other) => other.paradigm === cell.paradigm),
-        )}`,
-    ),
+    of.cells.map((cell) => {
+      const system = mixed.includes(of) ? systems.indexOf(nameOfSystem(cell)) : -1
+      const isAlike = (other: Cell) => (system < 0 ? other.paradigm === cell.paradigm : nameOfSystem(other) === nameOfSystem(cell))
+      const hue = system < 0 ? `var(--${mixed.includes(of) ? 'solo' : knownHue(cell.paradigm)})` : systemColor(system)
+      return `--cell-${cell.index}:${colorOf(cell, of.cells.filter(isAlike), hue)}`
+    }),
   )
   return `:root{${colors.join(';')}}`
 }
 
-/** If a mode has several series, the lightness depends on the series, so that a system has the same shade for all worker counts. */
-function colorOf(cell: Cell, group: readonly Cell[]): string {
+/** Steps of the golden angle keep any number of hues apart. Hues that come close differ in lightness. */
+function systemColor(system: number): string {
+  const lightness = [0.55, 0.68, 0.61][Math.floor(system / 3) % 3]
+  return `oklch(${lightness} 0.15 ${Math.round(250 + 137.5 * system) % 360})`
+}
+
+/** If a hue has several series, the lightness depends on the series, so that each has the same shade for all worker counts. */
+function colorOf(cell: Cell, group: readonly Cell[], hue: string): string {
   const series = [...new Set(group.map(seriesOf))]
   const [position, last] = series.length > 1 ? [series.indexOf(seriesOf(cell)), series.length - 1] : [group.indexOf(cell), group.length - 1]
-  if (position <= 0) return `var(--${knownHue(cell.paradigm)})`
+  if (position <= 0) return hue
   const amount = Math.round((50 * position) / last)
   const towards = position % 2 === 0 ? 'var(--bg)' : 'var(--shade)'
-  return `color-mix(in oklab,var(--${knownHue(cell.paradigm)}) ${100 - amount}%,${towards})`
+  return `color-mix(in oklab,${hue} ${100 - amount}%,${towards})`
 }
 
 function knownHue(paradigm: string): string {

@@ -116,6 +116,7 @@ function status(cell: Cell): Markup {
 /** Explains why a row has no numbers: `rank 1 was lost on purpose at step 48`. */
 function lossWords({ loss, restarts }: RunRow): string {
   if (!loss) return 'a fault was injected'
+  if (loss.isMissed) return `rank ${loss.ranks.join(', ')} ended before its fault was due`
   if (restarts) return restarts.map(restartText).join('; ')
   if (loss.replaced) return loss.replaced.map(replacementText).join('; ')
   return `rank ${loss.ranks.join(', ') || '?'} was lost on purpose${loss.level === 3 ? '' : ` at step ${loss.step}`}`
@@ -123,7 +124,7 @@ function lossWords({ loss, restarts }: RunRow): string {
 
 /** How one run ended, in a word or two. */
 function outcome(run: RunRow): string {
-  if (run.status === 'done') return run.faulty ? 'continued' : 'done'
+  if (run.status === 'done') return run.faulty && !run.loss?.isMissed ? 'continued' : 'done'
   const resumable = run.checkpoint !== undefined
   return run.faulty && resumable ? 'resumable' : resumable ? `${run.status}, resumable` : run.status
 }

@@ -8,6 +8,9 @@ import { ConfigError, StorageError } from '../../../base/errors.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { writeError } from '../../../base/files/replace-file.ts'
 import { type RunRow, summarizeRun } from '../../../engine/records/summary.ts'
+import type { Publication, Section } from '../../publish/section.ts'
+import { type Format, writeFiles } from '../../publish/write-files.ts'
+import { answersOf, overviewOf } from '../answers/answers.ts'
 import { groupCases } from '../verdict/case.ts'
 import { counted } from '../../../base/text/format.ts'
 import { judge } from '../verdict/judge.ts'
@@ -33,6 +36,8 @@ export interface ReportOptions {
 export interface WriteReportOptions extends Omit<ReportOptions, 'folder'> {
   /** The folder for `report.html` and `results.json`. It is created if necessary. */
   readonly out: string
+  /** Also writes the tables and figures in these formats. */
+  readonly formats?: readonly Format[]
   /** The page's script (default: `client.js` beside this module, which the build puts there). */
   readonly clientScript?: URL
 }
@@ -42,6 +47,8 @@ export interface WrittenReport {
   readonly reportPath: string
   readonly resultsPath: string
   readonly results: ResultsDocument
+  /** The answers, with their tables and figures. */
+  readonly answers: readonly Section[]
 }
 
 /** Builds the self-contained HTML page and the content of `results.json`. It is pure and deterministic. */
@@ -49,7 +56,7 @@ export function buildReport(
   records: readonly RunRecord[],
   script: string,
   options: ReportOptions = {},
-): { html: string; results: ResultsDocument } {
+): { html: string; results: ResultsDocument; answers: readonly Section[]; publication: Publication } {
   if (records.length === 0) throw nothingToReport(options.skipped ?? [])
   const rows = records.map((record) => shortPaths(summarizeRun(record), options.folder))
   const cases = groupCases(rows)
@@ -58,12 +65,14 @@ export function buildReport(
   const skipped = options.skipped ?? []
   const title =
     options.title ?? `${cases.length === 1 ? cases[0]?.title : counted(cases.length, 'case')} compared in ${counted(rows.length, 'run')}`
-  const results = resultsDocument(records, rows, judged, overall, { title, skipped })
+  const answers = answersOf(cases)
+  const results = resultsDocument(records, rows, judged, overall, { title, skipped, answers })
   const recordOf = new Map(rows.map((row, i) => [row, records[i] as RunRecord]))
   const html = renderPage({
     records,
     judged,
     overall,
+    answers,
     view: buildView(cases, recordOf),
     animationOf: (run) => recordOf.get(run)?.animation,
     title,
@@ -71,7 +80,8 @@ export function buildReport(
     script,
     ...(options.command === undefined ? {} : { command: options.command }),
   })
-  return { html, results }
+  const source = { version: results.tutti, machines: results.machines }
+  return { html, results, answers, publication: { title, source, rows, sections: [...answers, overviewOf(cases)] } }
 }
 
 /**
@@ -81,7 +91,8 @@ export function buildReport(
  */
 export async function writeReport(records: readonly RunRecord[], options: WriteReportOptions): Promise<WrittenReport> {
   requireLocalPath('report', options.out)
-  const { html, results } = buildReport(records, await readScript(options.clientScript), { ...options, folder: options.out })
+  const script = await readScript(options.clientScript)
+  const { html, results, answers, publication } = buildReport(records, script, { ...options, folder: options.out })
   const reportPath = join(options.out, 'report.html')
   const resultsPath = join(options.out, 'results.json')
   try {
@@ -95,7 +106,8 @@ export async function writeReport(records: readonly RunRecord[], options: WriteR
     const got = existsSync(options.out) && statSync(options.out).isFile() ? 'a file' : (error as Error).message
     throw new ConfigError(`report: cannot write to ${options.out} — expected a writable folder, got ${got} (choose another --out)`)
   }
-  return { reportPath, resultsPath, results }
+  writeFiles(publication, options.out, options.formats ?? [])
+  return { reportPath, resultsPath, results, answers }
 }
 
 function nothingToReport(skipped: readonly Skipped[]): ConfigError {

@@ -2,6 +2,7 @@
  * Groups runs for comparison. A *case* is one workload at one size, and a *cell* is the repeats of one configuration in a case. Time,
  * quality and memory are compared only within a case. A *mode* (`paradigm` in the code) is solo, parallel, distributed, hybrid or virtual.
  */
+import { groupBy } from '../../../base/group-by.ts'
 import { present } from '../../../base/present.ts'
 import { scoreTitle } from '../../../engine/records/run-score.ts'
 import type { Score } from '../../../engine/records/record.ts'
@@ -25,6 +26,8 @@ export interface Cell {
   /** `bsp · threads × 2`, plus any options that distinguish it from the other cells of the case. */
   readonly label: string
   readonly system: string
+  /** The system with its own settings, if it has some. */
+  readonly variant?: string
   readonly paradigm: Paradigm
   readonly fabric: RunRow['fabric']
   readonly workers: number
@@ -55,9 +58,12 @@ export interface Cell {
   readonly efficiency?: number
 }
 
-/** One workload at one size. */
+/** One workload at one size, within a group of runs. */
 export interface Case {
   readonly key: string
+  /** Position in the report, from 1. Titles may differ only in characters that file names lack. */
+  readonly index: number
+  readonly group?: string
   readonly title: string
   readonly workload: string
   readonly rows: number
@@ -74,6 +80,9 @@ export interface Case {
   /** Runs that lost a worker. */
   readonly losses: readonly RunRow[]
 }
+
+/** The system of a cell or a run, with its own settings. */
+export const nameOfSystem = ({ system, variant }: Pick<Cell, 'system' | 'variant'>): string => variant ?? system
 
 /** Whether the runs of a case train agents. */
 export function isOfAgents({ rows, metricName }: Case): boolean {
@@ -112,32 +121,25 @@ export function timeToReach(run: Pick<RunRow, 'curve' | 'better'>, target: numbe
   return before.time + part * (point.time - before.time)
 }
 
-/** Groups rows into cases. Workloads are in order of appearance, and their sizes are ascending. */
+/** Groups rows into cases. Workloads and groups are in order of appearance, and their sizes are ascending. */
 export function groupCases(rows: readonly RunRow[]): Case[] {
-  const workloads = [...new Set(rows.map((row) => row.workload))]
-  let index = 0
-  return workloads.flatMap((workload) => {
-    const ofWorkload = rows.filter((row) => row.workload === workload)
+  let [numCases, numCells] = [0, 0]
+  return groupBy(rows, (row) => `${row.workload}#${row.group}`).flatMap((ofWorkload) => {
     const sizes = [...new Set(ofWorkload.map((row) => row.rows))].sort((a, b) => a - b)
     return sizes.map((size) => {
       const ofCase = ofWorkload.filter((row) => row.rows === size)
-      const built = buildCase(ofCase, sizes.length > 1, index)
-      index += built.cells.length
-      return built
+      const built = buildCase(ofCase, sizes.length > 1, numCells)
+      numCells += built.cells.length
+      return { ...built, index: ++numCases }
     })
   })
 }
 
-function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: number): Case {
+function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: number): Omit<Case, 'index'> {
   const first = rows[0] as RunRow
-  const groups = new Map<string, RunRow[]>()
-  for (const row of rows) {
-    const key = cellKey(row)
-    groups.set(key, [...(groups.get(key) ?? []), row])
-  }
-  const ordered = [...groups].sort(([, a], [, b]) => byPlace(a[0] as RunRow, b[0] as RunRow))
-  const labels = cellLabels(ordered.map(([, runs]) => runs[0] as RunRow))
-  const plain = ordered.map(([key, runs], i) => buildCell(key, runs, labels[i] as string, firstIndex + i))
+  const ordered = groupBy(rows, cellKey).sort(([a], [b]) => byPlace(a, b))
+  const labels = cellLabels(ordered.map(([run]) => run))
+  const plain = ordered.map((runs, i) => buildCell(cellKey(runs[0]), runs, labels[i] as string, firstIndex + i))
   const baseline = fastest(plain.filter((cell) => cell.paradigm === 'solo'))
   const simulated = fastest(plain.filter((cell) => cell.paradigm === 'virtual' && cell.workers === 1))
   const score = scoringOf(rows)
@@ -147,17 +149,17 @@ function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: numbe
   const cells = plain.map((cell) => withTarget(withBaseline(cell, cell.paradigm === 'virtual' ? simulated : baseline), target))
   const withSpeedup = baseline && cells.find((cell) => cell.key === baseline.key)
   return {
-    key: `${first.workload}#${first.rows}`,
-    title: showSize ? `${first.workload} · ${formatRows(first.rows)} rows` : first.workload,
+    key: [first.workload, first.rows, first.group].filter((part) => part !== undefined).join('#'),
+    title: [first.workload, showSize && `${formatRows(first.rows)} rows`, first.group].filter(Boolean).join(' · '),
     workload: first.workload,
     rows: first.rows,
-    ...present({ score, target }),
+    ...present({ score, target, group: first.group }),
     metricName: name,
     metricTitle: score && isClassical(first) ? scoreTitle(score) : metricTitle(name),
     better,
     cells,
     ...(withSpeedup ? { baseline: withSpeedup } : {}),
-    losses: rows.filter((row) => row.loss),
+    losses: rows.filter((row) => row.loss && !row.loss.isMissed),
   }
 }
 
@@ -179,7 +181,8 @@ function cellKey(row: RunRow): string {
   const options = Object.entries(row.systemOptions).sort(([a], [b]) => (a < b ? -1 : 1))
   const { system, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network } = row
   const faults = row.slowed ?? row.faulty
-  return JSON.stringify([system, options, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network, faults])
+  const place = [paradigm, fabric, workers, processes, threadsPerProcess, row.emulated ?? hosts, row.isForecast]
+  return JSON.stringify([system, options, ...place, globalBatchSize, network, faults])
 }
 
 function byPlace(a: RunRow, b: RunRow): number {
@@ -208,7 +211,7 @@ function buildCell(key: string, runs: readonly RunRow[], label: string, index: n
     workers: first.workers,
     processes: first.processes,
     threadsPerProcess: first.threadsPerProcess,
-    ...present({ slowed: first.slowed }),
+    ...present({ slowed: first.slowed, variant: first.variant }),
     runs,
     done,
     oversubscribed: first.paradigm !== 'virtual' && runs.some((run) => run.ranksPerHost > run.cores),

@@ -8,7 +8,7 @@ export function cellLabels(rows: readonly RunRow[]): string[] {
   return rows.map((row) => {
     const facts = factsOf(row)
     const extra = varying.flatMap((name) => (facts.has(name) ? [facts.get(name) as string] : []))
-    const conditions = [row.network && networkText(row.network), row.slowed].filter(Boolean)
+    const conditions = [row.network && networkText(row.network), row.emulated, row.slowed].filter(Boolean)
     return [...base(row), ...extra, ...conditions].join(' · ')
   })
 }
@@ -19,9 +19,10 @@ export function networkText(network: string): string {
 }
 
 function base(row: RunRow): string[] {
-  if (row.paradigm === 'solo') return [row.system]
+  const system = row.variant ?? row.system
+  if (row.paradigm === 'solo') return [system]
   const nested = row.processes > 1 && row.threadsPerProcess > 1
-  return [row.system, `${row.fabric} × ${nested ? `${row.processes}×${row.threadsPerProcess}` : row.workers}`]
+  return [system, `${row.fabric} × ${nested ? `${row.processes}×${row.threadsPerProcess}` : row.workers}`]
 }
 
 /** The label parts that can distinguish rows with the same system, fabric and workers. */
@@ -31,7 +32,8 @@ function factsOf(row: RunRow): Map<string, string> {
     facts.set(`${row.system}.${name}`, `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`)
   }
   if (row.globalBatchSize !== undefined) facts.set('batch', `batch ${row.globalBatchSize}`)
-  if (row.hosts > 1) facts.set('hosts', `${row.hosts} hosts`)
+  if (row.isForecast) facts.set('forecast', 'forecast')
+  if (row.hosts > 1 && !row.emulated) facts.set('hosts', `${row.hosts} hosts`)
   if (row.faulty && row.slowed === undefined) facts.set('faulty', faultWords(row))
   return facts
 }

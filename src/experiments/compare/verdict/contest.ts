@@ -5,7 +5,7 @@
  * Simulated runs are compared only with each other.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
-import { type Case, type Cell, comparedParadigms, fastest, paradigms } from './case.ts'
+import { type Case, type Cell, comparedParadigms, fastest, nameOfSystem, paradigms } from './case.ts'
 
 /** The configuration that represents each contender, in the order of the report. */
 export type Chosen = Readonly<Record<string, Cell>>
@@ -17,7 +17,7 @@ export interface Contest {
   readonly on?: Cell['paradigm']
   readonly chosen: Chosen
   /** The contender that a run belongs to, if any. */
-  nameOf(run: Pick<RunRow, 'paradigm' | 'system' | 'workers' | 'slowed'>): string | undefined
+  nameOf(run: Pick<RunRow, 'paradigm' | 'system' | 'variant' | 'workers' | 'slowed'>): string | undefined
 }
 
 /** The contests of a case, the main one first. */
@@ -65,11 +65,12 @@ export function amongWays(of: Case): Contest {
 
 function amongSystems(of: Case, on: Cell['paradigm']): Contest {
   const runs = of.cells.flatMap((cell) => (cell.paradigm === on ? cell.done : []))
-  const nameOf: Contest['nameOf'] = ({ paradigm, system, workers, slowed }) => {
+  const nameOf: Contest['nameOf'] = (one) => {
+    const [{ paradigm, workers, slowed }, system] = [one, nameOfSystem(one)]
     if ((paradigm === 'virtual') !== (on === 'virtual')) return undefined
     if (workers === 1 && runs.some((run) => run.workers > 1)) return 'solo'
     if (paradigm !== on) return undefined
-    return slowed && runs.some((run) => run.system === system && run.workers > 1 && !run.slowed) ? `${system} slowed` : system
+    return slowed && runs.some((run) => nameOfSystem(run) === system && run.workers > 1 && !run.slowed) ? `${system} slowed` : system
   }
   const names = inOrder([...new Set(of.cells.flatMap((cell) => nameOf(cell) ?? []))])
   const chosen = names.flatMap((name) => {

@@ -85,6 +85,7 @@ function reachOf(of: Case, name: string, chosen: Cell): Reach[] {
       (cell) =>
         cell.paradigm === chosen.paradigm &&
         cell.system === chosen.system &&
+        cell.variant === chosen.variant &&
         cell.slowed === chosen.slowed &&
         cell.workers > 1 &&
         cell.done.length > 0 &&

@@ -3,14 +3,16 @@ import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, isClassical, losesOnPurpose } from './case.ts'
 
 /** A shorter training mostly measures how the code warms up, in seconds. */
-const shortSeconds = 0.2
+export const shortSeconds = 0.2
+/** A machine counts as slowed if a fixed computation takes this many times as long as at the start. */
+export const mostSlowdown = 1.15
 
-/** Whether other programs took more than half a core from the workers of a run. */
+/** Whether other programs took more than half a core from the workers of a run, or the machine was slowed. */
 export function isNoisy(run: RunRow): boolean {
-  const { idleCores = run.cores, paradigm } = run
+  const { idleCores = run.cores, slowdown = 1, paradigm } = run
   // On `virtual`, networks have fixed costs, but most classical systems are timed.
   if (paradigm === 'virtual') return isClassical(run) && idleCores < 0.5
-  return idleCores < Math.min(run.ranksPerHost, run.cores) - 0.5
+  return slowdown > mostSlowdown || idleCores < Math.min(run.ranksPerHost, run.cores) - 0.5
 }
 
 /** The reasons to distrust the verdicts of a comparison, as sentences. */
@@ -29,6 +31,9 @@ export function warningsOf(cases: readonly Case[]): string[] {
     )
   if (short > 0)
     warnings.push(`${counted(short, 'run')} trained for less than ${shortSeconds} s, which is too short to time. Use more rows or steps.`)
+  const commits = new Set(runs.map((run) => run.commit))
+  if (commits.size > 1)
+    warnings.push(`The runs come from ${commits.size} commits of tutti, so a difference may be due to a change of its code.`)
   return [...warnings, ...cases.flatMap(unfinished), ...cases.flatMap(unscored)]
 }
 

@@ -1,0 +1,49 @@
+/** The settings in the folder of a comparison, with which `--resume` continues or extends it. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { CheckpointError } from '../../../base/errors.ts'
+import { objectIn } from '../../../base/files/object-in.ts'
+import { replaceFile } from '../../../base/files/replace-file.ts'
+import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
+import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
+import { settingsOver } from '../../options/run-options.ts'
+import { isSystemFile } from '../../options/user-system.ts'
+
+const file = 'comparison.json'
+
+/** Paths become absolute, so that the comparison can be resumed from any folder. */
+function withAbsolutePaths(settings: CompareSettings): CompareSettings {
+  const absolute = (name: string): string => (isSystemFile(name) ? resolve(name) : name)
+  const { systems, data, model, environment } = settings
+  return {
+    ...settings,
+    ...(systems && { systems: systems.map((text) => text.replace(parseSystem(text).name, absolute)) }),
+    ...(data !== undefined && { data: resolve(data) }),
+    ...(model !== undefined && { model: absolute(model) }),
+    ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) && { environment: resolve(environment) }),
+  }
+}
+
+/** @param defaults - The lists that the settings leave to the library, so that a later call can extend them */
+export function rememberComparison(dir: string, settings: CompareSettings, defaults: CompareSettings): void {
+  const { minutes: _, retryFailed: __, ...lasting } = withAbsolutePaths({ ...defaults, ...settings })
+  const text = JSON.stringify(lasting, (_key, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)
+  replaceFile(join(dir, file), new TextEncoder().encode(`${text}\n`))
+}
+
+/** The saved settings with the given ones. A given list extends the saved list, and any other setting replaces the saved one. */
+export function extendedComparison(dir: string, given: CompareSettings): CompareSettings {
+  const path = join(dir, file)
+  const saved = existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as CompareSettings | undefined) : undefined
+  const names = ['systems', 'workloads', 'fabrics', 'workers', 'rows'] as const
+  if (saved === undefined || names.some((name) => !Array.isArray(saved[name] ?? []))) {
+    const got = existsSync(path) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'
+    throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of \`tutti compare\`, got ${got}`, { dir })
+  }
+  const added = withAbsolutePaths(given)
+  const lists = names.flatMap((name) => {
+    const all = new Set([...(saved[name] ?? []), ...(added[name] ?? [])])
+    return all.size === 0 ? [] : [[name, [...all]] as const]
+  })
+  return { ...settingsOver(saved, added), ...Object.fromEntries(lists) }
+}

@@ -1,0 +1,130 @@
+/** The time of a configuration until the target of its case, or for its whole budget if there is none. */
+import { compareRatio, type Estimate, median, medianAndRange, robustMean, type Sample } from '../../../base/statistics.ts'
+import { formatBytes, formatFactor, formatMetric, formatSeconds } from '../../../base/text/format.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
+import { type Basis, clockOf, type ColumnOf, entry } from '../../publish/section.ts'
+import { type Case, type Cell, isOfAgents, losesOnPurpose, scoreCurve, timeToScore } from '../verdict/case.ts'
+import { isNoisy, shortSeconds } from '../verdict/warnings.ts'
+
+export type Clock = 'train' | 'total'
+
+/** A configuration within its case. */
+export interface Standing {
+  readonly of: Case
+  readonly cell: Cell
+}
+
+export const standingsOf = (of: Case): Standing[] =>
+  of.cells.filter((cell) => !cell.runs.every(losesOnPurpose)).map((cell) => ({ of, cell }))
+
+/** The time of a run until the target. It is infinite if the run failed or missed the target. */
+export function secondsOf(run: RunRow, of: Case, clock: Clock = 'train'): number {
+  if (run.status !== 'done') return Number.POSITIVE_INFINITY
+  const seconds = of.target === undefined ? run.trainSeconds : (timeToScore(run, of.target) ?? Number.POSITIVE_INFINITY)
+  const share = run.trainSeconds > 0 ? seconds / run.trainSeconds : 1
+  // An agent is evaluated on its train clock. The total clock adds everything outside the training, such as the start.
+  const learning = seconds - (Number.isFinite(seconds) ? share * (run.evaluationSeconds ?? 0) : 0)
+  return clock === 'train' ? learning : seconds + run.totalSeconds - run.trainSeconds
+}
+
+/** The bytes that all workers sent until the target. */
+function bytesOf(run: RunRow, { target, better }: Case): number {
+  const hasReached = (score: number): boolean => (better === 'higher' ? score >= target! : score <= target!)
+  const steps = target === undefined ? run.steps : scoreCurve(run).find(({ metric }) => hasReached(metric))?.step
+  return run.status === 'done' && steps !== undefined ? steps * run.bytesPerStep : Number.POSITIVE_INFINITY
+}
+
+/** The median and the range over the seeds. The seeds of agents vary widely, so they get the interquartile mean and its interval. */
+export function timeOf({ of, cell }: Standing, clock: Clock = 'train'): Estimate {
+  return (isOfAgents(of) ? robustMean : medianAndRange)(cell.runs.map((run) => secondsOf(run, of, clock)))
+}
+
+export const bytesUntilTarget = ({ of, cell }: Standing): number => median(cell.runs.map((run) => bytesOf(run, of)))
+
+/** The fraction of the runs that reached the target, or finished if there is none. */
+export const successOf = ({ of, cell }: Standing): number =>
+  cell.runs.filter((run) => Number.isFinite(secondsOf(run, of))).length / cell.runs.length
+
+/** Sorts by success, and then by time. */
+export const bySpeed = (a: Standing, b: Standing): number => successOf(b) - successOf(a) || timeOf(a).value - timeOf(b).value || 0
+
+/** The result of {@link race}. */
+export interface Race {
+  /** How many times as fast the first is, over the seeds in which both reached the target. It is NaN if there are none. */
+  readonly speedup: number
+  readonly outcome: 'faster' | 'slower' | 'tie' | 'unclear'
+}
+
+/**
+ * Compares two configurations. More successful runs beat a shorter time. Noisy, crowded and very short runs decide nothing, and a simulated
+ * time is never divided by a measured one.
+ * @param error - The relative error of simulated times. A smaller difference is unclear
+ */
+export function race(a: Standing, b: Standing, { clock = 'train', error = 0 }: { clock?: Clock; error?: number } = {}): Race {
+  if (clockOf(a.cell) !== clockOf(b.cell)) return { speedup: Number.NaN, outcome: 'unclear' }
+  const isSimulated = clockOf(a.cell) === 'simulated'
+  const timesOf = ({ of, cell }: Standing, counts: (run: RunRow) => boolean): Sample[] =>
+    cell.runs.filter(counts).map((run) => ({ seed: run.seed, value: secondsOf(run, of, clock) }))
+  const test = (counts: (run: RunRow) => boolean) => {
+    const [first, second] = [a, b].map((each) => timesOf(each, counts).filter(({ value }) => Number.isFinite(value) && value > 0))
+    const shared = (samples: Sample[], others: Sample[]) => samples.filter(({ seed }) => others.some((other) => other.seed === seed))
+    return compareRatio(shared(second!, first!), shared(first!, second!))
+  }
+  const speedup = test(() => true).ratio
+  const [ofA, ofB] = [successOf(a), successOf(b)]
+  // Among ten seeds of an agent, a single miss is chance.
+  if (Math.abs(ofA - ofB) > 0.25 && Math.max(ofA, ofB) > 0.5) return { speedup, outcome: ofA > ofB ? 'faster' : 'slower' }
+  const isShort = !isSimulated && Math.max(timeOf(a, clock).value, timeOf(b, clock).value) < shortSeconds
+  if (isShort || a.cell.oversubscribed || b.cell.oversubscribed || Math.max(ofA, ofB) <= 0.5) return { speedup, outcome: 'unclear' }
+  const { outcome, ratio } = test((run) => !isNoisy(run))
+  if (isSimulated && outcome !== 'tie' && Math.abs(Math.log(ratio)) < Math.log1p(error)) return { speedup, outcome: 'unclear' }
+  return { speedup, outcome: outcome === 'larger' ? 'faster' : outcome === 'smaller' ? 'slower' : outcome }
+}
+
+/** `1.84 ×`, with a question mark if the runs do not show a difference or a tie. */
+export function raceText({ speedup, outcome }: Race): string {
+  return Number.isNaN(speedup) ? '' : `${formatFactor(speedup)}${outcome === 'unclear' ? ' ?' : ''}`
+}
+
+const timeText = (seconds: number): string => (Number.isFinite(seconds) ? formatSeconds(seconds) : 'never')
+
+/** The columns that many tables share. @param basis - That of all times, if they have one */
+export function standingColumns(basis: Basis | undefined) {
+  const time = (title: string, pick: (standing: Standing) => number | undefined): ColumnOf<Standing> => ({
+    ...{ title, unit: 's', basis },
+    read: (standing) => entry(pick(standing), timeText),
+  })
+  const counted = { basis: 'counted' } as const
+  return {
+    label: { title: 'Configuration', read: ({ cell }) => cell.label },
+    basis: { title: 'Times', read: ({ cell }) => (basis ? undefined : clockOf(cell)) },
+    reached: {
+      ...{ title: 'Reached', unit: 'fraction', ...counted },
+      read: (each) =>
+        each.of.target === undefined && successOf(each) === 1
+          ? undefined
+          : entry(successOf(each), (share) => `${Math.round(share * each.cell.runs.length)} of ${each.cell.runs.length}`),
+    },
+    time: time('Train time', (each) => timeOf(each).value),
+    low: time('From', (each) => (each.cell.runs.length > 1 && successOf(each) > 0 ? timeOf(each).low : undefined)),
+    high: time('To', (each) => (each.cell.runs.length > 1 && successOf(each) > 0 ? timeOf(each).high : undefined)),
+    total: time('Total time', (each) => (clockOf(each.cell) === 'measured' ? timeOf(each, 'total').value : undefined)),
+    score: {
+      ...{ title: 'Final score', unit: '', ...counted },
+      read: ({ of, cell }) => entry(cell.score?.median, (value) => formatMetric(of.metricName, value)),
+    },
+    bytes: {
+      ...{ title: 'Sent', unit: 'bytes', ...counted },
+      read: (each) =>
+        entry(each.cell.workers > 1 && Number.isFinite(bytesUntilTarget(each)) ? bytesUntilTarget(each) : undefined, formatBytes),
+    },
+  } satisfies Record<string, ColumnOf<Standing>>
+}
+
+/** The basis of the times of all standings, if they share one. */
+export function commonBasis(standings: readonly Standing[]): Basis | undefined {
+  const bases = new Set(standings.map(({ cell }) => clockOf(cell)))
+  return bases.size === 1 ? [...bases][0] : undefined
+}
+
+export const runsOf = (standings: readonly Standing[]): RunRow[] => standings.flatMap(({ cell }) => cell.runs)

@@ -1,0 +1,103 @@
+import { throwIfAborted } from '../../base/abort.ts'
+import { AbortError, TuttiError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import type { RunRecord } from '../../engine/records/record.ts'
+import { rankLoss } from '../../engine/records/run-outcome.ts'
+import { rewritten } from '../workloads/run.ts'
+import { dueFaults } from './case-faults.ts'
+import type { CompareProgress } from './compare.ts'
+import { packageCommit } from './package-commit.ts'
+import type { PlannedCase } from './plan-cases.ts'
+import { MachineWatch } from './quiet-machine.ts'
+import { runCase } from './run-case.ts'
+import type { CompareCase, CompareSpec } from './spec.ts'
+import { StoredRuns } from './stored-runs.ts'
+
+/** The rules of a comparison that are not part of its spec. */
+export interface Discipline {
+  /** No run starts after this value of `performance.now()`. */
+  readonly deadline: number
+  /** Cases that cannot run are skipped, and only runs with faults save their models. */
+  readonly isSuite?: boolean
+  /** Waits a few seconds before a run if the machine is busy or slow. */
+  readonly wantsQuiet?: boolean
+  /** Whether a run that has ended must be repeated. */
+  isStale?(one: CompareCase): boolean
+  /** Whether a run may start now (default: all may). */
+  isWanted?(one: CompareCase): boolean
+}
+
+type Event = CompareProgress['event']
+type Outcome = Extract<Event, { type: 'end' | 'skipped' }>
+
+/** Runs planned cases one after another, unless their records exist. */
+export class CaseRunner {
+  readonly #spec: CompareSpec
+  readonly #rules: Discipline
+  readonly #signal: AbortSignal | undefined
+  readonly #stored: StoredRuns | undefined
+  readonly #machine: MachineWatch
+  readonly #commit = packageCommit()
+
+  constructor(spec: CompareSpec, rules: Discipline, signal: AbortSignal | undefined) {
+    this.#spec = spec
+    this.#rules = rules
+    this.#signal = signal
+    this.#stored = spec.out === undefined ? undefined : new StoredRuns(spec.out, spec.resume === true)
+    this.#machine = new MachineWatch(rules.wantsQuiet === true)
+  }
+
+  /** Yields each case with its record, or with the reason why it has none. Kept records come first, so that an early stop loses none. */
+  async *settle(cases: readonly PlannedCase[], tell: (one: CompareCase, event: Event) => void): AsyncGenerator<[PlannedCase, Outcome]> {
+    const all = cases.map((planned) => ({ planned, kept: this.#kept(planned) }))
+    for (const { planned, kept } of all.toSorted((a, b) => Number(!a.kept) - Number(!b.kept))) {
+      if (!kept) throwIfAborted(this.#signal)
+      const outcome = kept ?? (await this.#start(planned, (event) => tell(planned.case, event)))
+      yield [planned, outcome]
+    }
+  }
+
+  #kept({ case: one, facts, reach }: PlannedCase): Outcome | undefined {
+    const record = this.#spec.resume ? this.#stored?.find(facts.key) : undefined
+    if (record === undefined || this.#rules.isStale?.(one)) return undefined
+    if (this.#spec.retryFailed && record.summary.status === 'failed' && !rankLoss(record)?.injected) return undefined
+    // The target stops no run, so a resumed comparison may have another one.
+    const { reach: _, ...options } = record.config.options
+    return {
+      type: 'end',
+      record: { ...record, config: { ...record.config, options: { ...options, ...present({ reach }) } } },
+      isKept: true,
+    }
+  }
+
+  async #start(planned: PlannedCase, tell: (event: Event) => void): Promise<Outcome> {
+    if ('reason' in planned.plan) return skipped(planned.plan.reason)
+    if (performance.now() > this.#rules.deadline || this.#rules.isWanted?.(planned.case) === false)
+      return { type: 'skipped', reason: 'it has not run yet', isPostponed: true }
+    try {
+      const faults = await dueFaults(planned, this.#signal)
+      if (faults === undefined) return skipped('the time of its fault is unknown, because the run fails even without the fault')
+      return { type: 'end', record: await this.#run({ ...planned, options: { ...planned.options, ...(faults[0] && { faults }) } }, tell) }
+    } catch (error) {
+      if (!this.#rules.isSuite || !(error instanceof TuttiError) || error instanceof AbortError) throw error
+      return skipped(error.message)
+    }
+  }
+
+  async #run(planned: PlannedCase, tell: (event: Event) => void): Promise<RunRecord> {
+    const { facts, name, reach, case: one } = planned
+    const signal = this.#signal
+    const folder = this.#stored?.folderFor(facts.key, name)
+    const dir = this.#rules.isSuite && !one.faults ? undefined : folder
+    const onStart = (pid?: number) => tell({ type: 'begin', ...present({ pid }) })
+    const [run, state] = await this.#machine.around(() => runCase(planned, { dir, signal, onStart, onEvent: tell }), signal)
+    // A stopped run gets no key, so it starts again. Its time would not be comparable if it were resumed.
+    const { key, ...others } = facts
+    const isWhole = run.summary.status === 'done' || (run.summary.status === 'failed' && signal?.aborted !== true)
+    const comparison = { ...(isWhole && { key }), ...others, ...present({ commit: this.#commit }) }
+    const config = { ...run.config, options: { ...run.config.options, comparison, ...present({ reach }) } }
+    return rewritten({ ...run, config, summary: { ...run.summary, ...state } }, folder)
+  }
+}
+
+const skipped = (reason: string): Outcome => ({ type: 'skipped', reason })

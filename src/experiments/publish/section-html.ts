@@ -1,0 +1,40 @@
+import { html, Markup } from '../../base/text/html.ts'
+import { figureSvg } from './figure-svg.ts'
+import { type Figure, type Section, type Table, textOf } from './section.ts'
+
+/** Extends the style of the comparison report. The figures keep their white ground in the dark theme, as in a paper. */
+export const sectionStyle = `.answer>p{max-width:100ch}.answer h3{margin:22px 0 8px}
+.answer .text{text-align:left}.answer td.text{white-space:normal;min-width:9em}.answer thead th{white-space:normal;vertical-align:bottom}
+.answer thead th:last-child:not(.text){text-align:right}
+.figures{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,340px),1fr));gap:20px;margin-top:20px}
+.figures figure{margin:0;max-width:440px}.figures svg{display:block;width:100%;height:auto;border-radius:8px}
+.figures figcaption,.answer .caption{color:var(--soft);font-size:13px;margin:6px 0 0;max-width:110ch}
+`
+
+/** A section of a report. @param conditions - The text below a table, if the page does not state it elsewhere */
+export function sectionHtml({ name, title, sentences, tables, figures }: Section, conditions?: (table: Table) => string): Markup {
+  return html`<section class="answer" id="${name}">
+<h2>${title}</h2>
+${sentences.map((sentence) => html`<p>${sentence}</p>\n`)}
+${figuresHtml(figures)}
+${tables.map((table) => html`<h3>${table.title}</h3>${tableHtml(table)}<p class="caption">${table.caption} ${conditions?.(table)}</p>\n`)}
+</section>`
+}
+
+export function figuresHtml(figures: readonly Figure[]): Markup | false {
+  const shown = figures.map((figure) => html`<figure>${new Markup(figureSvg(figure))}<figcaption>${figure.caption}</figcaption></figure>\n`)
+  return figures.length > 0 && html`<div class="figures">${shown}</div>`
+}
+
+function tableHtml({ title, columns, rows }: Table): Markup {
+  const kindOf = (at: number): string => (columns[at]!.unit === undefined ? 'text' : 'number')
+  const head = columns.map(
+    (column, at) => html`<th scope="col" class="${kindOf(at)}">${column.title}${column.basis && html`<small>${column.basis}</small>`}</th>`,
+  )
+  const body = rows.map(
+    ([first = '', ...others]) =>
+      html`<tr><th scope="row">${textOf(first)}</th>${others.map((cell, at) => html`<td class="${kindOf(at + 1)}">${textOf(cell)}</td>`)}</tr>\n`,
+  )
+  return html`<div class="frame"><div class="scroll" tabindex="0" role="region" aria-label="${title}">
+<table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div></div>`
+}
