@@ -23,6 +23,7 @@ import { addPredict } from './commands/predict/predict.ts'
 import { addRules } from './commands/rules/rules.ts'
 import { addRun } from './commands/run/run.ts'
 import { addStream } from './commands/stream/stream.ts'
+import { addSuite } from './commands/suite/suite.ts'
 import { addSystems } from './commands/systems.ts'
 import { addWorkloads } from './commands/workloads.ts'
 import type { AddCommand, CommandContext } from './terminal/context.ts'
@@ -41,6 +42,7 @@ const commands: readonly AddCommand[] = [
   addRules,
   addPlan,
   addCompare,
+  addSuite,
   addExec,
   addSystems,
   addClaims,
@@ -59,7 +61,7 @@ const commands: readonly AddCommand[] = [
 
 const examples = `
 Examples:
-  tutti compare                                   solo, parallel, distributed and hybrid on real data, with a report
+  tutti compare                                   several systems on real data, with a report
   tutti run --system bsp --workload lenet-5/mnist --fabric threads --workers 2
   tutti run --system km-lloyd --workload kmeans/mnist --fabric mpi --workers 2 --steps 20
   tutti systems                                   list the systems; tutti systems bsp describes one

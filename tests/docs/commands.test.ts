@@ -13,6 +13,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti exec /, 'the same'],
   [/^tutti (bench|claims) /, 'takes from minutes to hours'],
   [/^tutti compare$/, 'the preset takes minutes'],
+  [/^tutti suite /, 'tests/suite runs the preset smoke'],
   [/ --environment gym:/, 'needs Python; tests/systems/reinforcement/gymnasium.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],
@@ -37,6 +38,9 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^((?:plan|compare|run(?=.*--system auto)) --workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
   [/--fabrics threads,mpi/, '--fabrics threads'],
   [/--workers 1,2,4/, '--workers 1,2'],
+  [/(^compare .*)--systems bsp,ssp,asp,\S+/, '$1--systems bsp,topk'],
+  [/(^compare .*)--rows 100,200(?=.*--data)/, '$1--rows 40,80'],
+  [/(^compare .*)resnet-20\/cifar10/, '$1mlp/waveform'],
   [/--hosts(-from)? \S+/, '--hosts localhost:2'],
   [/--workers 24 --min-workers 8/, '--workers 2 --min-workers 1'],
   // A square grid cannot have two workers, and neither can SEED with a server.

@@ -1,0 +1,92 @@
+import { AbortError } from '../../../base/errors.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { counted, formatCount, formatSeconds } from '../../../base/text/format.ts'
+import type { CompareProgress } from '../../../experiments/compare/compare.ts'
+import type { Change } from '../../../experiments/suite/changes.ts'
+import type { Missing } from '../../../experiments/suite/part-file.ts'
+import type { SuiteReport } from '../../../experiments/suite/report.ts'
+import type { Output } from '../../terminal/output.ts'
+import { formatFacts, formatTable } from '../../terminal/table.ts'
+import { CompareDisplay } from '../compare/compare-display.ts'
+import { type ReportPaths, shortPath } from '../compare/compare-report.ts'
+
+/** Shows the runs of each part as a comparison does. */
+export class SuiteDisplay implements Disposable {
+  readonly #output: Output
+  readonly #runs: CompareDisplay
+  #part: string | undefined
+
+  constructor(output: Output) {
+    this.#output = output
+    this.#runs = new CompareDisplay(output)
+  }
+
+  readonly onProgress = (part: string, progress: CompareProgress): void => {
+    if (part !== this.#part && !this.#output.json) this.#output.note(`part ${part}: ${counted(progress.runs, 'run')}`)
+    this.#part = part
+    this.#runs.onProgress(progress)
+  }
+
+  close(): void {
+    this.#runs.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+}
+
+export function withResumeHint(error: unknown, out: string): unknown {
+  if (!(error instanceof AbortError)) return error
+  return new AbortError(`suite: stopped; ${out} keeps the finished runs (to continue, repeat the command)`)
+}
+
+interface Waiting {
+  readonly part: string
+  readonly runs: readonly Missing[]
+  readonly cannotRun: readonly Missing[]
+  readonly seconds: number
+}
+
+/** One line for each reason. */
+function reasonsOf(missing: readonly Missing[]): (readonly [string, string])[] {
+  return groupBy(missing, ({ reason }) => reason).map((alike, at) => {
+    const systems = [...new Set(alike.map(({ system }) => system))]
+    const whose = systems.length > 4 ? counted(systems.length, 'system') : systems.join(', ')
+    return [at === 0 ? 'missing' : '', `${counted(alike.length, 'run')} of ${whose}: ${alike[0].reason}`]
+  })
+}
+
+export function formatWaiting(parts: readonly Waiting[]): string {
+  const all = { part: 'all', runs: parts.flatMap(({ runs }) => runs), seconds: parts.reduce((sum, { seconds }) => sum + seconds, 0) }
+  const table = formatTable<Omit<Waiting, 'cannotRun'>>(parts.length > 1 ? [...parts, all] : parts, [
+    { title: 'part', value: ({ part }) => part },
+    { title: 'runs to do', value: ({ runs }) => formatCount(runs.length), align: 'right' },
+    { title: 'systems', value: ({ runs }) => formatCount(new Set(runs.map(({ system }) => system)).size), align: 'right' },
+    { title: 'estimated time', value: ({ seconds }) => formatSeconds(seconds), align: 'right' },
+  ])
+  return [table, formatFacts(reasonsOf(parts.flatMap(({ cannotRun }) => cannotRun)))].filter(Boolean).join('\n\n')
+}
+
+export function formatSuite(report: SuiteReport, paths: ReportPaths, changes: readonly Change[] | undefined): string {
+  const { preset, answers, simulator, rows, missing, missingParts } = report
+  const verdicts = [...answers, simulator].map(({ id, outcome, sentence }) => [id, `${outcome}. ${sentence}`] as const)
+  const failed = rows.filter(({ status, loss }) => status === 'failed' && !loss?.injected)
+  const changed =
+    changes &&
+    (changes.length === 0
+      ? 'No score, traffic or outcome of a fault has changed.'
+      : formatTable(
+          changes,
+          (['run', 'what', 'before', 'after'] as const).map((title) => ({ title, value: (change: Change) => change[title] })),
+        ))
+  const files = formatFacts([
+    ['runs', `${formatCount(rows.length)} of ${counted(new Set(rows.map(({ system }) => system)).size, 'system')}`],
+    ...failed.map(({ system, workload, error }, at) => [at === 0 ? 'failed' : '', `${system} on ${workload}: ${error?.message}`] as const),
+    ...reasonsOf(missing),
+    ...(missingParts.length > 0 ? [['parts to do', missingParts.join(', ')] as const] : []),
+    ['report', shortPath(paths.reportPath)],
+    ['results', shortPath(paths.resultsPath)],
+  ])
+  return [preset === 'smoke' ? 'The preset smoke gives no verdicts.' : formatFacts(verdicts), changed, files].filter(Boolean).join('\n\n')
+}

@@ -1,0 +1,114 @@
+import { type Command, Option } from 'commander'
+import { present } from '../../../base/present.ts'
+import { type Format, formats } from '../../../experiments/publish/formats.ts'
+import { type Preset, presets } from '../../../experiments/suite/presets.ts'
+import { parseHosts } from '../../options/parse-experiment.ts'
+import type { AddCommand, CommandContext } from '../../terminal/context.ts'
+import { argument, parseList, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { formatFlag } from '../compare/format-flag.ts'
+
+const examples = `
+Examples:
+  tutti suite run --preset smoke --out runs/suite        a few minutes; checks that everything runs
+  tutti suite run --preset standard --out runs/standard  hours; repeat the command to continue
+  tutti suite run --preset standard --out runs/standard --part classical --minutes 30
+  tutti suite report runs/suite`
+
+interface RunFlags {
+  readonly preset?: Preset
+  readonly out: string
+  readonly part?: string[]
+  readonly systems?: string[]
+  readonly workloads?: string[]
+  readonly redo?: string[]
+  readonly retryFailed?: boolean
+  readonly minutes?: number
+  readonly hosts?: string[]
+  readonly dryRun?: boolean
+}
+
+interface ReportFlags {
+  readonly out?: string
+  readonly format?: readonly Format[]
+  readonly against?: string
+}
+
+/** `tutti suite` runs the common benchmark, and writes its tables and figures. */
+export const addSuite: AddCommand = (program, context) => {
+  const suite = program
+    .command('suite')
+    .summary('run the common benchmark of all systems')
+    .description('Runs every system beside a baseline, and tests the statements of the surveys.')
+    .addHelpText('after', examples)
+  addRun(suite, context)
+  suite
+    .command('report')
+    .description('Writes the tables and figures of stored results, and runs nothing.')
+    .argument('<dirs...>', 'folders of tutti suite run')
+    .option('--out <dir>', 'folder for the report (default: the first of dirs)')
+    .addOption(formatFlag('all'))
+    .option('--against <dir>', 'also list the scores, bytes and outcomes of faults that differ from those in this folder')
+    .option('--json', 'print one JSON document: results.json')
+    .action((dirs: string[], flags: ReportFlags) => report(dirs, flags, context))
+}
+
+function addRun(suite: Command, context: CommandContext): void {
+  const list = argument(parseList)
+  suite
+    .command('run')
+    .description('Runs the cases of a preset that have no result in the folder yet, and then writes the report.')
+    .option('--preset <name>', `${presets.join(', ')} (default: that of the folder, or smoke)`, argument(parseOneOf(presets)))
+    .option('--out <dir>', 'folder for the records and the report', 'runs/suite')
+    .option('--part <a,b>', 'run only these parts; --dry-run lists them', list)
+    .option('--systems <a,b>', 'run only these systems, and their baselines', list)
+    .option('--workloads <a,b>', 'run only these workloads', list)
+    .addOption(new Option('--redo <a,b>', 'measure these systems and their baselines again').argParser(list).conflicts('systems'))
+    .option('--retry-failed', 'also repeat the runs that failed')
+    .option(
+      '--minutes <n>',
+      'start no further run after this time',
+      argument((text) => parseNumber(text, { above: 0 })),
+    )
+    .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
+    .option('--dry-run', 'list the runs that are missing, with their estimated time')
+    .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')
+    .action((flags: RunFlags) => run(flags, context))
+}
+
+async function run({ part: parts, dryRun, ...flags }: RunFlags, context: CommandContext): Promise<void> {
+  const { output, interrupts } = context
+  const { runSuite } = await import('../../../experiments/suite/run-suite.ts')
+  const { formatWaiting, SuiteDisplay, withResumeHint } = await import('./suite-display.ts')
+  using stop = interrupts()
+  using display = new SuiteDisplay(output)
+  const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
+  const listeners = dryRun ? {} : { signal: stop.listen('the results so far').signal, onProgress: display.onProgress }
+  const states = []
+  try {
+    for await (const state of runSuite(spec, listeners)) states.push(state)
+  } catch (error) {
+    throw withResumeHint(error, flags.out)
+  }
+  display.close()
+  const waiting = states.map(({ part, waiting: runs, missing, seconds }) => ({
+    part,
+    runs,
+    cannotRun: missing.filter((each) => !each.isPostponed),
+    seconds,
+  }))
+  if (dryRun) return output.result(waiting, () => formatWaiting(waiting))
+  await report([flags.out], {}, context)
+}
+
+async function report(dirs: readonly string[], flags: ReportFlags, { output }: CommandContext): Promise<void> {
+  const { readParts } = await import('../../../experiments/suite/part-file.ts')
+  const { buildSuiteReport } = await import('../../../experiments/suite/report.ts')
+  const { suiteDocument, writeSuiteReport } = await import('../../../experiments/suite/write-report.ts')
+  const { changesBetween } = await import('../../../experiments/suite/changes.ts')
+  const { formatSuite } = await import('./suite-display.ts')
+  const found = buildSuiteReport(readParts(dirs))
+  const changes =
+    flags.against === undefined ? undefined : changesBetween(buildSuiteReport(readParts([flags.against])).results, found.results)
+  const paths = writeSuiteReport(found, flags.out ?? dirs[0]!, flags.format ?? formats)
+  output.result({ ...suiteDocument(found), ...present({ changes }) }, () => formatSuite(found, paths, changes))
+}

@@ -1,0 +1,74 @@
+import { groupBy } from '../../../base/group-by.ts'
+import { formatCount, formatFactor, joinWords } from '../../../base/text/format.ts'
+import { race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
+import { entry, tableOf } from '../../publish/section.ts'
+import { type Experiment, needed, type Results, unanimous } from './experiment.ts'
+
+/** The workers of each system that do not act. */
+const learners: Readonly<Record<string, number>> = { 'rl-a3c': 0, 'rl-impala': 1, 'rl-apex': 1 }
+const counts = [1, 2, 8]
+
+const actorsOf = ({ cell }: Standing): number => cell.workers - learners[cell.system]!
+
+const withBaselines = (results: Results) =>
+  groupBy(results.standings('actors'), ({ cell }) => cell.system).flatMap((alike) =>
+    alike.map((each) => ({ ...each, one: alike[0], found: race(each, alike[0], { error: results.error }) })),
+  )
+
+export const actors: Experiment = {
+  id: 'actors',
+  statement: 'More actors learn sooner.',
+  surveys: ['algorithms'],
+  method:
+    'A3C, IMPALA and Ape-X solve CartPole with 1, 2 and 8 simulated actors, whose environments take 1 ms for a step. The statement is confirmed if, for all three, the interval of the speed-up of eight actors over ten seeds lies above 1.',
+  basis: 'simulated',
+  part: 'actors',
+  numSeeds: 10,
+  secondsPerRun: 7,
+  cases: () =>
+    Object.entries(learners).flatMap(([system, others]) =>
+      counts.map((count) => ({
+        workload: 'rl/cart-pole',
+        system,
+        fabric: 'virtual',
+        workers: count + others,
+        systemOptions: { stepMs: 1 },
+      })),
+    ),
+  views(results) {
+    const all = withBaselines(results)
+    const { reached, time, low, high } = standingColumns('simulated')
+    const caption = 'The times are interquartile means, with their 95 % intervals.'
+    const about = { name: 'actors', title: 'Time to solve CartPole', caption, runs: runsOf(all) }
+    const table = tableOf(about, all, [
+      { title: 'System', read: ({ cell }) => cell.system },
+      { title: 'Actors', unit: '', read: (each) => entry(actorsOf(each), formatCount) },
+      ...[reached, time, low, high],
+      {
+        title: 'Speed-up',
+        unit: '',
+        basis: 'simulated',
+        read: (each) => entry(actorsOf(each) > 1 ? each.found.speedup : undefined, () => raceText(each.found)),
+      },
+    ])
+    const lines = groupBy(all, ({ cell }) => cell.system).map((alike) => ({
+      ...{ name: alike[0].cell.system, basis: 'simulated' as const },
+      points: alike.map((each) => [actorsOf(each), timeOf(each).value] as const),
+    }))
+    return {
+      tables: [table],
+      figures: [{ ...about, x: { label: 'actors', isLog: true }, y: { label: 'train time (s)', isLog: true }, lines }],
+    }
+  },
+  judge(results) {
+    const all = withBaselines(results)
+    const most = Object.keys(learners).map((system) =>
+      needed(all.find((each) => each.cell.system === system && actorsOf(each) === counts.at(-1))),
+    )
+    const factors = joinWords(most.map(({ cell, found }) => `${formatFactor(found.speedup)} with ${cell.system}`))
+    return {
+      truths: [unanimous(most.map((each) => results.isFaster(each, each.one)))],
+      sentence: `Against one actor, eight solve CartPole this many times as fast: ${factors}`,
+    }
+  },
+}

@@ -1,0 +1,88 @@
+import { formatFactor, formatBytes, joinWords } from '../../../base/text/format.ts'
+import { race, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
+import { clockOf, entry, tableOf } from '../../publish/section.ts'
+import { type Experiment, needed, type Results, type Truth, unanimous } from './experiment.ts'
+
+/** The memory of a host, in bytes. Its processes need about a third of it before they have any rows. */
+const limit = 1e9
+/** The size of the rows, as a multiple of `limit`. */
+const multiples = [0.5, 2, 4]
+const jobs = [
+  { workload: 'kmeans/blobs', system: 'km-lloyd', rowBytes: 80 },
+  { workload: 'gbt/friedman', system: 'gbt-hist', rowBytes: 200 },
+]
+const places = {
+  'one host': { fabric: 'threads', workers: 2 },
+  'two hosts': { fabric: 'mpi', workers: 2, emulate: { hosts: 2, megabits: 1000 } },
+} as const
+
+const multipleOf = ({ of }: Standing): number => (of.rows * jobs.find(({ workload }) => workload === of.workload)!.rowBytes) / limit
+const readsDisk = ({ cell }: Standing): boolean => cell.runs.some((run) => run.inPasses)
+
+/** Whether one host is refused or reads from the disk more slowly than two, on the most rows that two hosts can take. */
+function suffers(results: Results, workload: string): { truth: Truth; text: string } {
+  const two = needed(results.standings('memory: two hosts', workload).findLast((each) => each.cell.done.length > 0 && multipleOf(each) > 1))
+  const one = results.standings('memory: one host', workload).find(({ of }) => of.rows === two.of.rows)
+  const isRefused = results.missing.some(
+    (each) =>
+      each.group === 'memory: one host' && each.workload === workload && each.rows === two.of.rows && each.reason.startsWith('memory:'),
+  )
+  const rows = `${workload} with rows of ${multipleOf(two)} times its memory`
+  if (isRefused) return { truth: true, text: `refuses ${rows}` }
+  const factor = formatFactor(race(two, needed(one)).speedup)
+  const text = `${readsDisk(one!) ? 'reads from the disk and ' : ''}takes ${factor} as long for ${rows}`
+  return { truth: readsDisk(one!) && results.isFaster(two, one!), text }
+}
+
+export const memory: Experiment = {
+  id: 'memory',
+  statement: 'Data beyond the memory of one machine needs distribution.',
+  surveys: ['principles', 'efficiency'],
+  method: `Five steps of k-means and boosting run on rows of half, twice and four times a memory limit of ${limit / 1e6} MB for each host. Two workers are threads of one host, or run on two emulated hosts. The statement is confirmed if, on the most rows that two hosts can take, one host is refused, or is slower because it reads from the disk. The page cache of this machine may hide the disk.`,
+  basis: 'measured',
+  part: 'memory',
+  secondsPerRun: 40,
+  cases: () =>
+    jobs.flatMap(({ rowBytes, ...job }) =>
+      multiples.flatMap((multiple) =>
+        Object.entries(places).map(([group, place]) => ({
+          ...job,
+          ...place,
+          group,
+          rows: (multiple * limit) / rowBytes,
+          memory: limit,
+          until: { steps: 5 },
+        })),
+      ),
+    ),
+  views(results) {
+    const groups = jobs.flatMap(({ workload }) =>
+      Object.keys(places).map((place) => ({ place, workload, standings: results.standings(`memory: ${place}`, workload) })),
+    )
+    const all = groups.flatMap(({ standings }) => standings)
+    const { time, low, high, total } = standingColumns('measured')
+    const about = { name: 'memory', title: 'Rows beyond the memory', caption: `Each host may use ${limit / 1e6} MB.`, runs: runsOf(all) }
+    const table = tableOf(about, all, [
+      { title: 'Workload', read: ({ of }) => of.workload },
+      { title: 'Workers', read: ({ cell }) => cell.runs[0]!.emulated ?? 'two threads' },
+      { title: 'Rows ÷ memory', unit: '', read: (each) => entry(multipleOf(each), formatFactor) },
+      { title: 'Rows are', basis: 'counted', read: (each) => (readsDisk(each) ? 'on the disk' : 'in memory') },
+      ...[time, low, high, total],
+      { title: 'Peak memory', unit: 'bytes', basis: 'measured', read: ({ cell }) => entry(cell.peakBytesPerHost?.median, formatBytes) },
+    ])
+    const lines = groups
+      .filter(({ standings }) => standings.length > 0)
+      .map(({ place, workload, standings }) => ({
+        name: `${workload}, ${place}`,
+        basis: clockOf(standings[0]!.cell),
+        points: standings.map((each) => [multipleOf(each), timeOf(each).value] as const),
+      }))
+    const axes = { x: { label: 'size of the rows ÷ memory of a host', isLog: true }, y: { label: 'train time (s)', isLog: true } }
+    return { tables: [table], figures: [{ ...about, ...axes, lines }] }
+  },
+  judge(results) {
+    const found = jobs.map(({ workload }) => suffers(results, workload))
+    const sentence = `Where two hosts finish, one host ${joinWords(found.map(({ text }) => text))}`
+    return { truths: [unanimous(found.map(({ truth }) => truth))], sentence }
+  },
+}

@@ -1,0 +1,87 @@
+/** The results of a part, as `parts/NAME.json` in the folder of a suite. Reports need only these files. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { objectIn } from '../../base/files/object-in.ts'
+import type { MachineInfo } from '../../engine/records/record.ts'
+import type { RunRow } from '../../engine/records/summary.ts'
+import type { CompareCase } from '../compare/spec.ts'
+import { writeText } from '../publish/write-files.ts'
+import { type Preset, suiteVersion } from './presets.ts'
+
+/** A case without a run. */
+export interface Missing extends Pick<CompareCase, 'group' | 'workload' | 'fabric' | 'workers' | 'rows' | 'seed'> {
+  readonly system: string
+  readonly reason: string
+  /** It could run, but has not yet. */
+  readonly isPostponed?: boolean
+}
+
+export interface PartFile {
+  readonly form: 'tutti-suite'
+  readonly version: number
+  readonly preset: Preset
+  readonly part: string
+  /** The version of tutti. */
+  readonly tutti: string
+  readonly machines: readonly MachineInfo[]
+  readonly missing: readonly Missing[]
+  readonly rows: readonly RunRow[]
+}
+
+const folder = 'parts'
+const [mostPoints, mostRanks, digits] = [60, 2, 6]
+
+/** Drops what no table or figure of the suite uses, and the paths of this machine. */
+export function slim({ stepCheck: _, checkpoint: __, restarts: ___, loss, curve, ranks, ...row }: RunRow): RunRow {
+  const { checkpoint: ____, message: _____, ...lost } = loss ?? {}
+  const every = Math.ceil(curve.length / mostPoints)
+  const goal = row.reach ?? row.target
+  const first = goal === undefined ? -1 : curve.findIndex(({ metric }) => (row.better === 'higher' ? metric >= goal : metric <= goal))
+  // The two points around the target stay, so that its time does not change.
+  const kept = curve.filter((_point, at) => at % every === 0 || at === curve.length - 1 || at === first || at === first - 1)
+  return { ...row, ...(loss && { loss: lost as typeof loss }), curve: kept, phases: [], ranks: ranks.length > mostRanks ? [] : ranks }
+}
+
+/** Each run has its own line, so that a new measurement changes only these lines. */
+export function writePart(out: string, { missing, rows, ...head }: PartFile): void {
+  const rounded = (_: string, value: unknown) =>
+    typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(digits)) : value
+  const lines = (items: readonly object[]): string => `[${items.map((item) => `\n${JSON.stringify(item, rounded)}`).join(',')}]`
+  writeText(out, [
+    join(folder, `${head.part}.json`),
+    `${JSON.stringify(head).slice(0, -1)},\n"missing":${lines(missing)},\n"rows":${lines(rows)}}\n`,
+  ])
+}
+
+/** The parts in a folder, if it has any. @throws {DataError} if a file is damaged or of another version */
+export function partsIn(dir: string): PartFile[] {
+  const names = existsSync(join(dir, folder)) ? readdirSync(join(dir, folder)).filter((name) => name.endsWith('.json')) : []
+  return names.toSorted().map((name) => {
+    const path = join(dir, folder, name)
+    const part = objectIn(readFileSync(path, 'utf8')) as Partial<PartFile> | undefined
+    if (part?.form !== 'tutti-suite' || ![part.rows, part.missing, part.machines].every(Array.isArray))
+      throw new DataError(`suite: ${path} is damaged — expected the results of a part (remove it, and repeat tutti suite run)`, { path })
+    if (part.version !== suiteVersion)
+      throw new DataError(
+        `suite: ${path} has other targets or recipes — expected version ${suiteVersion} of the suite, got ${part.version}`,
+        { path },
+      )
+    return part as PartFile
+  })
+}
+
+/** The parts in some folders. @throws {ConfigError} if a folder has none, or if they do not fit together */
+export function readParts(dirs: readonly string[]): PartFile[] {
+  const parts = dirs.flatMap((dir) => {
+    const found = partsIn(dir)
+    if (found.length > 0) return found
+    throw new ConfigError(`suite: ${dir} has no results — expected the folder of tutti suite run --out`)
+  })
+  const presets = [...new Set(parts.map(({ preset }) => preset))]
+  if (presets.length > 1)
+    throw new ConfigError(`suite: the results do not fit together — expected one preset, got ${presets.join(' and ')}`)
+  const twice = parts.find((one) => parts.find(({ part }) => part === one.part) !== one)
+  if (twice) throw new ConfigError(`suite: two folders have the part ${twice.part} — expected each part once (compare them with --against)`)
+  return parts
+}

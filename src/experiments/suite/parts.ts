@@ -1,0 +1,85 @@
+/** The presets of the suite, as lists of cases. Times are compared only within a part, so the parts can run on different days. */
+import { groupBy } from '../../base/group-by.ts'
+import { availableCores } from '../../base/memory/machine.ts'
+import { permutation } from '../../base/rng.ts'
+import { upTo } from '../../base/up-to.ts'
+import type { CompareCase } from '../compare/spec.ts'
+import { findWorkload } from '../workloads/index.ts'
+import { baselineOf, casesOfEntry, type Entry, familyHeads, longEntries, quickCase, standardEntries, tableGroup } from './entries.ts'
+import type { Experiment } from './experiments/experiment.ts'
+import { experiments } from './experiments/index.ts'
+import { simulator } from './experiments/simulator.ts'
+import type { Preset } from './presets.ts'
+import { surveyRuns } from './survey-views.ts'
+
+export interface Part {
+  readonly name: string
+  readonly cases: readonly CompareCase[]
+  /** The estimated time of a run on two cores, in seconds. */
+  readonly secondsPerRun: number
+}
+
+/** Names that stand for several parts. */
+export const partGroups: Readonly<Record<string, readonly string[]>> = {
+  measured: ['rows', 'memory', 'faults', 'sync'],
+  simulated: ['network', 'scaling', 'hybrid', 'partition', 'actors', 'surveys'],
+}
+
+const agentSeeds = 10
+
+export function partsOf(preset: Preset): Part[] {
+  if (preset === 'smoke') return [{ name: 'smoke', cases: distinct(smokeCases()), secondsPerRun: 2 }]
+  const seeds = upTo(preset === 'long' ? 5 : 3).map((at) => at + 1)
+  const moreWorkers = preset === 'long' ? [4, 8, 16, 32, 64].filter((count) => count <= availableCores()) : []
+  const entries = preset === 'long' ? longEntries() : standardEntries()
+  const table = (name: string, secondsPerRun: number, own = seeds, of = name): Part => {
+    const cases = entries.filter((entry) => partOf(entry) === of).flatMap((entry) => casesOfEntry(entry, moreWorkers))
+    return { name, secondsPerRun, cases: seeded(distinct(cases), own) }
+  }
+  const ofExperiments = groupBy([...experiments, surveyRuns, simulator], ({ part }) => part).flatMap((some): Part[] => {
+    const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length }] = some
+    const own = upTo(numSeeds).map((at) => at + 1)
+    return name === undefined ? [] : [{ name, secondsPerRun, cases: seeded(some.flatMap(casesOf), own) }]
+  })
+  const ofAgents = upTo(agentSeeds).map((at) => at + 1)
+  return [
+    ...seeds.map((seed) => table(`lenet-${seed}`, 50, [seed], 'lenet')),
+    ...[table('networks', 35), table('classical', 4), table('search', 30), table('agents', 6, ofAgents)],
+    ...ofExperiments,
+  ]
+}
+
+function partOf({ system, workload }: Entry): string {
+  const { kind } = findWorkload(workload)
+  if (kind === 'deep') return workload === 'lenet-5/mnist' ? 'lenet' : 'networks'
+  return kind === 'agent' ? 'agents' : system.family === 'automl' ? 'search' : 'classical'
+}
+
+const casesOf = ({ id, cases }: Pick<Experiment, 'id' | 'cases'>): CompareCase[] =>
+  (cases?.() ?? []).map((one) => ({ ...one, group: one.group === undefined ? id : `${id}: ${one.group}` }))
+
+/** A text that only equal cases share. */
+export const identityOf = (one: CompareCase): string => JSON.stringify(Object.entries(one).toSorted(([a], [b]) => a.localeCompare(b)))
+
+const distinct = (cases: readonly CompareCase[]): CompareCase[] => groupBy(cases, identityOf).map(([first]) => first)
+
+/** All cases of one seed come before the next seed, in shuffled order. */
+function seeded(cases: readonly CompareCase[], seeds: readonly number[]): CompareCase[] {
+  return seeds.flatMap((seed) => Array.from(permutation(seed, 0, cases.length), (at) => ({ ...cases[at]!, seed })))
+}
+
+/** One system of each family with its baseline, and the first two cases of each experiment, all very small. */
+function smokeCases(): CompareCase[] {
+  const table = familyHeads().flatMap((system) => {
+    const own = quickCase(system)
+    const baseline = { ...quickCase(system, baselineOf({ system, workload: own.workload })), workers: 1 }
+    return [baseline, own].map((one) => ({ ...one, group: tableGroup }))
+  })
+  const shrunk = (one: CompareCase): CompareCase => {
+    const isAgent = findWorkload(one.workload).kind === 'agent'
+    const { costs: _, ...train } = one.train ?? {}
+    return { ...one, train, ...(isAgent ? { until: { steps: 500 } } : { rows: Math.min(one.rows ?? 1000, 1000), until: { steps: 8 } }) }
+  }
+  const points = [...experiments, simulator].flatMap((experiment) => casesOf(experiment).slice(0, 2).map(shrunk))
+  return [...table, ...points].map((one) => ({ ...one, seed: 1 }))
+}

@@ -1,0 +1,138 @@
+/** Runs the parts of a preset as comparisons. Each has its records in `runs/PART/`, and continues where it stopped. */
+import { join } from 'node:path'
+import { ConfigError } from '../../base/errors.ts'
+import { packageVersion } from '../../base/files/versions.ts'
+import { didYouMean } from '../../base/nearest-name.ts'
+import { present } from '../../base/present.ts'
+import { lockFolder } from '../../engine/records/folder-lock.ts'
+import type { RunRecord } from '../../engine/records/record.ts'
+import { RunFolder } from '../../engine/records/run-folder.ts'
+import { summarizeRun } from '../../engine/records/summary.ts'
+import { findSystem } from '../../systems/index.ts'
+import type { CompareProgress } from '../compare/compare.ts'
+import { runComparison } from '../compare/run-comparison.ts'
+import { uniqueMachines } from '../compare/report/results.ts'
+import type { CompareCase } from '../compare/spec.ts'
+import { findWorkload } from '../workloads/index.ts'
+import { baselineOf, tableGroup } from './entries.ts'
+import { type Missing, type PartFile, partsIn, slim, writePart } from './part-file.ts'
+import { identityOf, type Part, partGroups, partsOf } from './parts.ts'
+import { type Preset, suiteVersion } from './presets.ts'
+
+export interface SuiteSpec {
+  /** The default is that of the results in `out`, or `smoke`. */
+  readonly preset?: Preset
+  readonly out: string
+  /** These restrict the runs that start. A system brings its baseline. */
+  readonly parts?: readonly string[]
+  readonly systems?: readonly string[]
+  readonly workloads?: readonly string[]
+  /** Measures these systems and their baselines again, and starts nothing else. */
+  readonly redo?: readonly string[]
+  readonly retryFailed?: boolean
+  /** No run starts after this time. */
+  readonly minutes?: number
+  /** The hosts for the runs on `mpi` in the table. */
+  readonly hosts?: readonly string[]
+  /** Only finds the runs that are missing. */
+  readonly isDryRun?: boolean
+}
+
+export interface SuiteListeners {
+  readonly signal?: AbortSignal
+  onProgress?(part: string, progress: CompareProgress): void
+}
+
+/** A part after a call. `seconds` estimates the time of the runs that the call would start, if it had the time. */
+export interface PartState extends PartFile {
+  readonly waiting: readonly Missing[]
+  readonly seconds: number
+}
+
+/** The preset of a spec. @throws {ConfigError} if its folder has the results of another one */
+export function presetOf({ preset, out }: SuiteSpec): Preset {
+  const [stored] = partsIn(out)
+  if (stored && preset && stored.preset !== preset)
+    throw new ConfigError(`suite: ${out} has other results — expected the preset ${stored.preset}, got ${preset} (choose another --out)`)
+  return preset ?? stored?.preset ?? 'smoke'
+}
+
+/** Yields each part when it has ended. @throws {AbortError} after it has saved the results so far */
+export async function* runSuite(spec: SuiteSpec, listeners: SuiteListeners = {}): AsyncGenerator<PartState> {
+  const preset = presetOf(spec)
+  if (spec.hosts && preset !== 'long')
+    throw new ConfigError(`suite: the preset ${preset} runs on this machine — expected no hosts, or the preset long`)
+  const selections = chosenParts(partsOf(preset), spec.parts).map((part) => ({ part, wanted: selected(part, spec) }))
+  if (selections.every(({ wanted }) => wanted.size === 0))
+    throw new ConfigError(`suite: no run of the preset ${preset} fits the selection — expected other systems, workloads or parts`)
+  using _ = spec.isDryRun ? undefined : lockFolder(new RunFolder(spec.out).dir)
+  const deadline = spec.isDryRun ? 0 : performance.now() + 60_000 * (spec.minutes ?? Number.POSITIVE_INFINITY)
+  for (const { part, wanted } of selections) {
+    if (wanted.size > 0 && (spec.isDryRun || performance.now() < deadline))
+      yield await runPart(part, { ...spec, preset, deadline, wanted }, listeners)
+  }
+}
+
+function chosenParts(parts: readonly Part[], names: readonly string[] | undefined): readonly Part[] {
+  const known = parts.map(({ name }) => name)
+  const wanted = names?.flatMap((name) => (Object.hasOwn(partGroups, name) && parts.length > 1 ? partGroups[name]! : [name])) ?? known
+  const unknown = wanted.find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(`suite: unknown part '${unknown}'${didYouMean(unknown, known) || ` — expected one of ${known.join(', ')}`}`)
+  return parts.filter(({ name }) => wanted.includes(name))
+}
+
+/** The identities of the cases that a spec may start. */
+function selected({ cases }: Part, { systems, redo = systems, workloads }: SuiteSpec): Set<string> {
+  const [ids, workloadIds] = [redo?.map((id) => findSystem(id).id), workloads?.map((id) => findWorkload(id).id)]
+  const own = cases.filter((one) => ids?.includes(one.system as string) !== false && workloadIds?.includes(one.workload) !== false)
+  const baselines = own.map(({ system, workload }) => `${baselineOf({ system: findSystem(system), workload }).id} ${workload}`)
+  const isBaseline = (one: CompareCase): boolean =>
+    one.group === tableGroup && one.workers === 1 && baselines.includes(`${one.system as string} ${one.workload}`)
+  return new Set([...own, ...cases.filter(isBaseline)].map(identityOf))
+}
+
+interface PartSpec extends SuiteSpec {
+  readonly preset: Preset
+  readonly deadline: number
+  readonly wanted: ReadonlySet<string>
+}
+
+async function runPart({ name, cases, secondsPerRun }: Part, spec: PartSpec, { signal, onProgress }: SuiteListeners): Promise<PartState> {
+  const { out, preset, deadline, wanted, retryFailed = false } = spec
+  const records = new Map<string, RunRecord>()
+  const reasons = new Map<string, Pick<Missing, 'reason' | 'isPostponed'>>()
+  const listen = (progress: CompareProgress): void => {
+    const { case: one, event } = progress
+    const isStopped = event.type === 'end' && !event.isKept && signal?.aborted === true && event.record.summary.status !== 'done'
+    if (event.type === 'end' && !isStopped) records.set(identityOf(one), event.record)
+    if (event.type === 'skipped') reasons.set(identityOf(one), present({ reason: event.reason, isPostponed: event.isPostponed }))
+    onProgress?.(name, progress)
+  }
+  const missingOf = (one: CompareCase): Missing => {
+    const { group, workload, fabric, workers, rows, seed } = one
+    const why = reasons.get(identityOf(one)) ?? { reason: 'it has not run yet', isPostponed: true }
+    return { ...present({ group, rows, seed }), workload, system: one.system as string, fabric, workers, ...why }
+  }
+  const open = (): CompareCase[] => cases.filter((one) => !records.has(identityOf(one)))
+  const file = (): PartFile => {
+    const found = cases.flatMap((one) => records.get(identityOf(one)) ?? [])
+    const head = { form: 'tutti-suite', version: suiteVersion, preset, part: name, tutti: packageVersion() } as const
+    return { ...head, machines: uniqueMachines(found), missing: open().map(missingOf), rows: found.map((each) => slim(summarizeRun(each))) }
+  }
+  const isWanted = (one: CompareCase): boolean => wanted.has(identityOf(one))
+  const rules = { deadline, isSuite: true, wantsQuiet: preset !== 'smoke', isWanted, ...(spec.redo && { isStale: isWanted }) }
+  const hosts = cases.every(({ group }) => group === tableGroup) && cases.some(({ fabric }) => fabric === 'mpi') ? spec.hosts : undefined
+  try {
+    const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...present({ hosts }) }
+    await runComparison(comparison, { onProgress: listen, ...present({ signal }) }, rules)
+  } finally {
+    // A call that ends while it checks the cases knows nothing about the stored runs.
+    if (!spec.isDryRun && records.size + reasons.size > 0) writePart(out, file())
+  }
+  const waiting = open()
+    .filter(isWanted)
+    .map(missingOf)
+    .filter(({ isPostponed }) => isPostponed)
+  return { ...file(), waiting, seconds: waiting.length * secondsPerRun }
+}

@@ -1,0 +1,93 @@
+import { describe, expect, it } from 'vitest'
+import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
+import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
+import { systems } from '../../systems/index.ts'
+import { timeToScore } from '../compare/verdict/case.ts'
+import { changesBetween } from './changes.ts'
+import { baselineOf, standardEntries, tableGroup } from './entries.ts'
+import { experiments } from './experiments/index.ts'
+import { type PartFile, slim } from './part-file.ts'
+import { partsOf } from './parts.ts'
+import { buildSuiteReport } from './report.ts'
+
+describe('the preset standard', () => {
+  const parts = partsOf('standard')
+  const inTable = (name?: string) =>
+    parts.filter((part) => (name ?? part.name) === part.name).flatMap(({ cases }) => cases.filter(({ group }) => group === tableGroup))
+
+  it('has a row for every system, with at least three seeds', () => {
+    const seedsOf = (id: string) => new Set(inTable().flatMap(({ system, seed }) => (system === id ? [seed] : []))).size
+    expect(Object.keys(systems).filter((id) => seedsOf(id) < (id.startsWith('rl-') ? 10 : 3))).toEqual([])
+  })
+
+  it('repeats the baseline of a system in each of its parts', () => {
+    for (const { name } of parts) {
+      const has = (system: string, workload: string) =>
+        inTable(name).some((one) => one.system === system && one.workload === workload && one.workers === 1)
+      const entries = standardEntries().filter(({ system, workload }) =>
+        inTable(name).some((one) => one.system === system.id && one.workload === workload),
+      )
+      expect(entries.filter((entry) => !has(baselineOf(entry).id, entry.workload))).toEqual([])
+    }
+  })
+
+  it('runs all cases of a seed before the next one, each time in another order', () => {
+    const cases = inTable('classical')
+    expect(cases.map(({ seed }) => seed)).toEqual(cases.map(({ seed }) => seed).toSorted())
+    const [first, second] = [1, 2].map((seed) => cases.filter((one) => one.seed === seed).map(({ system }) => system))
+    expect(first).not.toEqual(second)
+    expect(first!.toSorted()).toEqual(second!.toSorted())
+  })
+
+  it('has eleven experiments', () => {
+    expect(experiments.map(({ id }) => id).join(' ')).toBe(
+      'rows network straggler memory faults sync scaling hybrid ensembles partition actors',
+    )
+  })
+})
+
+/** The experiment `sync`, in which two workers take `ratio` times as long as one for the smallest batch. */
+function syncPart(ratio: number, fields: Partial<RunRow> = {}, part: Partial<PartFile> = {}): PartFile {
+  const rows = [1, 2, 3].flatMap((seed) =>
+    (['solo', 'parallel'] as const).map((paradigm) => {
+      const row = summarizeRun(syntheticRecord({ paradigm, seed, workload: 'mlp/mnist', globalBatchSize: 2, rows: 200 }))
+      return { ...row, group: 'sync: 1 rows', trainSeconds: paradigm === 'solo' ? 1 : ratio, ...fields }
+    }),
+  )
+  return { form: 'tutti-suite', version: 1, preset: 'standard', part: 'sync', tutti: '1.0.0', machines: [], missing: [], rows, ...part }
+}
+
+describe('an experiment', () => {
+  const answerOf = (part: PartFile, id = 'sync') => buildSuiteReport([part]).answers.find((answer) => answer.id === id)!
+  const lacking = { group: 'sync: 8 rows', workload: 'mlp/mnist', system: 'bsp', fabric: 'threads', workers: 2 } as const
+
+  it('is confirmed or refuted by its runs, and names their basis', () => {
+    expect(answerOf(syncPart(2))).toMatchObject({ outcome: 'confirmed', sentence: expect.stringMatching(/0\.50 × .*\(measured\)\.$/) })
+    expect(answerOf(syncPart(0.6)).outcome).toBe('refuted')
+  })
+
+  it('is unclear on a noisy machine, with runs left to do, and in the preset smoke', () => {
+    const waiting = [{ ...lacking, reason: 'it has not run yet', isPostponed: true }]
+    const parts = [syncPart(2, { slowdown: 1.5 }), syncPart(2, {}, { missing: waiting }), syncPart(2, {}, { preset: 'smoke' })]
+    expect(parts.map((part) => answerOf(part).outcome)).toEqual(['unclear', 'unclear', 'unclear'])
+  })
+
+  it('gives the reason if its runs cannot run on the machine', () => {
+    const part = syncPart(2, {}, { missing: [{ ...lacking, group: 'memory: two hosts', reason: 'namespaces need root' }] })
+    expect(answerOf(part, 'memory')).toMatchObject({ outcome: 'unclear', sentence: 'Some of its runs are missing: namespaces need root.' })
+  })
+})
+
+it('lists changed bytes, but no changed times', () => {
+  const [before, slower, larger] = [syncPart(1), syncPart(2), syncPart(1, { bytesPerStep: 7 })].map(
+    (part) => buildSuiteReport([part]).results,
+  )
+  expect(changesBetween(before!, slower!)).toEqual([])
+  expect(changesBetween(before!, larger!).map(({ what, after }) => [what, after])).toContainEqual(['bytes per step', '7 B'])
+})
+
+it('thins a long curve without changing the time to its target', () => {
+  const row = summarizeRun(syntheticRecord({ evaluations: 700, firstMetric: 0.5, finalMetric: 0.99, options: { reach: 0.9 } }))
+  expect(slim(row).curve.length).toBeLessThan(70)
+  expect(timeToScore(slim(row), 0.9)).toBe(timeToScore(row, 0.9))
+})

@@ -1,0 +1,191 @@
+/** The table of all systems, one part for each family, and its figures. */
+import { groupBy } from '../../base/group-by.ts'
+import { median } from '../../base/statistics.ts'
+import { capital, formatBytes, formatMetric, formatNumber, formatSeconds, formatShare } from '../../base/text/format.ts'
+import { learnsAsOne } from '../../run/plan/plan.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import { findSystem, systems } from '../../systems/index.ts'
+import { scoreFigures } from '../compare/answers/first-to-target.ts'
+import { bytesUntilTarget, race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
+import { isNoisy } from '../compare/verdict/warnings.ts'
+import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from '../publish/section.ts'
+import { baselineOf, tableGroup } from './entries.ts'
+import type { Results } from './experiments/experiment.ts'
+import { fateOfSystem } from './experiments/faults.ts'
+
+/** A configuration in the table. A baseline has no `baseline` itself. */
+export interface SystemRow extends Standing {
+  readonly system: AnySystem
+  readonly baseline: Standing | undefined
+  /** Its place in the list of systems. */
+  readonly order: number
+}
+
+export function systemRows(results: Results): SystemRow[] {
+  const ids = Object.keys(systems)
+  return groupBy(results.standings(tableGroup), ({ of }) => of).flatMap((alike) =>
+    alike.map((each) => {
+      const system = findSystem(each.cell.system)
+      const wanted = baselineOf({ system, workload: each.of.workload }).id
+      const baseline = alike.find(({ cell }) => cell.system === wanted && cell.workers === 1)
+      return { ...each, system, baseline: baseline === each ? undefined : baseline, order: ids.indexOf(system.id) }
+    }),
+  )
+}
+
+/** The time of workers that share cores says nothing about their system. */
+const ifTimed = (column: ColumnOf<SystemRow>): ColumnOf<SystemRow> => ({
+  ...column,
+  read: (row) => (row.cell.oversubscribed ? undefined : column.read(row)),
+})
+
+const speedup = (title: string, clock: 'train' | 'total'): ColumnOf<SystemRow> =>
+  ifTimed({
+    ...{ title, unit: '', basis: 'measured' },
+    read(row) {
+      const found = row.baseline && race(row, row.baseline, { clock })
+      return found && entry(found.speedup, () => raceText(found))
+    },
+  })
+
+/** A result without a score has only the figure that its system reports. */
+function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
+  const { of, cell, baseline } = row
+  const [own, other] = [cell.finalMetric?.median, baseline?.cell.finalMetric?.median]
+  if (cell.score) return entry(cell.score.median, (value) => formatMetric(of.metricName, value))
+  if (own === undefined || other === undefined || baseline?.cell.system !== cell.system) return undefined
+  return Math.abs(own - other) <= 1e-6 * Math.abs(other) ? 'as the baseline' : 'differs from the baseline'
+}
+
+const { reached, time, low, high, total, bytes } = standingColumns('measured')
+const middle = ({ cell }: Standing, pick: (run: Standing['cell']['runs'][number]) => number | undefined): number =>
+  median(cell.done.flatMap((run) => pick(run) ?? []))
+
+/** The columns that the tables of the surveys share with the main one. */
+export const systemColumns = {
+  system: { title: 'System', read: ({ system }) => system.id },
+  paper: { title: 'Paper', read: ({ system: { reference } }) => `${reference.authors.split(/,| et al/)[0]} ${reference.year}` },
+  workload: { title: 'Workload', read: ({ of }) => of.workload },
+  workers: {
+    title: 'Workers',
+    read: ({ cell }) => (cell.workers === 1 ? '1' : `${cell.workers} ${cell.fabric === 'mpi' ? 'processes' : 'threads'}`),
+  },
+  reached,
+  time: ifTimed(time),
+  speedup: speedup('Speed-up', 'train'),
+  score: { title: 'Final score', unit: '', basis: 'counted', read: scoreOf },
+  bytes,
+} satisfies Record<string, ColumnOf<SystemRow>>
+
+/** Whether no other system with the same workers is at least as good in time, score and bytes, and better in one. */
+function isUnbeaten(row: SystemRow, all: readonly SystemRow[]): boolean {
+  const costs = (each: SystemRow): number[] => [
+    timeOf(each).value,
+    (each.of.better === 'higher' ? -1 : 1) * (each.cell.score?.median ?? Number.NaN),
+    bytesUntilTarget(each),
+  ]
+  const own = costs(row)
+  const rivals = all.filter(
+    ({ of, cell }) => of === row.of && cell !== row.cell && cell.workers === row.cell.workers && cell.fabric === row.cell.fabric,
+  )
+  const beats = (other: number[]): boolean => other.every((cost, at) => cost <= own[at]!) && other.some((cost, at) => cost < own[at]!)
+  return row.cell.workers > 1 && rivals.length > 0 && own.every(Number.isFinite) && !rivals.map(costs).some(beats)
+}
+
+function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined {
+  const { cell, system, baseline } = row
+  const [noisy, failed] = [cell.done.filter(isNoisy).length, cell.runs.find(({ error }) => error)?.error]
+  const notes = [
+    cell.workers === 1 && !baseline && 'baseline',
+    cell.workers > 1 && learnsAsOne(system) && 'same model',
+    isUnbeaten(row, all) && 'unbeaten',
+    cell.oversubscribed && 'workers share cores',
+    noisy > 0 && `${noisy} noisy`,
+    failed && `failed: ${failed.code}`,
+  ]
+  return notes.filter(Boolean).join(', ') || undefined
+}
+
+function targetsText(rows: readonly Standing[]): string {
+  const texts = groupBy(rows, ({ of }) => of).map(([{ of }]) => {
+    const goal = of.target === undefined ? '' : `, target ${formatMetric(of.metricName, of.target)}`
+    return `${of.workload}: ${of.score ? of.metricTitle : 'no score'}${goal}`
+  })
+  return `${texts.join('; ')}.`
+}
+
+/** The rows of some systems, each workload with its baselines first. */
+export function withBaselines(own: readonly SystemRow[], all: readonly SystemRow[]): SystemRow[] {
+  const sorted = own.toSorted((a, b) => a.order - b.order || a.cell.index - b.cell.index)
+  return groupBy(sorted, ({ of }) => of).flatMap((alike) => {
+    const baselines = all.filter(({ cell }) => alike.some(({ baseline }) => baseline?.cell === cell))
+    return [...new Set([...baselines, ...alike])]
+  })
+}
+
+export function systemsSection(results: Results): Section {
+  const all = systemRows(results)
+  const { system, paper, workload, workers, speedup: trainSpeedup, score } = systemColumns
+  const columns: ColumnOf<SystemRow>[] = [
+    ...[system, paper, workload, workers, reached, ifTimed(time), ifTimed(low), ifTimed(high), trainSpeedup],
+    ...[ifTimed(total), speedup('Total speed-up', 'total')],
+    { title: 'CPU time', unit: 's', basis: 'measured', read: ({ cell }) => entry(cell.cpuSeconds?.median, formatSeconds) },
+    ...[score, bytes],
+    ifTimed({
+      ...{ title: 'Waiting', unit: 'fraction', basis: 'measured' },
+      read: (row) => entry(row.cell.workers > 1 ? middle(row, (run) => run.waitShare) : undefined, formatShare),
+    }),
+    { title: 'Memory', unit: 'bytes', basis: 'measured', read: ({ cell }) => entry(cell.peakBytesPerHost?.median, formatBytes) },
+    {
+      title: 'ε',
+      unit: '',
+      basis: 'counted',
+      read: (row) =>
+        entry(
+          middle(row, (run) => run.privacy?.epsilon),
+          formatNumber,
+        ),
+    },
+    { title: 'Lost worker', basis: 'counted', read: ({ cell }) => (cell.workers > 1 ? fateOfSystem(results, cell.system) : undefined) },
+    { title: 'Notes', read: (row) => notesOf(row, all) },
+  ]
+  // A baseline appears beside the systems that need it.
+  const listed = all.filter((row) => !all.some(({ baseline }) => baseline?.cell === row.cell)).toSorted((a, b) => a.order - b.order)
+  const families = groupBy(listed, (row) => row.system.family).map((own) => ({
+    family: own[0].system.family,
+    rows: withBaselines(own, all),
+  }))
+  return {
+    name: 'systems',
+    title: 'Every system beside its baseline',
+    sentences: [
+      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. A classical model is scored only at its end.',
+      'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
+      '“Same model” marks a system that learns the same as one worker, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
+    ],
+    tables: families.map(({ family, rows }) =>
+      tableOf({ name: nameOf('systems', family), title: capital(family), caption: targetsText(rows), runs: runsOf(rows) }, rows, columns),
+    ),
+    figures: families.flatMap(({ family, rows }) =>
+      groupBy(rows, ({ of }) => of)
+        .map((alike) => alike.filter(({ cell }) => cell.fabric === 'threads' && !cell.oversubscribed))
+        .filter((alike) => new Set(alike.map(({ cell }) => cell.system)).size > 2)
+        .flatMap((alike) => figuresOf(alike, `${alike[0]!.of.workload}, ${family}`)),
+    ),
+  }
+}
+
+function figuresOf(rows: readonly SystemRow[], title: string): Figure[] {
+  const points = rows
+    .filter(({ cell }) => cell.workers > 1)
+    .map((row) => [bytesUntilTarget(row), timeOf(row).value, row.system.id] as const)
+  const one = rows[0]!.cell.workers === 1 ? timeOf(rows[0]!).value : Number.NaN
+  const costs: Figure = {
+    ...{ name: nameOf('costs', title), title, runs: runsOf(rows), isScatter: true, guide: Number.isFinite(one) ? one : undefined },
+    caption: 'Time and bytes until the target. The dashed line is the baseline. Systems that miss the target have no point.',
+    x: { label: 'bytes sent', isLog: true },
+    y: { label: 'train time (s)', isLog: true },
+    lines: [{ name: 'two threads', basis: 'measured', points }],
+  }
+  return [costs, ...scoreFigures(rows, nameOf('scores', title), title)]
+}

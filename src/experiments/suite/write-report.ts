@@ -1,0 +1,71 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { objectIn } from '../../base/files/object-in.ts'
+import { counted } from '../../base/text/format.ts'
+import { html } from '../../base/text/html.ts'
+import { htmlPage } from '../../base/text/page.ts'
+import { RunFolder } from '../../engine/records/run-folder.ts'
+import { style } from '../compare/report/style.ts'
+import { conditionsOf } from '../publish/conditions.ts'
+import { figuresHtml, sectionHtml, sectionStyle } from '../publish/section-html.ts'
+import type { Figure } from '../publish/section.ts'
+import { type Format, writeFiles, writeText } from '../publish/write-files.ts'
+import { suiteVersion } from './presets.ts'
+import type { SuiteReport } from './report.ts'
+
+const ownStyle = `.answers{list-style:none;padding:0;margin:0}.answers li{display:grid;grid-template-columns:7em minmax(0,1fr);gap:12px;
+padding:9px 0;border-top:1px solid var(--line2)}.answers p{margin:0;max-width:100ch}.answers a{color:inherit;font-weight:600}
+.confirmed{color:var(--good)}.refuted{color:var(--bad)}.unclear{color:var(--faint)}nav a{margin-right:16px;white-space:nowrap}
+@media (max-width:560px){.answers li{display:block}}`
+
+/** The two figures that appear with the answers: a slow network, and many hosts. */
+export function mainFigures({ sections }: SuiteReport): Figure[] {
+  const figures = sections.flatMap((section) => section.figures)
+  return ['network-100-mbit-s', 'scaling-replicas'].flatMap((name) => figures.find((figure) => figure.name === name) ?? [])
+}
+
+/** The content of `results.json`. */
+export function suiteDocument({ title, preset, source, answers, simulator, missing, missingParts, sections, rows }: SuiteReport) {
+  const tables = sections.flatMap((section) => section.tables).map(({ runs: _, ...table }) => table)
+  const head = { form: 'tutti-suite-results', version: suiteVersion, tutti: source.version, title, preset, machines: source.machines }
+  return { ...head, experiments: answers, simulator, missing, missingParts, tables, rows }
+}
+
+function page(report: SuiteReport): string {
+  const { title, source, answers, sections, rows } = report
+  const others = sections.filter(({ name }) => !answers.some(({ id }) => id === name))
+  const body = html`<div class="page">
+<header><div class="bar"><span class="mark">tutti <span>suite</span></span></div>
+<h1>${title}</h1>
+<p class="lead">${counted(new Set(rows.map((run) => run.system)).size, 'system')} in ${counted(rows.length, 'run')}. ${conditionsOf(rows, source)}</p>
+<p class="lead">A <b>measured</b> number comes from the clock of real workers, a <b>counted</b> one from real learning on any fabric, and a <b>simulated</b> one from a cost model.</p>
+<nav>${others.map(({ name, title: text }) => html`<a href="#${name}">${text}</a> `)}</nav></header>
+<main>
+<section><h2>The statements of the surveys</h2>
+<ol class="answers">${answers.map(
+    ({ id, outcome, statement, sentence }) =>
+      html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${sentence}</p></li>\n`,
+  )}</ol>
+${figuresHtml(mainFigures(report))}</section>
+${sections.map((section) => sectionHtml(section, ({ runs }) => (runs.length === 0 ? '' : conditionsOf(runs, source))))}
+</main>
+<footer>The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
+</div>`
+  return htmlPage({ title: `${title} · tutti`, style: style + sectionStyle + ownStyle, body })
+}
+
+/** Writes `report.html`, `results.json` and the other formats. @returns the paths of the first two */
+export function writeSuiteReport(
+  report: SuiteReport,
+  out: string,
+  formats: readonly Format[],
+): { reportPath: string; resultsPath: string } {
+  const folder = new RunFolder(out)
+  const [reportPath, resultsPath] = [join(out, 'report.html'), join(out, 'results.json')]
+  if (!existsSync(resultsPath) || objectIn(readFileSync(resultsPath, 'utf8'))?.['form'] !== 'tutti-suite-results')
+    folder.keepForeign(['report.html', 'results.json'])
+  writeText(out, ['report.html', page(report)])
+  writeText(out, ['results.json', `${JSON.stringify(suiteDocument(report))}\n`])
+  writeFiles(report, out, formats)
+  return { reportPath, resultsPath }
+}
