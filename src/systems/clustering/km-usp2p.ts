@@ -76,6 +76,14 @@ export const kmUsp2p = defineRoleSystem({
         }
         return { left: 0, to: rank }
       }
+      let last: { readonly centres: Float32Array; readonly sums: Float64Array } | undefined
+      /** With few workers, many walks end at the same one, which then reads its rows only once. */
+      const sumsFor = (centres: Float32Array): Float64Array => {
+        if (last?.centres.every((value, at) => value === centres[at])) return last.sums
+        means.centres.set(centres)
+        last = { centres: centres.slice(), sums: means.assign().slice() }
+        return last.sums
+      }
       const isOver = (moved: number): boolean => moved < options.tolerance
 
       if (rank === 0) means.centres.set(means.start)
@@ -107,8 +115,7 @@ export const kmUsp2p = defineRoleSystem({
           else yield* send(to, 'walk', { left })
         } else if (message.kind === 'here') yield* send(message.from, 'centres', { centres: means.centres })
         else if (message.kind === 'centres') {
-          means.centres.set(message.centres)
-          yield* send(0, 'sums', { sums: means.assign() })
+          yield* send(0, 'sums', { sums: sumsFor(message.centres) })
         } else if (message.kind === 'end') {
           means.centres.set(message.centres)
           return means.result()
