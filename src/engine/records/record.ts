@@ -233,6 +233,8 @@ export interface RunSummary {
   readonly finalLoss?: number
   /** For a translation workload: the BLEU score of its test sentences, from 0 to 100. */
   readonly bleu?: number
+  /** For a federated system on `fed/mnist`: the mean accuracy of the worst tenth of its clients. */
+  readonly worstClients?: number
   /** The number of clusters that a system chose with `k: 'auto'`. */
   readonly clusters?: number
   /** The number of backup tasks of MapReduce since the workers last started. */

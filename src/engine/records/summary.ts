@@ -42,7 +42,7 @@ export interface RunRow
     Omit<ComparisonFacts, 'key'>,
     Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
-    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores' | 'slowdown'>,
+    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores' | 'slowdown' | 'worstClients'>,
     Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'> {
   readonly hosts: number
   /** The simulated network, as given in the run's options. */
@@ -151,7 +151,8 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...(check ? { stepCheck: check } : {}),
     ...actingOf(record),
     ...compared,
-    ...present({ slowdown: summary.slowdown, inPasses: config.options['inPasses'] as boolean | undefined }),
+    ...present({ slowdown: summary.slowdown, worstClients: summary.worstClients }),
+    ...present({ inPasses: config.options['inPasses'] as boolean | undefined }),
     ...(record.ranks.length > 0 && { warmStepSeconds: warmStepSeconds(record), queuedShare: queuedShare(record) }),
   }
 }

@@ -49,6 +49,7 @@ const networks = deepWorkloads([
     systemOptions: { clients: 20, share: 0.5, epochs: 5 },
     // These are 60 rounds, in each of which half of the clients make five passes.
     epochs: 150,
+    scoreModel: async (...given) => (await import('./score-clients.ts')).scoreClients(...given),
     source: 'McMahan et al. 2017',
   },
   {

@@ -82,7 +82,9 @@ export async function runWorkload(
   } else if (workload.kind === 'deep' && workload.scoreModel && summary.status === 'done' && listedData.has(dataset)) {
     const values = Object.fromEntries(Object.entries(state).map(([name, tensor]) => [name, tensor.values as Float32Array]))
     const model = new TrainedModel((workload as DeepWorkload).model(dataset), values)
-    scored = await workload.scoreModel(model, dataset.test!, { ...run, epochs: summary.epochs, out: options.out })
+    const { partition } = { ...workload.recipe, ...options.train }
+    const finished = { ...run, epochs: summary.epochs, out: options.out, config, data: dataset, partition }
+    scored = await workload.scoreModel(model, dataset.test!, finished)
   }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
   return rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out)

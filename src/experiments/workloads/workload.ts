@@ -6,7 +6,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { defaultMetric, type MetricName } from '../../nn/metrics.ts'
 import type { Model } from '../../nn/model.ts'
 import type { ScheduleSpec } from '../../nn/schedule.ts'
-import type { RunSummary } from '../../engine/records/record.ts'
+import type { RunConfig, RunSummary } from '../../engine/records/record.ts'
 import type { RunOptions, SpreadOptions, TrainSpec } from '../../run/options/spec.ts'
 import type { AgentSpec } from '../../run/agents/plan-agent.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -53,7 +53,14 @@ export interface DeepWorkload extends WorkloadBase {
 
 /** Computes the scores of a finished network that are too slow for each evaluation. They become fields of the summary. */
 export type ScoreModel = (model: TrainedModel, test: Dataset, run: FinishedRun) => Promise<Partial<RunSummary>>
-type FinishedRun = RunOptions & { readonly epochs: number; readonly out: string | undefined }
+interface FinishedRun extends RunOptions {
+  readonly epochs: number
+  readonly out: string | undefined
+  readonly config: RunConfig
+  /** The training rows, and how the run divided them. */
+  readonly data: Dataset
+  readonly partition: TrainSpec['partition']
+}
 
 /** A network for the user's dataset. Its model may be a function of the columns that remain after preprocessing. */
 export interface OwnWorkload extends Omit<DeepWorkload, 'model' | 'data' | 'dataOptions' | 'source'> {
