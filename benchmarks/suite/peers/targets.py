@@ -49,7 +49,8 @@ recipes = {
     "gmm/blobs": (lambda seed: mixture.GaussianMixture(5, max_iter=16, tol=0, random_state=seed), log_likelihood),
     "ols/linear": (lambda seed: linear_model.LinearRegression(), rmse),
     "linear/a9a": (lambda seed: linear_model.LogisticRegression(max_iter=80), accuracy),
-    "linear-svm/waveform": (lambda seed: svm.LinearSVC(C=0.01, random_state=seed), accuracy),
+    # The workload penalises the intercept a hundredth as much as the weights.
+    "linear-svm/waveform": (lambda seed: svm.LinearSVC(C=0.01, intercept_scaling=10, random_state=seed), accuracy),
     "svm/mnist": (lambda seed: svm.SVC(C=10, gamma=0.02), accuracy),
     "svm/ringnorm": (lambda seed: svm.SVC(gamma="auto"), accuracy),
     "pca/mnist": (lambda seed: decomposition.PCA(30, random_state=seed), explained),

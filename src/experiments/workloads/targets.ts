@@ -34,7 +34,7 @@ const byOrigin: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'gmm/blobs': -15.6,
     'ols/linear': 0.494,
     'linear/a9a': 0.849,
-    'linear-svm/waveform': 0.866,
+    'linear-svm/waveform': 0.864,
     'svm/mnist': 0.969,
     'svm/ringnorm': 0.988,
     'pca/mnist': 0.737,
