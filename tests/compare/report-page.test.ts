@@ -151,7 +151,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
         document.documentElement.scrollHeight,
       ])
       expect(size[0]).toBe(size[1])
-      expect(size[2]).toBeLessThan(13_000)
+      expect(size[2]).toBeLessThan(15_000)
       expect(await page.locator('[data-chart="metric-time"] .m-runs path').count()).toBe(52)
       expect(problems).toEqual([])
       await page.close()

@@ -22,7 +22,7 @@ export interface Discipline {
   /** Waits a few seconds before a run if the machine is busy or slow. */
   readonly wantsQuiet?: boolean
   /** Whether a run that has ended must be repeated. */
-  isStale?(one: CompareCase): boolean
+  isStale?(one: CompareCase, record: RunRecord): boolean
   /** Whether a run may start now (default: all may). */
   isWanted?(one: CompareCase): boolean
 }
@@ -59,7 +59,7 @@ export class CaseRunner {
 
   #kept({ case: one, facts, reach }: PlannedCase): Outcome | undefined {
     const record = this.#spec.resume ? this.#stored?.find(facts.key) : undefined
-    if (record === undefined || this.#rules.isStale?.(one)) return undefined
+    if (record === undefined || this.#rules.isStale?.(one, record)) return undefined
     if (this.#spec.retryFailed && record.summary.status === 'failed' && !rankLoss(record)?.injected) return undefined
     // The target stops no run, so a resumed comparison may have another one.
     const { reach: _, ...options } = record.config.options

@@ -11,13 +11,26 @@ export const sectionStyle = `.answer>p{max-width:100ch}.answer h3{margin:22px 0 
 .figures figcaption,.answer .caption{color:var(--soft);font-size:13px;margin:6px 0 0;max-width:110ch}
 `
 
-/** A section of a report. @param conditions - The text below a table, if the page does not state it elsewhere */
-export function sectionHtml({ name, title, sentences, tables, figures }: Section, conditions?: (table: Table) => string): Markup {
+interface SectionOptions {
+  /** The text below a table, if the page does not state it elsewhere. */
+  readonly conditions?: (table: Table) => string
+  /** Longer tables start folded, if the section has a figure. */
+  readonly mostRows?: number
+}
+
+export function sectionHtml({ name, title, sentences, tables, figures }: Section, options: SectionOptions = {}): Markup {
+  const { conditions, mostRows = Number.POSITIVE_INFINITY } = options
+  const shown = tables.map((table) => {
+    const body = html`${tableHtml(table)}<p class="caption">${table.caption} ${conditions?.(table)}</p>`
+    return figures.length > 0 && table.rows.length > mostRows
+      ? html`<details class="contest"><summary>${table.title}: the table</summary>${body}</details>\n`
+      : html`<h3>${table.title}</h3>${body}\n`
+  })
   return html`<section class="answer" id="${name}">
 <h2>${title}</h2>
 ${sentences.map((sentence) => html`<p>${sentence}</p>\n`)}
 ${figuresHtml(figures)}
-${tables.map((table) => html`<h3>${table.title}</h3>${tableHtml(table)}<p class="caption">${table.caption} ${conditions?.(table)}</p>\n`)}
+${shown}
 </section>`
 }
 

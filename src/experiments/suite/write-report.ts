@@ -8,7 +8,7 @@ import { RunFolder } from '../../engine/records/run-folder.ts'
 import { style } from '../compare/report/style.ts'
 import { conditionsOf } from '../publish/conditions.ts'
 import { figuresHtml, sectionHtml, sectionStyle } from '../publish/section-html.ts'
-import type { Figure } from '../publish/section.ts'
+import type { Figure, Table } from '../publish/section.ts'
 import { type Format, writeFiles, writeText } from '../publish/write-files.ts'
 import { suiteVersion } from './presets.ts'
 import type { SuiteReport } from './report.ts'
@@ -34,6 +34,7 @@ export function suiteDocument({ title, preset, source, answers, simulator, missi
 function page(report: SuiteReport): string {
   const { title, source, answers, sections, rows } = report
   const others = sections.filter(({ name }) => !answers.some(({ id }) => id === name))
+  const conditions = ({ runs }: Table): string => (runs.length === 0 ? '' : conditionsOf(runs, source))
   const body = html`<div class="page">
 <header><div class="bar"><span class="mark">tutti <span>suite</span></span></div>
 <h1>${title}</h1>
@@ -47,7 +48,7 @@ function page(report: SuiteReport): string {
       html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${sentence}</p></li>\n`,
   )}</ol>
 ${figuresHtml(mainFigures(report))}</section>
-${sections.map((section) => sectionHtml(section, ({ runs }) => (runs.length === 0 ? '' : conditionsOf(runs, source))))}
+${sections.map((section) => sectionHtml(section, { conditions }))}
 </main>
 <footer>The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
 </div>`

@@ -52,7 +52,7 @@ function body({ records, judged, overall, answers, title, command, skipped, anim
   return html`<div class="page">
 ${head(records, title, command)}
 <main>
-${answers.map((section) => sectionHtml(section))}
+${answers.map((section) => sectionHtml(section, { mostRows: 8 }))}
 ${overview(judged, overall)}
 <section id="all">
 <h2>All configurations</h2>
