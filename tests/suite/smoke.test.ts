@@ -1,6 +1,6 @@
 /** The preset smoke, from the command to the files of a paper. It asserts counts and statuses, and no times. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -75,6 +75,18 @@ describe('tutti suite', () => {
     expect(renewed.map(({ system, workers }) => `${system} ${workers}`)).toEqual(['lin-ols 1', 'lin-ols 2'])
     const { stdout } = await runCommand(['suite', 'report', out, '--against', out, '--format', 'csv', '--json'])
     expect(JSON.parse(stdout).changes).toEqual([])
+  })
+
+  it('repeats a noisy run only if asked to', async () => {
+    const path = join(out, 'runs', 'smoke', 'bayes-waveform-nb-sums-threads-1-600-s1', 'summary.json')
+    const idOfRun = () => json(out, 'parts', 'smoke.json').rows.find(({ system, workers }) => system === 'nb-sums' && workers === 1)!.id
+    const ids = [idOfRun()]
+    writeFileSync(path, JSON.stringify({ ...json(path), slowdown: 2 }))
+    for (const flags of [[], ['--retry-noisy']]) {
+      expect((await runCommand([...run, '--systems', 'nb-sums', ...flags])).exitCode).toBe(0)
+      ids.push(idOfRun())
+    }
+    expect([ids[1] === ids[0], ids[2] === ids[0]]).toEqual([true, false])
   })
 
   it('lists the runs without a dataset as missing', async () => {

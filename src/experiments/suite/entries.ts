@@ -56,6 +56,7 @@ export const familyHeads = (): AnySystem[] => all.filter((system) => all.find(({
 /** Baselines that the other rules do not give, by the id of a system or of a workload. */
 const baselines: Readonly<Record<string, string>> = {
   'fl-dp': 'fl-fedavg',
+  'ad-iforest': 'ad-iforest',
   'tune/svm': 'automl-random',
   'rl/cart-pole': 'rl-ppo',
   'rl/pendulum': 'rl-ppo',

@@ -17,6 +17,8 @@ export interface Part {
   readonly cases: readonly CompareCase[]
   /** The estimated time of a run on two cores, in seconds. */
   readonly secondsPerRun: number
+  /** Its times decide nothing, so it need not wait for a quiet machine. */
+  readonly isUntimed?: boolean
 }
 
 /** Names that stand for several parts. */
@@ -28,7 +30,7 @@ export const partGroups: Readonly<Record<string, readonly string[]>> = {
 const agentSeeds = 10
 
 export function partsOf(preset: Preset): Part[] {
-  if (preset === 'smoke') return [{ name: 'smoke', cases: distinct(smokeCases()), secondsPerRun: 2 }]
+  if (preset === 'smoke') return [{ name: 'smoke', cases: distinct(smokeCases()), secondsPerRun: 2, isUntimed: true }]
   const seeds = upTo(preset === 'long' ? 5 : 3).map((at) => at + 1)
   const moreWorkers = preset === 'long' ? [4, 8, 16, 32, 64].filter((count) => count <= availableCores()) : []
   const entries = preset === 'long' ? longEntries() : standardEntries()
@@ -39,12 +41,13 @@ export function partsOf(preset: Preset): Part[] {
   const ofExperiments = groupBy([...experiments, surveyRuns, simulator], ({ part }) => part).flatMap((some): Part[] => {
     const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length }] = some
     const own = upTo(numSeeds).map((at) => at + 1)
-    return name === undefined ? [] : [{ name, secondsPerRun, cases: seeded(some.flatMap(casesOf), own) }]
+    const isUntimed = some.every((each) => 'basis' in each && each.basis === 'counted')
+    return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases: seeded(some.flatMap(casesOf), own) }]
   })
   const ofAgents = upTo(agentSeeds).map((at) => at + 1)
   return [
     ...seeds.map((seed) => table(`lenet-${seed}`, 50, [seed], 'lenet')),
-    ...[table('networks', 35), table('classical', 4), table('search', 30), table('agents', 6, ofAgents)],
+    ...[table('networks', 35), table('classical', 3.5), table('search', 30), table('agents', 6, ofAgents)],
     ...ofExperiments,
   ]
 }

@@ -13,6 +13,7 @@ import type { CompareProgress } from '../compare/compare.ts'
 import { runComparison } from '../compare/run-comparison.ts'
 import { uniqueMachines } from '../compare/report/results.ts'
 import type { CompareCase } from '../compare/spec.ts'
+import { isNoisy } from '../compare/verdict/warnings.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { baselineOf, tableGroup } from './entries.ts'
 import { type Missing, type PartFile, partsIn, slim, writePart } from './part-file.ts'
@@ -30,6 +31,8 @@ export interface SuiteSpec {
   /** Measures these systems and their baselines again, and starts nothing else. */
   readonly redo?: readonly string[]
   readonly retryFailed?: boolean
+  /** Also repeats the runs during which the machine was busy or slow. */
+  readonly retryNoisy?: boolean
   /** No run starts after this time. */
   readonly minutes?: number
   /** The hosts for the runs on `mpi` in the table. */
@@ -98,7 +101,11 @@ interface PartSpec extends SuiteSpec {
   readonly wanted: ReadonlySet<string>
 }
 
-async function runPart({ name, cases, secondsPerRun }: Part, spec: PartSpec, { signal, onProgress }: SuiteListeners): Promise<PartState> {
+async function runPart(
+  { name, cases, secondsPerRun, isUntimed }: Part,
+  spec: PartSpec,
+  { signal, onProgress }: SuiteListeners,
+): Promise<PartState> {
   const { out, preset, deadline, wanted, retryFailed = false } = spec
   const records = new Map<string, RunRecord>()
   const reasons = new Map<string, Pick<Missing, 'reason' | 'isPostponed'>>()
@@ -121,7 +128,9 @@ async function runPart({ name, cases, secondsPerRun }: Part, spec: PartSpec, { s
     return { ...head, machines: uniqueMachines(found), missing: open().map(missingOf), rows: found.map((each) => slim(summarizeRun(each))) }
   }
   const isWanted = (one: CompareCase): boolean => wanted.has(identityOf(one))
-  const rules = { deadline, isSuite: true, wantsQuiet: preset !== 'smoke', isWanted, ...(spec.redo && { isStale: isWanted }) }
+  const isStale = (one: CompareCase, record: RunRecord): boolean =>
+    isWanted(one) && (spec.redo !== undefined || (spec.retryNoisy === true && isNoisy(summarizeRun(record))))
+  const rules = { deadline, isSuite: true, wantsQuiet: !isUntimed, isWanted, isStale }
   const hosts = cases.every(({ group }) => group === tableGroup) && cases.some(({ fabric }) => fabric === 'mpi') ? spec.hosts : undefined
   try {
     const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...present({ hosts }) }

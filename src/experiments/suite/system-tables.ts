@@ -1,7 +1,7 @@
 /** The table of all systems, one part for each family, and its figures. */
 import { groupBy } from '../../base/group-by.ts'
 import { median } from '../../base/statistics.ts'
-import { capital, formatBytes, formatMetric, formatNumber, formatSeconds, formatShare } from '../../base/text/format.ts'
+import { capital, formatBytes, formatMetric, formatNumber, formatPercent, formatSeconds, formatShare } from '../../base/text/format.ts'
 import { learnsAsOne } from '../../run/plan/plan.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
@@ -43,8 +43,9 @@ const speedup = (title: string, clock: 'train' | 'total'): ColumnOf<SystemRow> =
   ifTimed({
     ...{ title, unit: '', basis: 'measured' },
     read(row) {
-      const found = row.baseline && race(row, row.baseline, { clock })
-      return found && entry(found.speedup, () => raceText(found))
+      const isTimed = row.baseline && [row, row.baseline].every((each) => Number.isFinite(timeOf(each).value))
+      const found = isTimed && race(row, row.baseline, { clock })
+      return found ? entry(found.speedup, () => raceText(found)) : undefined
     },
   })
 
@@ -60,6 +61,15 @@ function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
 const { reached, time, low, high, total, bytes } = standingColumns('measured')
 const middle = ({ cell }: Standing, pick: (run: Standing['cell']['runs'][number]) => number | undefined): number =>
   median(cell.done.flatMap((run) => pick(run) ?? []))
+
+function countedColumn(
+  title: string,
+  unit: string,
+  pick: Parameters<typeof middle>[1],
+  format: (value: number) => string,
+): ColumnOf<SystemRow> {
+  return { title, unit, basis: 'counted', read: (row) => entry(middle(row, pick), format) }
+}
 
 /** The columns that the tables of the surveys share with the main one. */
 export const systemColumns = {
@@ -136,16 +146,8 @@ export function systemsSection(results: Results): Section {
       read: (row) => entry(row.cell.workers > 1 ? middle(row, (run) => run.waitShare) : undefined, formatShare),
     }),
     { title: 'Memory', unit: 'bytes', basis: 'measured', read: ({ cell }) => entry(cell.peakBytesPerHost?.median, formatBytes) },
-    {
-      title: 'ε',
-      unit: '',
-      basis: 'counted',
-      read: (row) =>
-        entry(
-          middle(row, (run) => run.privacy?.epsilon),
-          formatNumber,
-        ),
-    },
+    countedColumn('Worst tenth of clients', 'fraction', (run) => run.worstClients, formatPercent),
+    countedColumn('ε', '', (run) => run.privacy?.epsilon, formatNumber),
     { title: 'Lost worker', basis: 'counted', read: ({ cell }) => (cell.workers > 1 ? fateOfSystem(results, cell.system) : undefined) },
     { title: 'Notes', read: (row) => notesOf(row, all) },
   ]

@@ -22,6 +22,7 @@ interface RunFlags {
   readonly workloads?: string[]
   readonly redo?: string[]
   readonly retryFailed?: boolean
+  readonly retryNoisy?: boolean
   readonly minutes?: number
   readonly hosts?: string[]
   readonly dryRun?: boolean
@@ -64,6 +65,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .option('--workloads <a,b>', 'run only these workloads', list)
     .addOption(new Option('--redo <a,b>', 'measure these systems and their baselines again').argParser(list).conflicts('systems'))
     .option('--retry-failed', 'also repeat the runs that failed')
+    .option('--retry-noisy', 'also repeat the runs during which the machine was busy or slow')
     .option(
       '--minutes <n>',
       'start no further run after this time',

@@ -82,7 +82,7 @@ export const partition: Experiment = {
     'bsp and local on four workers, and fl-fedavg with 20 clients, train a perceptron for 25 epochs on 6,000 digits. The rows are divided at random, by a Dirichlet distribution, or by their label. The statement is confirmed if an uneven division lowers a score by more than its range over the seeds.',
   basis: 'counted',
   part: 'partition',
-  secondsPerRun: 6,
+  secondsPerRun: 10,
   cases: () =>
     Object.entries(partitions).flatMap(([group, kind]) =>
       divided.map((system) => ({
