@@ -42,7 +42,7 @@ export const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
 
 /** Writes a generated file of the repository. With `--check`, it writes nothing, and fails if the file is out of date. */
 export function writeOrCheck(path, wanted) {
-  if (readFileSync(at(path), 'utf8') === wanted) return
+  if (existsSync(at(path)) && readFileSync(at(path), 'utf8') === wanted) return
   if (!process.argv.includes('--check')) return writeFileSync(at(path), wanted)
   process.stderr.write(`${path} is out of date (run npm run docs)\n`)
   process.exitCode = 1

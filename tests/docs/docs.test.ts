@@ -77,7 +77,7 @@ describe('generated pages', () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
   })
 
-  it.each(['layers', 'measured', 'options'])('the pages that docs-%s writes are up to date', (name) => {
+  it.each(['layers', 'measured', 'options', 'suite'])('the pages that docs-%s writes are up to date', (name) => {
     const { status, stderr } = spawnSync(process.execPath, [join(root, `scripts/docs-${name}.mjs`), '--check'], { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
   })
