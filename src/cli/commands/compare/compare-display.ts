@@ -91,7 +91,7 @@ function endText(record: RunRecord): string {
   const loss = rankLoss(record)
   if (loss?.injected) {
     if (loss.isMissed) return `rank ${loss.ranks.join(', ')} ended before its fault was due`
-    const who = `rank ${loss.ranks.join(', ')} was lost`
+    const who = loss.ranks.length > 1 ? `ranks ${loss.ranks.join(', ')} were lost` : `rank ${loss.ranks.join()} was lost`
     if (loss.level === 3) return `${who} and the run continued to its end`
     return `${who} at step ${loss.step}; ${loss.level === 2 ? 'resumable' : 'not resumable'}`
   }

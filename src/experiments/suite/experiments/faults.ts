@@ -29,7 +29,7 @@ export const faults: Experiment = {
   basis: 'counted',
   part: 'faults',
   numSeeds: 1,
-  secondsPerRun: 3,
+  secondsPerRun: 3.5,
   cases() {
     const workers = Object.values(systems)
       .filter((system) => workersOf(system) > 1)
