@@ -84,7 +84,7 @@ export function predict() {
 }
 
 export function start() {
-  const rows = select(results.start, /^import|2 .*tiny network|from building|^npm start/)
+  const rows = select(results.start, /^import|2 .*tiny network|from building/)
   return [sourceOf(rows).caption, comparison(rows, { label: (row) => row.case.replace(', from building the model', '') })]
 }
 
