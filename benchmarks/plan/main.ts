@@ -2,10 +2,9 @@ import { systems } from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 import { fabricRequirements } from '../../dist/fabric/index.js'
 import { SimulatedHosts } from '../../tests/hosts/simulated-hosts.ts'
-import { queuedShare } from '../scaling/queued-share.ts'
 import { figure } from '../scaling/second-worker.ts'
 import { type Group, groups, titleOf } from './cases.ts'
-import { forecast, meanStep, realRun } from './steps.ts'
+import { forecast, realRun } from './steps.ts'
 
 const wanted = new RegExp(process.env['TUTTI_BENCH_CASES'] ?? '')
 const allSystems = Object.values(systems).flatMap(({ id, kind, isSerial, workloads }) =>
@@ -57,13 +56,12 @@ async function measure(group: Group, ids: readonly string[], context: BenchConte
       for (const system of ids) {
         const planned = await forecast(group, system, context)
         if (!planned) continue
-        const record = await realRun(group, system, planned.steps, hosts, context)
-        const seconds = meanStep(record)
+        const { warmStepSeconds: seconds = 0, queuedShare = 0 } = await realRun(group, system, planned.steps, hosts, context)
         context.log(`plan: ${titleOf(group, system)}: forecast ${planned.seconds.toPrecision(3)} s, real ${seconds.toPrecision(3)} s`)
         const each = found.get(system) ?? { expected: [], taken: [], queued: [], learnsAsOne: planned.learnsAsOne }
         each.expected.push(planned.seconds)
         each.taken.push(seconds)
-        each.queued.push(queuedShare(record))
+        each.queued.push(queuedShare)
         found.set(system, each)
       }
     }

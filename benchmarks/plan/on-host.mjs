@@ -1,5 +1,4 @@
-// Runs a workload from the first simulated host, and prints the records of its workers.
-import { runWorkload } from '../../dist/index.js'
+// Runs a workload from the first simulated host, and prints the summary of the run.
+import { runWorkload, summarizeRun } from '../../dist/index.js'
 
-const { ranks } = await runWorkload(process.argv[2], JSON.parse(process.argv[3]))
-console.log(JSON.stringify({ ranks }))
+console.log(JSON.stringify(summarizeRun(await runWorkload(process.argv[2], JSON.parse(process.argv[3])))))

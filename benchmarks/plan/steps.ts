@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { data, type Dataset, plan, type RunRecord, runWorkload, workloads } from 'tutti'
+import { data, type Dataset, plan, type RunRow, runWorkload, summarizeRun, workloads } from 'tutti'
 import type { BenchContext } from 'tutti/bench'
 import type { SimulatedHosts } from '../../tests/hosts/simulated-hosts.ts'
 import type { Group } from './cases.ts'
@@ -25,7 +25,7 @@ export async function forecast(group: Group, system: string, { quick, signal }: 
   const workload = workloads[group.workload]
   if (workload?.kind !== 'deep') {
     const record = await runWorkload(group.workload, { ...spread, system, fabric: 'virtual', until: { steps: classicalSteps } }, { signal })
-    return { seconds: meanStep(record), steps: classicalSteps, learnsAsOne: true }
+    return { seconds: summarizeRun(record).warmStepSeconds!, steps: classicalSteps, learnsAsOne: true }
   }
   const rows = loaded.get(workload.id) ?? (await data.load(workload.data, workload.dataOptions))
   loaded.set(workload.id, rows)
@@ -44,9 +44,9 @@ export async function realRun(
   steps: number,
   hosts: SimulatedHosts | undefined,
   { dir, signal }: BenchContext,
-): Promise<Pick<RunRecord, 'ranks'>> {
+): Promise<RunRow> {
   const options = { system, workers, until: { steps }, ...(workloads[workload]?.kind === 'deep' && { train: { evaluateEvery: steps } }) }
-  if (!hosts) return runWorkload(workload, options, { signal })
+  if (!hosts) return summarizeRun(await runWorkload(workload, options, { signal }))
   // The hosts do not know that they share their cores.
   const yielding = workers > availableParallelism() ? ['--mca', 'mpi_yield_when_idle', '1'] : []
   const spread = { ...options, fabric: 'mpi', hosts: hosts.addresses, mpirunArgs: [...hosts.mpirunArgs, ...yielding] }
@@ -60,13 +60,4 @@ export async function realRun(
     JSON.stringify(spread),
   )
   return JSON.parse((await promisify(execFile)(...command, { signal, maxBuffer: 1e8 })).stdout)
-}
-
-/** The mean step of the slowest worker, after the first quarter of the run. A median would ignore work that only some steps do. */
-export function meanStep({ ranks }: Pick<RunRecord, 'ranks'>): number {
-  const means = ranks.map(({ stepTimes }) => {
-    const warm = stepTimes.slice(Math.floor(stepTimes.length / 4))
-    return warm.reduce((sum, [, compute, communicate, wait]) => sum + compute + communicate + wait, 0) / Math.max(1, warm.length)
-  })
-  return Math.max(...means)
 }

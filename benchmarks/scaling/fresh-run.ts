@@ -3,9 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { readRun } from 'tutti'
 import type { RunRow } from '../../dist/engine/records/summary.js'
-import { queuedShare } from './queued-share.ts'
 
 /** Runs `tutti run` in a new process. @param dir - The folder of the benchmark @throws with the last line of the command's errors */
 export async function freshRun(dir: string, flags: string): Promise<RunRow & { readonly queuedShare: number }> {
@@ -13,7 +11,7 @@ export async function freshRun(dir: string, flags: string): Promise<RunRow & { r
   const args = [join(dir, '../../dist/cli/main.js'), 'run', ...flags.split(' '), '--json', '--out', out]
   try {
     const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 26 })
-    return { ...JSON.parse(stdout), queuedShare: queuedShare(readRun(out)) }
+    return JSON.parse(stdout)
   } catch (error) {
     throw new Error((error as Error).message.trim().split('\n').at(-1))
   } finally {
