@@ -1,6 +1,6 @@
 /** The preset smoke, from the command to the files of a paper. It asserts counts and statuses, and no times. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -68,13 +68,21 @@ describe('tutti suite', () => {
     }
   })
 
-  it('measures one system again with its baseline, and finds no change', async () => {
+  it('measures one system again with its baseline, and finds only real changes', async () => {
+    const earlier = join(home, 'earlier')
+    cpSync(join(out, 'parts'), join(earlier, 'parts'), { recursive: true })
     const before = json(out, 'parts', 'smoke.json').rows
     expect((await runCommand(['suite', 'run', '--out', out, '--redo', 'lin-ols', '--workloads', 'ols/linear-small'])).exitCode).toBe(0)
     const renewed = json(out, 'parts', 'smoke.json').rows.filter(({ id }, at) => id !== before[at].id)
     expect(renewed.map(({ system, workers }) => `${system} ${workers}`)).toEqual(['lin-ols 1', 'lin-ols 2'])
-    const { stdout } = await runCommand(['suite', 'report', out, '--against', out, '--format', 'csv', '--json'])
-    expect(JSON.parse(stdout).changes).toEqual([])
+    const against = ['suite', 'report', out, '--against', earlier, '--format', 'csv', '--json']
+    const changes = async () => JSON.parse((await runCommand(against)).stdout).changes
+    expect(await changes()).toEqual([])
+
+    const path = join(earlier, 'parts', 'smoke.json')
+    const rows = before.map((row) => (row.system === 'nb-sums' ? { ...row, bytesPerStep: 2 * row.bytesPerStep } : row))
+    writeFileSync(path, JSON.stringify({ ...json(path), rows }))
+    expect(await changes()).toMatchObject([{ what: 'bytes per step', run: expect.stringContaining('nb-sums') }])
   })
 
   it('repeats a noisy run only if asked to', async () => {

@@ -8,8 +8,6 @@ import { latexDocument, references, tableLatex } from './latex.ts'
 import type { Publication, Table } from './section.ts'
 import { curvesCsv, figureCsv, markdownText, runsCsv, tableCsv, tableMarkdown } from './text-formats.ts'
 
-export type { Format }
-
 type File = readonly [path: string, text: string]
 
 /** The files of one format. */

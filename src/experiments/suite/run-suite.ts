@@ -53,7 +53,7 @@ export interface PartState extends PartFile {
 }
 
 /** The preset of a spec. @throws {ConfigError} if its folder has the results of another one */
-export function presetOf({ preset, out }: SuiteSpec): Preset {
+function presetOf({ preset, out }: SuiteSpec): Preset {
   const [stored] = partsIn(out)
   if (stored && preset && stored.preset !== preset)
     throw new ConfigError(`suite: ${out} has other results — expected the preset ${stored.preset}, got ${preset} (choose another --out)`)

@@ -9,7 +9,8 @@ import { style } from '../compare/report/style.ts'
 import { conditionsOf } from '../publish/conditions.ts'
 import { figuresHtml, sectionHtml, sectionStyle } from '../publish/section-html.ts'
 import type { Figure, Table } from '../publish/section.ts'
-import { type Format, writeFiles, writeText } from '../publish/write-files.ts'
+import type { Format } from '../publish/formats.ts'
+import { writeFiles, writeText } from '../publish/write-files.ts'
 import { suiteVersion } from './presets.ts'
 import type { SuiteReport } from './report.ts'
 
@@ -19,7 +20,7 @@ padding:9px 0;border-top:1px solid var(--line2)}.answers p{margin:0;max-width:10
 @media (max-width:560px){.answers li{display:block}}`
 
 /** The two figures that appear with the answers: a slow network, and many hosts. */
-export function mainFigures({ sections }: SuiteReport): Figure[] {
+function mainFigures({ sections }: SuiteReport): Figure[] {
   const figures = sections.flatMap((section) => section.figures)
   return ['network-100-mbit-s', 'scaling-replicas'].flatMap((name) => figures.find((figure) => figure.name === name) ?? [])
 }

@@ -51,7 +51,7 @@ function duelsOf(sizes: readonly Case[]): Duel[] {
  * The number of rows from which on the configuration is faster. The ratio of the times is interpolated on logarithmic axes.
  * @returns 0 if it is faster at every size, and infinity if it is not faster at the largest one
  */
-export function crossoverRows({ pairs }: Duel, clock: Clock = 'train'): number {
+function crossoverRows({ pairs }: Duel, clock: Clock = 'train'): number {
   const points = pairs.map(([own, baseline]) => [own.of.rows, race(own, baseline, { clock }).speedup].map(Math.log) as [number, number])
   const last = points.findLastIndex(([, ratio]) => !(ratio > 0))
   const [before, after] = [points[last], points[last + 1]]
@@ -68,7 +68,7 @@ export function rangeText(duel: Duel, clock: Clock = 'train'): string {
   return `from about ${formatCount(Number(rows.toPrecision(2)))} rows on`
 }
 
-export function crossoverText(duel: Duel): string {
+function crossoverText(duel: Duel): string {
   const { name, against, pairs } = duel
   const head = `${name} beats ${against} ${rangeText(duel)}`
   if (clockOf(pairs[0]![0].cell) === 'simulated') return `${head} (simulated).`

@@ -33,19 +33,19 @@ export function firstToTarget(cases: readonly Case[]): Section[] {
 }
 
 /** The shortest name that tells a configuration from the others. */
-export function shortName({ cell }: Standing, all: readonly Standing[]): string {
+function shortName({ cell }: Standing, all: readonly Standing[]): string {
   return all.filter((other) => nameOfSystem(other.cell) === nameOfSystem(cell)).length > 1 ? cell.label : nameOfSystem(cell)
 }
 
 const targetText = ({ metricTitle, metricName, target }: Case): string => `${metricTitle} ${formatMetric(metricName, target)}`
 
-/** Names the first to reach the target, and those that cannot be told from it. @param error - That of simulated times */
-export function winnerText(standings: readonly Standing[], error = 0): string {
+/** Names the first to reach the target, and those that cannot be told from it. */
+function winnerText(standings: readonly Standing[]): string {
   const [first, ...others] = standings.toSorted(bySpeed) as [Standing, ...Standing[]]
   if (successOf(first) <= 0.5) return `no system reaches ${targetText(first.of)} in most of its runs.`
   const withTime = (each: Standing): string => `${shortName(each, standings)} (${formatSeconds(timeOf(each).value)})`
   const reliable = others.filter((each) => successOf(each) > 0.5)
-  const close = reliable.filter((each) => race(first, each, { error }).outcome !== 'faster')
+  const close = reliable.filter((each) => race(first, each).outcome !== 'faster')
   const [next] = reliable.filter((each) => !close.includes(each))
   const missing = others.filter((each) => !reliable.includes(each)).map((each) => shortName(each, standings))
   const head =

@@ -32,7 +32,7 @@ function nameOfCurve([cell]: Curve, all: readonly Curve[]): string {
   return all.filter(([other]) => nameOfSystem(other) === nameOfSystem(cell)).length > 1 ? seriesOf(cell) : nameOfSystem(cell)
 }
 
-export function scalingText(curve: Curve, all: readonly Curve[]): string {
+function scalingText(curve: Curve, all: readonly Curve[]): string {
   const last = curve.at(-1)!
   const best = curve.reduce((fastest, cell) => (cell.speedup! > fastest.speedup! ? cell : fastest))
   const peak = best === last ? '' : `; it is fastest with ${counted(best.workers, 'worker')}, at ${formatFactor(best.speedup)}`
