@@ -81,7 +81,10 @@ it('stream', slow, async () => {
       timeoutMs: { value: 100_000, same: 'only limits a wait' },
       network: { value: { latencyMs: 1 }, with: two, same: 'only changes the time' },
       faults: { value: [{ rank: 1, kind: 'crash', afterOperations: 5 }], with: two, rejected: /lost/ },
-      threadsPerProcess: { value: 2, rejected: /hybrid/ },
+      threadsPerProcess: [
+        { value: 2, with: { fabric: 'threads' }, rejected: /hybrid/ },
+        { value: 1, with: two, same: 'only says which workers share a host' },
+      ],
       hosts: { value: ['localhost:2'], rejected: /mpi/ },
       hostsFrom: { value: 'hosts.txt', rejected: /mpi/ },
       minWorkers: { value: 1, same: 'is only for hosts, as a warning says' },
