@@ -1,5 +1,6 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { NamedTensor } from '../../../base/files/safetensors.ts'
+import { groupScores, suitsGroups } from './group-scores.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 
@@ -22,6 +23,7 @@ export interface BoostedTrees {
 export function scoresOf({ trees, prior }: BoostedTrees, x: ArrayLike<number>, d: number): Float64Array {
   const outputs = prior.length
   const rows = x.length / d
+  if (suitsGroups(trees, rows, d)) return groupScores(trees, prior, x, d)
   const scores = new Float64Array(rows * outputs)
   for (let row = 0; row < rows; row++) scores.set(prior, row * outputs)
   // Loop over trees first, because one tree fits into the cache and all of them do not.
