@@ -11,6 +11,9 @@ process.env.TUTTI_AMQP_URL = ''
 /** Tests that import dist/ and leave their process as they found it. */
 const sharing = ['tests/{engine,estimators,golden,released}/*.test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
 
+/** Tests that download models or packages. */
+const online = ['tests/{pack,pretrained}/**/*.test.ts']
+
 const built = {
   server: { deps: { external: [/\/dist\//] } },
   globalSetup: 'tests/build-first.ts',
@@ -20,8 +23,10 @@ const built = {
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
   const exclude = [...(test.exclude ?? []), ...(process.env.TUTTI_TESTS === 'quick' ? slowFiles : [])]
+  // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
+  const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   // Node 20 has no `using` declarations, so sources are lowered as in the build.
-  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 30_000, ...test, exclude } }
+  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 30_000, ...test, exclude, env } }
 }
 
 // Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.
@@ -31,7 +36,8 @@ export default defineConfig({
     // More would not help, because many tests start several workers of their own.
     maxWorkers: Math.max(2, Math.min(4, availableParallelism())),
     projects: [
-      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: sharing, ...built }),
+      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...sharing, ...online], ...built }),
+      project({ name: 'dist-online', include: online, ...built }),
       project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
       project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
       project({ name: 'src-shared', include: ['src/**/*.test.ts'], exclude: ['src/**/*.alone.test.ts'], isolate: false }),
