@@ -111,6 +111,16 @@ describe('tutti suite', () => {
     expect(experiments.find(({ id }) => id === 'sync')!.sentence).toMatch(/^Some of its runs are missing: data: dataset mnist not found/)
   })
 
+  it('lists the runs that need MPI or namespaces as missing, if their programs are', async () => {
+    const args = ['suite', 'run', '--preset', 'standard', '--part', 'faults', '--systems', 'lin-ols', '--json', '--out', join(home, 'bare')]
+    const command = startCommand(args, home, (...words) => ['env', [`PATH=${home}`, ...words]])
+    expect(await command.ended).toBe(0)
+    const { rows, missing }: Results = JSON.parse(command.stdout())
+    expect(rows.map(({ fabric, status }) => `${fabric} ${status}`)).toEqual(['threads done', 'threads done'])
+    const areas = missing.filter(({ isPostponed }) => !isPostponed).map(({ reason }) => reason.split(':')[0])
+    expect(areas).toEqual(expect.arrayContaining(['mpi', 'namespaces']))
+  })
+
   it.each([
     [['run', '--preset', 'standard', '--out', out], 'expected the preset smoke, got standard'],
     [['run', '--preset', 'standard', '--part', 'clasical', '--dry-run'], 'did you mean classical'],

@@ -71,6 +71,12 @@ function countedColumn(
   return { title, unit, basis: 'counted', read: (row) => entry(middle(row, pick), format) }
 }
 
+const shareColumn = (title: string, pick: Parameters<typeof middle>[1]): ColumnOf<SystemRow> =>
+  ifTimed({
+    ...{ title, unit: 'fraction', basis: 'measured' },
+    read: (row) => entry(row.cell.workers > 1 ? middle(row, pick) : undefined, formatShare),
+  })
+
 /** The columns that the tables of the surveys share with the main one. */
 export const systemColumns = {
   system: { title: 'System', read: ({ system }) => system.id },
@@ -141,10 +147,8 @@ export function systemsSection(results: Results): Section {
     ...[ifTimed(total), speedup('Total speed-up', 'total')],
     { title: 'CPU time', unit: 's', basis: 'measured', read: ({ cell }) => entry(cell.cpuSeconds?.median, formatSeconds) },
     ...[score, bytes],
-    ifTimed({
-      ...{ title: 'Waiting', unit: 'fraction', basis: 'measured' },
-      read: (row) => entry(row.cell.workers > 1 ? middle(row, (run) => run.waitShare) : undefined, formatShare),
-    }),
+    shareColumn('Waiting', (run) => run.waitShare),
+    shareColumn('Without a core', (run) => run.queuedShare),
     { title: 'Memory', unit: 'bytes', basis: 'measured', read: ({ cell }) => entry(cell.peakBytesPerHost?.median, formatBytes) },
     countedColumn('Worst tenth of clients', 'fraction', (run) => run.worstClients, formatPercent),
     countedColumn('ε', '', (run) => run.privacy?.epsilon, formatNumber),
@@ -161,8 +165,9 @@ export function systemsSection(results: Results): Section {
     name: 'systems',
     title: 'Every system beside its baseline',
     sentences: [
-      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. A classical model is scored only at its end.',
+      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
       'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
+      'A worker is without a core while other threads use it, mostly V8’s compiler. If the workers fill all cores, this can make a run of a few seconds slower than its baseline, which leaves a core free.',
       '“Same model” marks a system that learns the same as one worker, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
     ],
     tables: families.map(({ family, rows }) =>
