@@ -102,6 +102,17 @@ describe('compare', () => {
     expect(rows.map(({ score }) => score?.value.toFixed(3))).toEqual(['0.810', '0.818'])
   })
 
+  it.each(['threads', ...(hasMpi ? (['mpi'] as const) : [])] as const)('finds when boosting reached its target on %s', async (fabric) => {
+    const one = { workload: 'boosting/waveform', system: 'boost-adaboost', fabric, workers: 2, rows: 1500 }
+    const { score, steps } = (await compare({ cases: [{ ...one, reach: 0.7 }] })).rows[0]!
+    const first = score!.earlier!.find(({ metric }) => metric >= 0.7)!
+    expect(first.step).toBeLessThan(steps / 2)
+    // Neither the warm-up nor the search may change what is learned.
+    const plain = async (count: number) =>
+      (await runWorkload(one.workload, { workers: 2, rows: 1500, system: one.system, until: { steps: count } })).summary
+    expect([first.metric, score!.value]).toEqual([(await plain(first.step)).score!.value, (await plain(steps)).score!.value])
+  })
+
   it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {
     const comparison = await compare({
       ...network,

@@ -187,6 +187,14 @@ export interface PrivacySpent {
   readonly isSeeded: boolean
 }
 
+/** One evaluation. `time` is the train clock in seconds. */
+export interface CurvePoint {
+  readonly time: number
+  readonly epoch: number
+  readonly step: number
+  readonly metric: number
+}
+
 /** The quality of a model, measured in the same way for all systems on a workload. */
 export interface Score {
   readonly name: string
@@ -196,6 +204,8 @@ export interface Score {
   readonly value: number
   /** The number of scored rows, for classical workloads. */
   readonly rows?: number
+  /** The scores after fewer steps, if a classical run has reached the target of its comparison. */
+  readonly earlier?: readonly CurvePoint[]
 }
 
 /** How a run ended. */

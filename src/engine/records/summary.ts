@@ -1,21 +1,13 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
 import { present } from '../../base/present.ts'
 import { scoreOfRun } from './run-score.ts'
-import type { ComparisonFacts, MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
+import type { ComparisonFacts, CurvePoint, MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
 import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
 
 /** Whether the workers are threads, processes or both. */
 export type Paradigm = RunConfig['paradigm']
-
-/** One evaluation. `time` is the train clock in seconds. */
-export interface CurvePoint {
-  readonly time: number
-  readonly epoch: number
-  readonly step: number
-  readonly metric: number
-}
 
 /** Traffic of one phase, mean per worker and step. */
 export interface PhaseTraffic {

@@ -17,6 +17,7 @@ export interface CaseSpec {
   readonly system: SystemReference
   /** The user's dataset and model, if the workload is made from them. */
   readonly own?: { readonly data: DataReference; readonly test: DataReference; readonly model: string }
+  readonly reach: number | undefined
   /** Replaces `options.train.validation` if that is a dataset. */
   readonly validation?: DataReference
   /** The folder for the record. */

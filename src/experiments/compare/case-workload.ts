@@ -5,14 +5,13 @@ import { changeDataset } from '../../data/make-dataset.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { epochOrder } from '../../data/rows/order.ts'
 import { take } from '../../data/rows/take.ts'
-import type { RunRecord } from '../../engine/records/record.ts'
-import type { RunOptions, TrainSpec } from '../../run/options/spec.ts'
+import type { TrainSpec } from '../../run/options/spec.ts'
 import { loadModelFile } from '../../run/user-code/load-model.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { defaultModelFor, isModelName, ownDefaults, plainModel, workloadName } from '../workloads/own-defaults.ts'
-import { runWorkload, workloadData, type WorkloadOptions } from '../workloads/run.ts'
+import { workloadData, type WorkloadOptions } from '../workloads/run.ts'
 import { requireTarget, tableWorkload, withTestShare } from '../workloads/table-workload.ts'
 import type { AnyWorkload, StatisticWorkload } from '../workloads/workload.ts'
 
@@ -93,26 +92,4 @@ function classicalWorkload(id: string, system: AnySystem, { classes }: Dataset):
   const predicts = scoring !== undefined && 'metric' in scoring && ['accuracy', 'rmse'].includes(scoring.metric)
   const metric = classes ? 'accuracy' : 'rmse'
   return { ...home, id, systemOptions: {}, ...(predicts && { scoring: { metric } }) }
-}
-
-/** The rows and steps with which a simulated case compiles its code. */
-const warmUp = { rows: 1000, steps: 2 }
-
-/** Loads and runs a case. @returns its record, even if the run failed @throws the error if the run could not start */
-export async function runLoaded(id: string, options: WorkloadOptions, own: OwnTask | undefined, run: RunOptions): Promise<RunRecord> {
-  const started = performance.now()
-  const { workload, data } = await loadCase(id, options, own, run.signal)
-  // The clocks of a classical system on `virtual` count processor time, so the first worker would pay for the compiling of all.
-  if (workload.kind === 'statistic' && options.fabric === 'virtual' && ignoresOrder(workload)) {
-    const { out: _, faults: __, ...plain } = options
-    const few = take(data, Math.min(data.rows, warmUp.rows))
-    await runWorkload(workload, { ...plain, until: { steps: warmUp.steps } }, {}, few).catch(() => undefined)
-  }
-  try {
-    return await runWorkload(workload, options, run, data, started)
-  } catch (error) {
-    const { record } = error as { record?: RunRecord }
-    if (record === undefined) throw error
-    return record
-  }
 }

@@ -12,7 +12,7 @@ import { dereference } from '../../engine/rows/data-reference.ts'
 import type { CaseSpec, FromCase, ToCase } from './case-messages.ts'
 import { referencedSystem } from '../../run/user-code/system-reference.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { runLoaded } from './case-workload.ts'
+import { runLoaded } from './run-loaded.ts'
 
 /** The time that a run has to stop cleanly after the parent has ended, in ms. */
 const aloneMs = 10_000
@@ -53,12 +53,13 @@ async function runCase(spec: CaseSpec): Promise<void> {
 }
 
 /** Runs the case and returns its record, even if the run failed. @throws the error if the run could not start */
-async function recordOf({ workload, options, system, own, validation, dir, temporary }: CaseSpec): Promise<RunRecord> {
+async function recordOf({ workload, options, system, own, reach, validation, dir, temporary }: CaseSpec): Promise<RunRecord> {
   const scored = validation && { train: { ...options.train, validation: await dereference(validation) } }
   const all = { ...options, ...scored, system: await referencedSystem(system), ...(temporary ? {} : { out: dir, overwrite: true }) }
   const data = own && changeDataset(await dereference(own.data), { test: await dereference(own.test) })
   const task = own && data && { id: workload, data, model: own.model }
-  return await runLoaded(workload, all, task, { signal: controller.signal, onEvent: (event) => say({ type: 'event', event }) })
+  const one = { workload, options: all, own: task, reach }
+  return await runLoaded(one, { signal: controller.signal, onEvent: (event) => say({ type: 'event', event }) })
 }
 
 function say(message: FromCase): void {

@@ -12,7 +12,7 @@ import type { RunEvent } from '../../run/options/events.ts'
 import type { PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import { CaseHosts } from './case-hosts.ts'
-import { runLoaded } from './case-workload.ts'
+import { runLoaded } from './run-loaded.ts'
 import { forecastCase } from './forecast-case.ts'
 import { upTo } from '../../base/up-to.ts'
 
@@ -40,7 +40,7 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
-    const spec = { ...plain(planned), system, dir, temporary }
+    const spec = { ...plain(planned), system, reach: planned.reach, dir, temporary }
     if (!one.emulate) return await runElsewhere(planned, spec, options)
     using hosts = new CaseHosts(one.emulate)
     return await runElsewhere(planned, { ...spec, options: hosts.placed(spec.options) }, hosts.watched(options))
@@ -56,10 +56,10 @@ async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean>
   return residentWorld() !== undefined
 }
 
-function runHere({ case: one, options, own }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
+function runHere({ case: one, options, own, reach }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()
   const all = { ...options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
-  return runLoaded(one.workload, all, own, { ...(signal ? { signal } : {}), onEvent })
+  return runLoaded({ workload: one.workload, options: all, own, reach }, { ...(signal ? { signal } : {}), onEvent })
 }
 
 async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { onEvent, ...options }: RunCaseOptions): Promise<RunRecord> {

@@ -13,7 +13,8 @@ export const launch: Launch = async <Job, Result>(given: LaunchOptions<Job>): Pr
   // Timers and the int32 words that threads share hold at most 2³¹ − 1 ms.
   const options = { ...given, timeoutMs: Math.min(given.timeoutMs ?? defaultTimeoutMs, 0x7fffffff) }
   if (options.fabric === 'virtual' || options.fabric === 'threads') {
-    const { launchLocal } = await import('./launch-local.ts')
+    const { launchLocal, warmUp } = await import('./launch-local.ts')
+    if (options.warmUpJob) await warmUp({ ...options, job: options.warmUpJob })
     return launchLocal(options)
   }
   const { launchMpi } = await import('../mpi/launch-mpi.ts')

@@ -1,6 +1,6 @@
 import type { LaunchOptions } from '../launch.ts'
 import type { RunSpec } from '../launchers/messages.ts'
-import { pack } from '../launchers/packed.ts'
+import { pack, type Packed } from '../launchers/packed.ts'
 
 /** How ranks find their processes and the driver. */
 export interface JobPlace {
@@ -17,6 +17,7 @@ export interface JobPlace {
 /** The job, which the first process gets from the driver and broadcasts to the others. */
 export interface JobFrame extends JobPlace {
   readonly run: RunSpec
+  readonly warmUpJob: Packed | undefined
   readonly transport: 'mpi' | 'hybrid'
   /** Only used in a resident world. Processes that `launch` starts get the module on their command line. */
   readonly moduleUrl: string
@@ -28,6 +29,7 @@ export function jobFrame(options: LaunchOptions<unknown>, place: JobPlace): JobF
   return {
     ...place,
     run: { worldSize: workers, timeoutMs, job: pack(options.job), shape, faults, replaces },
+    warmUpJob: options.warmUpJob ? pack(options.warmUpJob) : undefined,
     transport: fabric === 'hybrid' ? 'hybrid' : 'mpi',
     moduleUrl: module.href,
   }

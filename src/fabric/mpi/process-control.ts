@@ -13,6 +13,9 @@ import { fileURLToPath } from 'node:url'
 import type { Worker } from 'node:worker_threads'
 import { CollectiveTimeoutError, ConfigError, errorFromJSON } from '../../base/errors.ts'
 import { packageVersion } from '../../base/files/versions.ts'
+import type { ProcessInfo } from '../launch.ts'
+import { warmUp } from '../launchers/launch-local.ts'
+import { unpack } from '../launchers/packed.ts'
 import { frameParts, FrameReader } from '../launchers/frames.ts'
 import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, ToThread, UpMessage } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
@@ -132,8 +135,13 @@ export async function controlRun(
   }
   process.on('SIGTERM', onTerm)
 
+  // The thread plays all roles of the small job, so it needs no other process.
+  const warmUpLeader = async ({ ask }: ProcessInfo): Promise<void> => {
+    if (job.warmUpJob === undefined) return
+    await warmUp({ fabric: 'virtual', workers: run.worldSize, module: new URL(moduleUrl), job: unpack(job.warmUpJob), answer: ask }, leader)
+  }
   // If the module is not allowed, the driver sends `fail`. The race lets a failed run end even if `prepare` never returns.
-  await Promise.all([host.closed, allowed ? Promise.race([host.start(), host.closed]) : undefined])
+  await Promise.all([host.closed, allowed ? Promise.race([host.start(warmUpLeader), host.closed]) : undefined])
   process.off('SIGTERM', onTerm)
   socket.off('close', driverGone)
   silence?.end()

@@ -133,13 +133,17 @@ export class Attempts<Plan extends JobPlan> {
       if (restarts.areOn && planner.pool.isElastic) watching ??= this.#watch(stop)
     }
     if (restarts.areOn) options.onStart?.(recorder.step)
+    const keepThreads = Object.keys(userFilesOf(job)).length === 0
+    // The delay of a restart must be that of an ordinary run.
+    const warmUp = this.#wasBroken ? undefined : options.warmUp
     const launch: LaunchOptions<Job> = {
       ...{ fabric, workers, threadsPerProcess, module, job },
       ...present({ mpirunArgs, timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
       ...(spec.faults && { faults: restarts.faults.filter(({ rank }) => rank < workers) }),
       ...(job.kind === 'roles' && present({ mayLose: job.mayLose, replaces: job.replaces })),
       survives: restarts.areOn,
-      keepThreads: Object.keys(userFilesOf(job)).length === 0,
+      keepThreads,
+      ...(keepThreads && warmUp && { warmUpJob: warmUp.job }),
       signal: AbortSignal.any([stop.signal, options.signal, recorder.lock?.lost].filter((signal) => signal !== undefined)),
       answer: answerWorker,
       async answerRank(question) {

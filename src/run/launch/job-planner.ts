@@ -28,6 +28,8 @@ export interface JobOptions extends RunOptions {
   readonly seen?: (event: RunEvent) => RunEvent
   /** Called before each start of workers that may be restarted, with the step that they begin with. */
   readonly onStart?: (step: number) => void
+  /** See `LaunchOptions.warmUpJob`. The job refers to its rows only weakly, so `rows` keeps them alive. */
+  readonly warmUp?: { readonly job: Job; readonly rows: Dataset } | undefined
   /** Ends a wait for hosts (default: `signal`). */
   readonly waitSignal?: AbortSignal | undefined
 }

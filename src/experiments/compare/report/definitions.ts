@@ -26,7 +26,7 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   [
     'Cost',
     'Time on the train clock. If all runs end with the same score, it covers the whole run; otherwise it ends at the best score that all of them reached. ' +
-      'With a target, it ends there, and more runs that reach the target beat a shorter time. Classical models are scored only at the end. ' +
+      'With a target, it ends there, and more runs that reach the target beat a shorter time. Shorter runs give the earlier scores of a classical model. ' +
       'The total time, including start-up and evaluation, is shown next to it.',
   ],
   [

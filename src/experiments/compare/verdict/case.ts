@@ -99,10 +99,11 @@ export function losesOnPurpose({ faulty, slowed }: RunRow): boolean {
   return faulty && slowed === undefined
 }
 
-/** The scores of a run over time. A classical model is scored once, at the end. */
+/** The scores of a run over time. The `curve` of a classical run has the system's own figure instead. */
 export function scoreCurve(run: RunRow): RunRow['curve'] {
   if (run.score === undefined) return []
-  return isClassical(run) ? [{ time: run.trainSeconds, epoch: run.epochs, step: run.steps, metric: run.score.value }] : run.curve
+  const { earlier = [], value } = run.score
+  return isClassical(run) ? [...earlier, { time: run.trainSeconds, epoch: run.epochs, step: run.steps, metric: value }] : run.curve
 }
 
 /** Train seconds until the score of a run reaches the target. Undefined if it never does. */
