@@ -17,6 +17,8 @@ interface Found {
   readonly taken: number[]
   /** The share of each real run in which a worker had no core. */
   readonly queued: number[]
+  /** The share of each real run in which a worker waited for another or for the link. */
+  readonly waiting: number[]
   readonly learnsAsOne: boolean
 }
 
@@ -36,6 +38,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     for (const [system, each] of found) {
       yield rowOf(titleOf(group, system), each, `a run of ${system}`)
       yield figure(titleOf(group, system), '% without a core', 100 * median(each.queued))
+      yield figure(titleOf(group, system), '% waiting', 100 * median(each.waiting))
     }
     const alike = [...found.values()].filter(({ learnsAsOne }) => learnsAsOne)
     if (alike.length < 2) continue
@@ -56,12 +59,13 @@ async function measure(group: Group, ids: readonly string[], context: BenchConte
       for (const system of ids) {
         const planned = await forecast(group, system, context)
         if (!planned) continue
-        const { warmStepSeconds: seconds = 0, queuedShare = 0 } = await realRun(group, system, planned.steps, hosts, context)
+        const { warmStepSeconds: seconds = 0, queuedShare = 0, waitShare } = await realRun(group, system, planned.steps, hosts, context)
         context.log(`plan: ${titleOf(group, system)}: forecast ${planned.seconds.toPrecision(3)} s, real ${seconds.toPrecision(3)} s`)
-        const each = found.get(system) ?? { expected: [], taken: [], queued: [], learnsAsOne: planned.learnsAsOne }
+        const each = found.get(system) ?? { expected: [], taken: [], queued: [], waiting: [], learnsAsOne: planned.learnsAsOne }
         each.expected.push(planned.seconds)
         each.taken.push(seconds)
         each.queued.push(queuedShare)
+        each.waiting.push(waitShare)
         found.set(system, each)
       }
     }

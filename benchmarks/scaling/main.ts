@@ -2,11 +2,11 @@ import type { BenchContext, BenchRow } from 'tutti/bench'
 import { jobs } from './jobs.ts'
 import { largerBatch } from './larger-batch.ts'
 import { manyWorkers } from './many-workers.ts'
-import { meanSpeedUps, secondWorker } from './second-worker.ts'
+import { meanSpeedUps, mpiLosses, secondWorker } from './second-worker.ts'
 
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const only = (process.env['TUTTI_BENCH_CASES'] ?? '').split(';')
-  const parts = Object.entries({ times: secondWorker, counts: manyWorkers }).flatMap(([kind, measure]) =>
+  const parts = Object.entries({ times: secondWorker, losses: mpiLosses, counts: manyWorkers }).flatMap(([kind, measure]) =>
     jobs.map(([system, workload]) => ({
       title: `${kind} of ${system}, ${workload}`,
       measure: () => measure(context, `${system}, ${workload}`, `--system ${system} --workload ${workload}`),
@@ -15,7 +15,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const chosen = [{ title: 'larger batch', measure: () => largerBatch(context) }, ...parts].filter(({ title }) =>
     only.some((part) => title.includes(part)),
   )
-  if (chosen.length === 0) throw new Error(`bench: TUTTI_BENCH_CASES — expected times, counts, larger batch or a job, got ${only}`)
+  if (chosen.length === 0) throw new Error(`bench: TUTTI_BENCH_CASES — expected times, losses, counts, larger batch or a job, got ${only}`)
   const rows: BenchRow[] = []
   for (const { title, measure } of context.quick ? chosen.slice(0, 2) : chosen) {
     context.log(`scaling: ${title}`)
@@ -37,5 +37,5 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
 function partOf(row: BenchRow): string {
   const [job, detail] = row.case.split(': ')
   if (detail === undefined) return 'larger batch'
-  return `${detail.endsWith('workers') ? 'counts' : 'times'} of ${job}`
+  return `${detail.endsWith('workers') ? 'counts' : detail.endsWith('on MPI') ? 'losses' : 'times'} of ${job}`
 }

@@ -45,6 +45,13 @@ export async function secondWorker({ dir, quick, rounds = quick ? 1 : 5 }: Bench
   ]
 }
 
+/** Where two MPI processes lose time. One run is enough, because the shares do not compare runs with each other. */
+export async function mpiLosses({ dir }: BenchContext, name: string, flags: string): Promise<BenchRow[]> {
+  const { queuedShare, communicateShare, waitShare } = await freshRun(dir, `${flags} --workers 2 --fabric mpi`)
+  const shares = { 'without a core': queuedShare, exchanging: communicateShare, waiting: waitShare }
+  return Object.entries(shares).map(([title, share]) => figure(`${name}: ${title} on MPI`, '%', 100 * share))
+}
+
 /** The geometric means of the speed-ups. */
 export function meanSpeedUps(rows: readonly BenchRow[]): BenchRow[] {
   const titles = [threads, mpi, apart].flatMap((title) => [title, title + fastestRounds])
