@@ -74,7 +74,8 @@ export function autofit() {
 }
 
 export function fit() {
-  return [sourceOf(results.fit).caption, comparison(results.fit)]
+  const rows = [...results.fit, only(results.fitOnEpyc, /^k-neighbors/)]
+  return [sourceOf(rows).caption, comparison(rows)]
 }
 
 export function mixed() {

@@ -65,6 +65,17 @@ export function secondWorker() {
   ]
 }
 
+export function mpiLosses() {
+  const [queued, exchanging, waiting] = [/without a core/, /exchanging/, /waiting/].map((pattern) => {
+    const shares = select(results.scalingOnMpi, pattern).map((row) => row.ours / 100)
+    return `${percent(shares.reduce((sum, share) => sum + share) / shares.length)} (at most ${percent(Math.max(...shares))})`
+  })
+  return [
+    sourceOf(results.scalingOnMpi).caption,
+    `Over the same jobs, an MPI worker has no core for ${queued} of the time, exchanges for ${exchanging}, and waits for ${waiting}. The first share overlaps the others.`,
+  ]
+}
+
 export function scaling() {
   const rows = select(results.scaling, /^2 workers on \w+; samples/)
   const computing = only(results.scaling, /on threads; % of/)
@@ -133,5 +144,16 @@ export function plan() {
       `Of the other ${free.length} cases on hosts, ${missed(free)}.`,
     `Two identical real runs on hosts differ by up to ${percent(noise.peer / 100)}. ` +
       `Of ${pairs.peer} pairs of systems whose real times on hosts differ by a fifth, ${pairs.ours} are in the right order.`,
+  ]
+}
+
+export function planMisses() {
+  const rows = results.planMisses
+  const waiting = (row) => percent(rows.find((other) => other.case === row.case && other.unit === '% waiting').ours / 100)
+  const cases = select(rows, /; a run of/).map((row) => ({ ...row, peerName: 'Real' }))
+  return [
+    sourceOf(rows).caption,
+    comparison(cases, { ours: 'Forecast', more: { Waiting: waiting } }),
+    `Two identical real runs of these cases differ by up to ${percent(only(rows, /^largest error/).peer / 100)}.`,
   ]
 }
