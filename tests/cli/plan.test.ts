@@ -24,6 +24,7 @@ it('prints the best systems and a command that runs', async () => {
   expect(stdout).toMatch(/^system +step +speed +busy +memory +sent per step +algorithm$/m)
   expect(stdout).toMatch(/^solo +.* 1\.00×/m)
   const [, command] = /^tutti (run .*)$/m.exec(stdout)!
+  expect(command).toContain('--rows 600')
   const ran = await runCommand([...command!.split(' '), '--steps', '5', '--out', join(home, 'run'), '--json'])
   expect(ran.exitCode).toBe(0)
 })

@@ -1,5 +1,6 @@
 /** The probabilities of `SVC`: a sigmoid for each pair of classes, fitted to held-out decisions as in LIBSVM. */
 import type { Dataset } from '../../data/dataset.ts'
+import { warn } from '../../data/metrics/warn.ts'
 import { rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { take } from '../../data/rows/take.ts'
@@ -47,7 +48,13 @@ export async function fitPairSigmoids(
     const isSecond = rows.map((row) => Number(labels[row] === second))
     return fitSigmoid(scores, isSecond, weights && rows.map((row) => weights[row]))
   })
-  return Float64Array.from(sigmoids)
+  const all = Float64Array.from(sigmoids)
+  const isRare = (label: number): boolean => (byClass.get(label)?.length ?? 0) < foldCount
+  if (sigmoidsOf(all).some(([slope], pair) => slope > 0 && pairs[pair].some(isRare)))
+    warn(
+      `SVC: some probabilities contradict the votes — expected at least ${foldCount} rows of each class (add rows, or turn probability off)`,
+    )
+  return all
 }
 
 /** The result of {@link fitPairSigmoids} as a list. */

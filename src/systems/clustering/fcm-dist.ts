@@ -142,7 +142,9 @@ export const fcmDist = defineRoleSystem({
         goesOn = yield* site.step(best().objective, () => ({ ...model(best()), ...(isAuto && savedCandidates.toState(candidates)) }))
       }
       if (site.rank === 0 && best().index > collapsed)
-        warn('fcm-dist: centres coincide for every k, so the choice means nothing (try fuzziness=1.2)')
+        warn('fcm-dist: centres coincide for every k, so the choice means nothing (try fuzziness=1.2, or m: 1.2 in FuzzyCMeans)')
+      else if (site.rank === 0 && candidates.length > 1 && best() === candidates.at(-1))
+        warn(`fcm-dist: k=auto chose ${best().k}, the most clusters that it tried (raise maxK, or lower the fuzziness m)`)
       if (isAuto) site.addToSummary({ clusters: best().k })
       assign(best(), 0)
       return { state: model(best()), ofRows: { labels: memory.labels.slice(0, range.end - range.start) } }

@@ -1,4 +1,5 @@
 /** Fuzzy c-means that chooses its number of clusters. */
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { FuzzyCMeans, loadEstimator } from '../../../dist/estimators/index.js'
@@ -33,6 +34,12 @@ it('computes the index from the rows of all workers', async () => {
 it('never prefers centres that coincide', async () => {
   const rows = Array.from({ length: 60 }, (_, row) => [0.1 * (row % 3), 7])
   expect((await new FuzzyCMeans({ k: 'auto' }).fit(rows, how)).nClusters_).toBe(3)
+})
+
+it('warns if it chooses the most clusters that it tried', async () => {
+  const warned = once(process, 'warning')
+  await learn({ ...spec, systemOptions: { k: 'auto', maxK: 5 } })
+  expect((await warned)[0].message).toContain('k=auto chose 5, the most')
 })
 
 it('resumes all candidates', async () => {

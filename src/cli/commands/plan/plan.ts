@@ -109,10 +109,11 @@ const columns: readonly Column<Way>[] = [
 
 function formatPlan(
   { workers, alone, ways, others, leftOut }: Plan,
-  { workload, network, globalBatchSize }: PlanSettings,
+  { network, ...settings }: PlanSettings,
   command: string | undefined,
   all: boolean,
 ): string {
+  const { workload, globalBatchSize } = settings
   const most = all ? undefined : shownWays
   const place = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
   const batch = globalBatchSize ? `, with batches of ${formatCount(globalBatchSize)} rows` : ''
@@ -129,7 +130,7 @@ function formatPlan(
     ...table('Systems that train a different model, and may need more steps:', others.slice(0, most)),
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
     ...(isSlower ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')] : []),
-    ...(command === undefined ? [] : ['', isSlower ? `tutti run --system solo --workload ${workload}` : command]),
+    ...(command === undefined ? [] : ['', isSlower ? commandFor('solo', { ...settings, workers: 1 }) : command]),
     ...(all || hidden === 0 ? [] : [`(--all shows ${formatCount(hidden)} more)`]),
   ].join('\n')
 }
