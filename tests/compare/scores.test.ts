@@ -1,5 +1,5 @@
 /** A workload scores the model of every system with one function. */
-import { mkdtempSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -111,6 +111,16 @@ describe('compare', () => {
     const plain = async (count: number) =>
       (await runWorkload(one.workload, { workers: 2, rows: 1500, system: one.system, until: { steps: count } })).summary
     expect([first.metric, score!.value]).toEqual([(await plain(first.step)).score!.value, (await plain(steps)).score!.value])
+  })
+
+  it('gives all systems the same measured costs, also in a run that is repeated for its lost scores', async () => {
+    const spec = { ...network, systems: ['bsp', 'topk'], workers: [2], train: { costs: 'measured' }, out: folder() } as const
+    const first = (await compare(spec)).records
+    rmSync(join(spec.out, 'mlp-waveform-topk-virtual-2-600-s1', 'metrics.jsonl'))
+    const again = (await compare({ ...spec, resume: true })).records
+    expect(again.map(({ config }, at) => config.id === first[at]!.config.id)).toEqual([true, false])
+    const costs = [...first, ...again].map(({ config }) => config.options.costs['run gradients'].perUnit)
+    expect(new Set(costs).size).toBe(1)
   })
 
   it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {

@@ -80,6 +80,8 @@ export interface RunRow
   readonly warmStepSeconds?: number
   /** The mean fraction of the time in which a worker was ready, but had no core. */
   readonly queuedShare?: number
+  /** The time between the steps that is not train time, such as evaluations and checkpoints. */
+  readonly otherSeconds?: number
   /** Present if the rows did not fit into memory, so that the run read them from the disk in passes. */
   readonly inPasses?: boolean
   /** For an agent: the mean policy lag in updates, if the system reports it, and the part of `trainSeconds` that evaluations took. */
@@ -144,7 +146,7 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...actingOf(record),
     ...compared,
     ...present({ slowdown: summary.slowdown, worstClients: summary.worstClients }),
-    ...present({ inPasses: config.options['inPasses'] as boolean | undefined }),
+    ...present({ inPasses: config.options['inPasses'] as boolean | undefined, otherSeconds: record.ranks[0]?.otherSeconds }),
     ...(record.ranks.length > 0 && { warmStepSeconds: warmStepSeconds(record), queuedShare: queuedShare(record) }),
   }
 }

@@ -18,6 +18,8 @@ export interface CaseSpec {
   /** The user's dataset and model, if the workload is made from them. */
   readonly own?: { readonly data: DataReference; readonly test: DataReference; readonly model: string }
   readonly reach: number | undefined
+  readonly warmsUp: boolean
+  readonly timings: string | undefined
   /** Replaces `options.train.validation` if that is a dataset. */
   readonly validation?: DataReference
   /** The folder for the record. */

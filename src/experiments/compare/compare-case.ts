@@ -53,12 +53,12 @@ async function runCase(spec: CaseSpec): Promise<void> {
 }
 
 /** Runs the case and returns its record, even if the run failed. @throws the error if the run could not start */
-async function recordOf({ workload, options, system, own, reach, validation, dir, temporary }: CaseSpec): Promise<RunRecord> {
+async function recordOf({ workload, options, system, own, validation, dir, temporary, ...others }: CaseSpec): Promise<RunRecord> {
   const scored = validation && { train: { ...options.train, validation: await dereference(validation) } }
   const all = { ...options, ...scored, system: await referencedSystem(system), ...(temporary ? {} : { out: dir, overwrite: true }) }
   const data = own && changeDataset(await dereference(own.data), { test: await dereference(own.test) })
   const task = own && data && { id: workload, data, model: own.model }
-  const one = { workload, options: all, own: task, reach }
+  const one = { ...others, workload, options: all, own: task }
   return await runLoaded(one, { signal: controller.signal, onEvent: (event) => say({ type: 'event', event }) })
 }
 

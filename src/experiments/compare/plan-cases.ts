@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { denseBytes } from '../../data/disk/lazy-tensor.ts'
 import { AbortError, ConfigError, TransportError, TuttiError } from '../../base/errors.ts'
@@ -9,7 +10,7 @@ import type { ComparisonFacts, RunConfig } from '../../engine/records/record.ts'
 import { slugOf } from '../../run/launch/run-config.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import { findSystem } from '../../systems/index.ts'
+import { findSystem, isOwnSystem } from '../../systems/index.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
@@ -36,6 +37,10 @@ export interface PlannedCase {
   readonly facts: ComparisonFacts
   /** The score that it should reach. */
   readonly reach: number | undefined
+  /** Workers never keep the code of a user's system, so in its comparisons no system warms up. */
+  readonly warmsUp: boolean
+  /** The file with the timed operations that the cases of its seed share. */
+  readonly timings: string | undefined
 }
 
 /** How {@link planCases} works. */
@@ -81,6 +86,7 @@ class CasePlanner {
   readonly #isMixed: boolean
   /** If some cases use MPI, only they get `hosts`. If none does, `hosts` is an error. */
   readonly #hasMpi: boolean
+  readonly #warmsUp: boolean
   #loaded: { readonly key: string; readonly rows: Promise<LoadedCase> } | undefined
   /** How often each key has occurred. A case may be listed twice. */
   readonly #keys = new Map<string, number>()
@@ -93,6 +99,7 @@ class CasePlanner {
     this.#isMixed = cases.some(isDeep)
     if (spec.workerBatchSize !== undefined && (!this.#isMixed || spec.train?.globalBatchSize !== undefined))
       throw new ConfigError('compare: workerBatchSize does not apply — expected a network, and no globalBatchSize')
+    this.#warmsUp = cases.every(({ system }) => isOwnSystem(findSystem(system)))
     this.#hasMpi = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(isOnMpi)
   }
 
@@ -108,7 +115,9 @@ class CasePlanner {
       emulated: one.emulate && emulationText(one.emulate),
       isForecast: one.forecast || undefined,
     })
-    const common = { case: one, name: nameOf(one, system), system, own, options: given, facts: { key: '', ...facts }, reach: undefined }
+    const [warmsUp, timings] = [this.#warmsUp, this.#spec.out && join(this.#spec.out, `timings-${one.seed ?? 1}.json`)]
+    const named = { case: one, name: nameOf(one, system), system, own, warmsUp, timings }
+    const common = { ...named, options: given, facts: { key: '', ...facts }, reach: undefined }
     try {
       await this.#requireMachine(one)
       const loaded = await this.#load(one, system)
@@ -123,12 +132,15 @@ class CasePlanner {
         ...(one.faults && { faults: faultsOf(one, () => 1) }),
       }
       const plan = one.forecast ? await planForecast(loaded, system, options) : await planWorkload(workload, checked, data)
+      const reach = one.reach ?? reachOf(workload, this.#spec)
       const files = [referenceToSystem(system)?.file, own?.model].filter((file) => typeof file === 'string' && !isModelName(file))
       const { restarts, memory, timeoutMs, reproducible, train: { costs } = {} } = options
-      const hash = keyOf(plan, { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs }, files as string[])
+      const others = { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs }
+      // A classical run has earlier scores only near its own target.
+      const hash = keyOf(plan, { ...others, ...(workload.kind === 'statistic' && { reach, warmsUp }) }, files as string[])
       this.#keys.set(hash, (this.#keys.get(hash) ?? 0) + 1)
       const key = `${hash}-${this.#keys.get(hash)}`
-      return { ...common, options, plan, facts: { key, ...facts }, reach: one.reach ?? reachOf(workload, this.#spec) }
+      return { ...common, options, plan, facts: { key, ...facts }, reach }
     } catch (error) {
       const isUnfit = error instanceof ConfigError && error.details['unfitWorkers'] !== undefined
       if (!(error instanceof TuttiError) || error instanceof AbortError || !(isUnfit || isLenient)) throw error

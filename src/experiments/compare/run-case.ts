@@ -11,6 +11,7 @@ import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import type { PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
+import { withTimingsIn } from '../../run/plan/measured-costs.ts'
 import { CaseHosts } from './case-hosts.ts'
 import { runLoaded } from './run-loaded.ts'
 import { forecastCase } from './forecast-case.ts'
@@ -33,14 +34,14 @@ export interface RunCaseOptions extends Pick<CaseOptions, 'onHost'> {
  * @throws the error if the run could not start
  */
 export async function runCase(planned: PlannedCase, options: RunCaseOptions): Promise<RunRecord> {
-  const { case: one, own } = planned
+  const { case: one, own, reach, warmsUp, timings } = planned
   const system = referenceToSystem(planned.system)
-  if (one.forecast) return forecastCase(planned, options)
+  if (one.forecast) return withTimingsIn(timings, () => forecastCase(planned, options))
   if (system === undefined || (own && typeof own.model !== 'string') || (await ranksAreHere(planned))) return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
-    const spec = { ...plain(planned), system, reach: planned.reach, dir, temporary }
+    const spec = { ...plain(planned), system, reach, warmsUp, timings, dir, temporary }
     if (!one.emulate) return await runElsewhere(planned, spec, options)
     using hosts = new CaseHosts(one.emulate)
     return await runElsewhere(planned, { ...spec, options: hosts.placed(spec.options) }, hosts.watched(options))
@@ -56,10 +57,10 @@ async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean>
   return residentWorld() !== undefined
 }
 
-function runHere({ case: one, options, own, reach }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
+function runHere({ case: one, options, ...others }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()
   const all = { ...options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
-  return runLoaded({ workload: one.workload, options: all, own, reach }, { ...(signal ? { signal } : {}), onEvent })
+  return runLoaded({ ...others, workload: one.workload, options: all }, { ...(signal ? { signal } : {}), onEvent })
 }
 
 async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { onEvent, ...options }: RunCaseOptions): Promise<RunRecord> {

@@ -4,39 +4,38 @@ import { take } from '../../data/rows/take.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import type { JobOptions } from '../../run/launch/job-planner.ts'
 import type { RunOptions } from '../../run/options/spec.ts'
+import { withTimingsIn } from '../../run/plan/measured-costs.ts'
 import { findSystem } from '../../systems/index.ts'
 import { isSearchSystem } from '../../systems/search/parts/define-search.ts'
+import { isStreamSystem } from '../../systems/streams/parts/define-stream.ts'
 import { describeWorkload, rewritten, runWorkload, type WorkloadOptions } from '../workloads/run.ts'
-import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
+import { loadCase, type LoadedCase } from './case-workload.ts'
+import type { PlannedCase } from './plan-cases.ts'
 import { earlierScores } from './earlier-scores.ts'
 
-/** A case with all its options. */
-export interface CaseToRun {
-  readonly workload: string
-  readonly options: WorkloadOptions
-  readonly own: OwnTask | undefined
-  /** The score that it should reach. */
-  readonly reach: number | undefined
-}
+type CaseToRun = Pick<PlannedCase, 'options' | 'own' | 'reach' | 'warmsUp' | 'timings'> & { readonly workload: string }
 
 /** The rows and steps with which a classical system warms up. */
 const warmUpSize = { rows: 1000, steps: 2 }
 
 /** @returns the record, even if the run failed @throws the error if the run could not start */
-export async function runLoaded({ workload: id, options, own, reach }: CaseToRun, run: RunOptions): Promise<RunRecord> {
+export async function runLoaded({ workload: id, options, own, reach, warmsUp, timings }: CaseToRun, run: RunOptions): Promise<RunRecord> {
   const started = performance.now()
   const loaded = await loadCase(id, options, own, run.signal)
   const { workload, data } = loaded
+  const system = findSystem(options.system!)
   // Each step of a search fits whole models, so further runs would take too long.
-  const isClassical = workload.kind === 'statistic' && !isSearchSystem(findSystem(options.system!))
-  const warmed: JobOptions = { ...run, warmUp: isClassical ? await warmUpJob(loaded, options) : undefined }
-  const record = await runWorkload(workload, options, warmed, data, started).catch((error: { record?: RunRecord }) => {
+  const isClassical = workload.kind === 'statistic' && !isSearchSystem(system)
+  const warmed: JobOptions = { ...run, warmUp: isClassical && warmsUp ? await warmUpJob(loaded, options) : undefined }
+  const running = withTimingsIn(timings, () => runWorkload(workload, options, warmed, data, started))
+  const record = await running.catch((error: { record?: RunRecord }) => {
     if (error.record === undefined) throw error
     return error.record
   })
   const { summary } = record
   const losesWorker = options.faults?.some(({ kind }) => kind !== 'slow')
-  if (!isClassical || reach === undefined || losesWorker || !summary.score || summary.score.on === 'prequential') return record
+  // A stream reads all rows, however few its steps are.
+  if (!isClassical || isStreamSystem(system) || reach === undefined || losesWorker || !summary.score) return record
   const earlier = await earlierScores(record, reach, async (steps) => {
     const shorter = runWorkload(workload, { ...unrecorded(options), until: { steps } }, present({ signal: run.signal }), data)
     return (await shorter.catch(() => undefined))?.summary.score?.value

@@ -41,7 +41,8 @@ export class StoredRuns {
   find(key: string): RunRecord | undefined {
     const name = this.#names.get(key)
     try {
-      return name === undefined ? undefined : readRun(join(this.#out, name))
+      // Without its scores, a run would count as having missed its target.
+      return name !== undefined && existsSync(join(this.#out, name, 'metrics.jsonl')) ? readRun(join(this.#out, name)) : undefined
     } catch (error) {
       if (error instanceof DataError) return undefined
       throw error

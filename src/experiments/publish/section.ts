@@ -71,6 +71,8 @@ export interface Source {
   /** The preset and the version of the suite. */
   readonly suite?: string
   readonly machines: readonly MachineInfo[]
+  /** The machines of some runs (default: all). */
+  readonly machinesOf?: (runs: readonly RunRow[]) => readonly MachineInfo[]
 }
 
 export interface Publication {

@@ -39,9 +39,8 @@ export function partsOf(preset: Preset): Part[] {
     return { name, secondsPerRun, cases: seeded(distinct(cases), own) }
   }
   const ofExperiments = groupBy([...experiments, surveyRuns, simulator], ({ part }) => part).flatMap((some): Part[] => {
-    const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length }] = some
+    const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length, isUntimed = false }] = some
     const own = upTo(numSeeds).map((at) => at + 1)
-    const isUntimed = some.every((each) => 'basis' in each && each.basis === 'counted')
     return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases: seeded(some.flatMap(casesOf), own) }]
   })
   const ofAgents = upTo(agentSeeds).map((at) => at + 1)

@@ -1,7 +1,9 @@
 /** Turns the stored parts of a suite into sentences, tables and figures. It runs nothing. */
 import { groupBy } from '../../base/group-by.ts'
 import { capital, counted, formatShare, joinWords } from '../../base/text/format.ts'
-import { groupCases } from '../compare/verdict/case.ts'
+import type { RunRow } from '../../engine/records/summary.ts'
+import { runsOf } from '../compare/answers/standing.ts'
+import { groupCases, losesOnPurpose } from '../compare/verdict/case.ts'
 import { type Figure, type Publication, type Section, tableOf } from '../publish/section.ts'
 import { type Experiment, isInGroup, MissingRuns, Results } from './experiments/experiment.ts'
 import { experiments } from './experiments/index.ts'
@@ -52,9 +54,12 @@ export function buildSuiteReport(parts: readonly PartFile[]): SuiteReport {
     parts.flatMap((part) => part.machines),
     (machine) => JSON.stringify(machine),
   ).map(([first]) => first)
+  const version = [...new Set(parts.map(({ tutti }) => tutti))].join(', ')
+  const machinesOf = (runs: readonly RunRow[]) =>
+    parts.flatMap((part) => (runs.some((run) => part.rows.includes(run)) ? part.machines : []))
   return {
     title: `The common benchmark, preset ${preset}`,
-    source: { suite: `Suite ${suiteVersion} (${preset})`, version: [...new Set(parts.map(({ tutti }) => tutti))].join(', '), machines },
+    source: { suite: `Suite ${suiteVersion} (${preset})`, version, machines, machinesOf },
     sections: sections.map((section) => cleaned(section, errorText)),
     answers: judged.slice(0, -1).map(({ answer }) => answer),
     simulator: judged.at(-1)!.answer,
@@ -67,6 +72,8 @@ function answerOf({ id, statement, surveys, method, basis, judge }: Experiment, 
   const absent = results.missing.filter(({ group }) => isInGroup(group, id))
   if (preset === 'smoke') return unclear('The preset smoke is too small for a verdict.')
   if (absent.some(({ isPostponed }) => isPostponed)) return unclear('Some of its runs have not run yet.')
+  const failed = runsOf(results.standings(id)).find((run) => run.status !== 'done' && !losesOnPurpose(run))
+  if (failed) return unclear(`A run of ${failed.system} failed with ${failed.error?.code}.`)
   try {
     const { truths, sentence } = judge(results)
     const outcome = truths.includes(false) ? 'refuted' : truths.includes(undefined) ? 'unclear' : 'confirmed'

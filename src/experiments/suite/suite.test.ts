@@ -72,6 +72,12 @@ describe('an experiment', () => {
     expect(parts.map((part) => answerOf(part).outcome)).toEqual(['unclear', 'unclear', 'unclear'])
   })
 
+  it('is not decided by a run that failed', () => {
+    const part = syncPart(0.1)
+    const rows = part.rows.with(1, { ...part.rows[1]!, status: 'failed', error: { code: 'MEMORY', message: '', details: {} } })
+    expect(answerOf({ ...part, rows })).toMatchObject({ outcome: 'unclear', sentence: 'A run of bsp failed with MEMORY.' })
+  })
+
   it('gives the reason if its runs cannot run on the machine', () => {
     const part = syncPart(2, {}, { missing: [{ ...lacking, group: 'memory: two hosts', reason: 'namespaces need root' }] })
     expect(answerOf(part, 'memory')).toMatchObject({ outcome: 'unclear', sentence: 'Some of its runs are missing: namespaces need root.' })

@@ -20,7 +20,7 @@ const surveyTables: Readonly<Record<string, (row: SystemRow) => boolean>> = {
 }
 
 /** The runs that only the figures of the survey need. */
-export const surveyRuns: Pick<Experiment, 'id' | 'part' | 'cases' | 'numSeeds' | 'secondsPerRun'> = {
+export const surveyRuns: Pick<Experiment, 'id' | 'part' | 'cases' | 'numSeeds' | 'secondsPerRun' | 'isUntimed'> = {
   id: 'surveys',
   part: 'surveys',
   secondsPerRun: 5,

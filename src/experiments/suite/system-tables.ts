@@ -7,7 +7,7 @@ import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import { scoreFigures } from '../compare/answers/first-to-target.ts'
 import { bytesUntilTarget, race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
-import { isNoisy } from '../compare/verdict/warnings.ts'
+import { isNoisy, shortSeconds } from '../compare/verdict/warnings.ts'
 import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from '../publish/section.ts'
 import { baselineOf, tableGroup } from './entries.ts'
 import type { Results } from './experiments/experiment.ts'
@@ -105,7 +105,9 @@ function isUnbeaten(row: SystemRow, all: readonly SystemRow[]): boolean {
     ({ of, cell }) => of === row.of && cell !== row.cell && cell.workers === row.cell.workers && cell.fabric === row.cell.fabric,
   )
   const beats = (other: number[]): boolean => other.every((cost, at) => cost <= own[at]!) && other.some((cost, at) => cost < own[at]!)
-  return row.cell.workers > 1 && rivals.length > 0 && own.every(Number.isFinite) && !rivals.map(costs).some(beats)
+  return (
+    row.cell.workers > 1 && own[0]! >= shortSeconds && rivals.length > 0 && own.every(Number.isFinite) && !rivals.map(costs).some(beats)
+  )
 }
 
 function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined {
@@ -166,7 +168,7 @@ export function systemsSection(results: Results): Section {
     title: 'Every system beside its baseline',
     sentences: [
       'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
-      'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
+      'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A speed-up is the geometric mean of the ratios for each seed, without noisy runs if two seeds remain. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
       'A worker is without a core while other threads use it, mostly V8’s compiler. If the workers fill all cores, this can make a run of a few seconds slower than its baseline, which leaves a core free.',
       '“Same model” marks a system that learns the same as one worker, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
     ],

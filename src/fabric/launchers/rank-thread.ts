@@ -32,7 +32,8 @@ async function handle(message: ToThread): Promise<void> {
       forwardWarnings((text) => post({ type: 'warning', text }))
       const run = message.role === 'virtual' ? (await import('./run-virtual.ts')).runVirtual : (await import('./run-rank.ts')).runRank
       await inRunScope(() => run(message, post))
-      closeUsage()
+      // An MPI process runs `virtual` only to warm up, which counts for the run that follows, as it does on threads.
+      if (!isLeader || message.role !== 'virtual') closeUsage()
       post({ type: 'parked' })
       return
     }

@@ -2,6 +2,7 @@
  * Measures the costs that the simulator needs. Each operation of the given Programs is timed once, with one thread per worker but at most
  * one per core. The timings are cached on the disk.
  */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
@@ -54,6 +55,16 @@ const timings: Measured<Timing> = {
   version: 3,
   field: 'timings',
   isValue: (value): value is Timing => ['together', 'alone'].every((name) => Number.isFinite((value as Record<string, unknown>)?.[name])),
+}
+
+const sharedFile = new AsyncLocalStorage<string>()
+
+/**
+ * Lets all measurements within `work` use a file in place of the cache, and never replace its timings. The speed of a machine varies, so
+ * simulations are comparable only if an operation has one cost in all of them.
+ */
+export function withTimingsIn<T>(file: string | undefined, work: () => Promise<T>): Promise<T> {
+  return file === undefined ? work() : sharedFile.run(file, work)
 }
 
 /** Times the operations of the jobs. The jobs must differ only in their systems. */
@@ -184,9 +195,9 @@ async function timed(
   turns: readonly ReadonlyMap<string, TimedTask>[],
   shared: Omit<TimingJob, 'tasks'>,
   workers: number,
-  { signal, onProgress, remember = !isBusy() }: MeasureOptions,
+  { signal, onProgress, remember = sharedFile.getStore() !== undefined || !isBusy() }: MeasureOptions,
 ): Promise<ReadonlyMap<string, Timing>> {
-  const file = join(cacheFolder(), 'timings.json')
+  const file = sharedFile.getStore() ?? join(cacheFolder(), 'timings.json')
   const known = new Map(remember ? Object.entries(readMeasured(timings, file)) : [])
   const missing = turns.filter((tasks) => [...tasks.keys()].some((key) => !known.has(key)))
   if (missing.length === 0) return known
@@ -206,6 +217,7 @@ async function timed(
   throwIfAborted(signal)
   if (error) throw errorFromJSON(error)
   const found = Object.fromEntries(missing.flatMap((tasks, n) => [...tasks.keys()].map((key, k) => [key, results[0]?.[n]?.[k] as Timing])))
+  if (sharedFile.getStore()) for (const key of known.keys()) delete found[key]
   if (remember) writeMeasured(timings, found, file)
   return new Map([...known, ...Object.entries(found)])
 }

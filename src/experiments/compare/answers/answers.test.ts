@@ -60,6 +60,18 @@ describe('a race', () => {
     expect(found).toEqual({ speedup: expect.closeTo(2), outcome: 'unclear' })
   })
 
+  it('leaves noisy seeds out of its ratio, and needs two others', () => {
+    const disturbed = (count: number) =>
+      runs(5, { system: 'a' }).map((run, at) => (at < count ? { ...run, slowdown: 2, trainSeconds: 20 } : run))
+    expect(race(...pair(disturbed(1), runs(10, { system: 'b' })))).toEqual({ speedup: expect.closeTo(2), outcome: 'faster' })
+    expect(race(...pair(disturbed(2), runs(10, { system: 'b' }))).outcome).toBe('unclear')
+  })
+
+  it('counts only the evaluations before the target in the total time', () => {
+    const [halfway] = pair(runs(10, {}, { reach: 0.94, totalSeconds: 15.02, otherSeconds: 4 }))
+    expect(timeOf(halfway, 'total').value).toBeCloseTo(1 + 5.01 + 2)
+  })
+
   it('never divides a simulated time by a measured one', () => {
     expect(race(...pair(runs(1, {}), runs(10, { paradigm: 'virtual' }))).speedup).toBeNaN()
   })

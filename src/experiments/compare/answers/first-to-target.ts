@@ -51,7 +51,7 @@ function winnerText(standings: readonly Standing[]): string {
   const head =
     close.length === 0
       ? `${withTime(first)} reaches ${targetText(first.of)} first`
-      : `${joinWords([first, ...close].map(withTime))} reach ${targetText(first.of)} first, too close together to name a winner`
+      : `${joinWords([first, ...close].map(withTime))} reach ${targetText(first.of)} first, but the runs are too close, too short or too noisy to name a winner`
   return `${[head, next && `next is ${withTime(next)}`, missing.length > 0 && `it is mostly missed by ${joinWords(missing)}`].filter(Boolean).join('; ')}.`
 }
 

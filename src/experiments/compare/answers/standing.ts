@@ -21,10 +21,12 @@ export const standingsOf = (of: Case): Standing[] =>
 export function secondsOf(run: RunRow, of: Case, clock: Clock = 'train'): number {
   if (run.status !== 'done') return Number.POSITIVE_INFINITY
   const seconds = of.target === undefined ? run.trainSeconds : (timeToScore(run, of.target) ?? Number.POSITIVE_INFINITY)
+  if (!Number.isFinite(seconds)) return seconds
   const share = run.trainSeconds > 0 ? seconds / run.trainSeconds : 1
-  // An agent is evaluated on its train clock. The total clock adds everything outside the training, such as the start.
-  const learning = seconds - (Number.isFinite(seconds) ? share * (run.evaluationSeconds ?? 0) : 0)
-  return clock === 'train' ? learning : seconds + run.totalSeconds - run.trainSeconds
+  // An agent is evaluated on its train clock.
+  if (clock === 'train') return seconds - share * (run.evaluationSeconds ?? 0)
+  // The total clock leaves out only the steps and evaluations after the target.
+  return run.totalSeconds - (1 - share) * (run.trainSeconds + (run.otherSeconds ?? 0))
 }
 
 /** The bytes that all workers sent until the target. */
@@ -50,7 +52,10 @@ export const bySpeed = (a: Standing, b: Standing): number => successOf(b) - succ
 
 /** The result of {@link race}. */
 export interface Race {
-  /** How many times as fast the first is, over the seeds in which both reached the target. It is NaN if there are none. */
+  /**
+   * How many times as fast the first is: the geometric mean over the seeds in which both reached the target, or NaN if there are none.
+   * Noisy runs count only if fewer than two seeds have none.
+   */
   readonly speedup: number
   readonly outcome: 'faster' | 'slower' | 'tie' | 'unclear'
 }
@@ -70,14 +75,17 @@ export function race(a: Standing, b: Standing, { clock = 'train', error = 0 }: {
     const shared = (samples: Sample[], others: Sample[]) => samples.filter(({ seed }) => others.some((other) => other.seed === seed))
     return compareRatio(shared(second!, first!), shared(first!, second!))
   }
-  const speedup = test(() => true).ratio
+  const [all, quiet] = [test(() => true), test((run) => !isNoisy(run))]
+  const isQuiet = quiet.runs >= Math.min(2, all.runs)
+  const { outcome, ratio: speedup } = isQuiet ? quiet : all
   const [ofA, ofB] = [successOf(a), successOf(b)]
   // Among ten seeds of an agent, a single miss is chance.
   if (Math.abs(ofA - ofB) > 0.25 && Math.max(ofA, ofB) > 0.5) return { speedup, outcome: ofA > ofB ? 'faster' : 'slower' }
   const isShort = !isSimulated && Math.max(timeOf(a, clock).value, timeOf(b, clock).value) < shortSeconds
   if (isShort || a.cell.oversubscribed || b.cell.oversubscribed || Math.max(ofA, ofB) <= 0.5) return { speedup, outcome: 'unclear' }
-  const { outcome, ratio } = test((run) => !isNoisy(run))
-  if (isSimulated && outcome !== 'tie' && Math.abs(Math.log(ratio)) < Math.log1p(error)) return { speedup, outcome: 'unclear' }
+  const leaderMisses = outcome === 'larger' ? ofA < ofB : outcome === 'smaller' && ofB < ofA
+  if (!isQuiet || leaderMisses) return { speedup, outcome: 'unclear' }
+  if (isSimulated && outcome !== 'tie' && Math.abs(Math.log(speedup)) < Math.log1p(error)) return { speedup, outcome: 'unclear' }
   return { speedup, outcome: outcome === 'larger' ? 'faster' : outcome === 'smaller' ? 'slower' : outcome }
 }
 

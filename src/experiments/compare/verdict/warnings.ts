@@ -11,7 +11,7 @@ export const mostSlowdown = 1.15
 export function isNoisy(run: RunRow): boolean {
   const { idleCores = run.cores, slowdown = 1, paradigm } = run
   // On `virtual`, networks have fixed costs, but most classical systems are timed.
-  if (paradigm === 'virtual') return isClassical(run) && idleCores < 0.5
+  if (paradigm === 'virtual') return isClassical(run) && (idleCores < 0.5 || slowdown > mostSlowdown)
   return slowdown > mostSlowdown || idleCores < Math.min(run.ranksPerHost, run.cores) - 0.5
 }
 

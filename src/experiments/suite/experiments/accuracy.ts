@@ -5,7 +5,7 @@ import type { PartitionSpec } from '../../../engine/job/job.ts'
 import { race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { tableGroup } from '../entries.ts'
-import { type Experiment, needed, pointOf, type Results, wholeRuns } from './experiment.ts'
+import { type Experiment, needed, pointOf, type Results, scoreRange, wholeRuns } from './experiment.ts'
 
 const trees = { 'rf-dist': 'forest/covtype', 'gbt-hist': 'gbt/friedman' }
 const scoreOf = ({ cell }: Standing): number => needed(cell.score).median
@@ -69,11 +69,6 @@ const partitions: Readonly<Record<string, PartitionSpec>> = {
 }
 const divided = ['bsp', 'local', 'fl-fedavg']
 
-function scoreRange({ cell }: Standing): number {
-  const scores = cell.done.flatMap((run) => run.score?.value ?? [])
-  return Math.max(...scores) - Math.min(...scores)
-}
-
 export const partition: Experiment = {
   id: 'partition',
   statement: 'How the data is divided matters.',
@@ -82,6 +77,7 @@ export const partition: Experiment = {
     'bsp and local on four workers, and fl-fedavg with 20 clients, train a perceptron for 25 epochs on 6,000 digits. The rows are divided at random, by a Dirichlet distribution, or by their label. The statement is confirmed if an uneven division lowers a score by more than its range over the seeds.',
   basis: 'counted',
   part: 'partition',
+  isUntimed: true,
   secondsPerRun: 10,
   cases: () =>
     Object.entries(partitions).flatMap(([group, kind]) =>

@@ -23,6 +23,7 @@ export const actors: Experiment = {
     'A3C, IMPALA and Ape-X solve CartPole with 1, 2 and 8 simulated actors, whose environments take 1 ms for a step. The statement is confirmed if, for all three, the interval of the speed-up of eight actors over ten seeds lies above 1.',
   basis: 'simulated',
   part: 'actors',
+  isUntimed: true,
   numSeeds: 10,
   secondsPerRun: 7,
   cases: () =>

@@ -19,6 +19,8 @@ export interface Experiment {
   readonly basis: string
   /** The part that runs its cases. It has none if it uses only the runs of the table. */
   readonly part?: string
+  /** Other programs cannot change its results, so its runs need not wait for a quiet machine. */
+  readonly isUntimed?: boolean
   readonly numSeeds?: number
   readonly secondsPerRun?: number
   /** The cases of one seed. The suite puts the id in front of their groups. The preset `smoke` runs the first two. */
@@ -80,6 +82,12 @@ export const pointOf = ({ group = '' }: Case): string => group.slice(group.index
 /** Compares whole runs, although their case has a target. */
 export function wholeRuns({ of: { target: _, ...of }, cell }: Standing): Standing {
   return { of, cell }
+}
+
+/** The difference between the best and the worst score over the seeds. */
+export function scoreRange({ cell }: Standing): number {
+  const scores = cell.done.flatMap((run) => run.score?.value ?? [])
+  return Math.max(...scores) - Math.min(...scores)
 }
 
 /** The truth on which all workloads or systems agree. */

@@ -28,6 +28,7 @@ export const faults: Experiment = {
     'Every system with several workers loses its last worker halfway through a very small run, on threads and on MPI, and may restart once. One system of each family also loses a whole emulated machine: its only one, or one of three. The statement is confirmed if all runs on three hosts finish, and none on one host.',
   basis: 'counted',
   part: 'faults',
+  isUntimed: true,
   numSeeds: 1,
   secondsPerRun: 3.5,
   cases() {

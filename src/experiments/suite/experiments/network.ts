@@ -5,7 +5,7 @@ import { raceTable, scoreFigures } from '../../compare/answers/first-to-target.t
 import { bySpeed, race, type Standing, timeOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import { nameOf } from '../../publish/section.ts'
-import { type Experiment, needed, type Results, wholeRuns } from './experiment.ts'
+import { type Experiment, needed, type Results, scoreRange, wholeRuns } from './experiment.ts'
 
 const systems = ['bsp', 'topk', 'ssp', 'asp', 'backup', 'dbs', 'local', 'natc']
 const compressing = ['topk', 'natc']
@@ -62,10 +62,14 @@ export const straggler: Experiment = {
   judge(results) {
     const [bsp, asp] = ['bsp', 'asp'].map((system) => {
       const late = results.find(slowed, { system })
-      return { delay: race(wholeRuns(results.find(fast, { system })), wholeRuns(late)).speedup, score: needed(late.cell.score).median }
+      const delay = race(wholeRuns(results.find(fast, { system })), wholeRuns(late)).speedup
+      return { delay, score: needed(late.cell.score).median, range: scoreRange(late) }
     })
     const gap = Math.log(bsp!.delay / asp!.delay)
     const sentence = `The slow worker makes bsp take ${formatFactor(bsp!.delay)} as long and asp ${formatFactor(asp!.delay)}; their accuracies are ${formatPercent(bsp!.score)} and ${formatPercent(asp!.score)}`
-    return { truths: [Math.abs(gap) > Math.log1p(results.error) ? gap > 0 : undefined, asp!.score <= bsp!.score], sentence }
+    // A lead within the range of the seeds refutes nothing.
+    const lead = asp!.score - bsp!.score
+    const isNoHigher = lead > 0 && lead <= Math.max(asp!.range, bsp!.range) ? undefined : lead <= 0
+    return { truths: [Math.abs(gap) > Math.log1p(results.error) ? gap > 0 : undefined, isNoHigher], sentence }
   },
 }
