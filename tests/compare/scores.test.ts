@@ -102,7 +102,7 @@ describe('compare', () => {
     expect(rows.map(({ score }) => score?.value.toFixed(3))).toEqual(['0.810', '0.818'])
   })
 
-  it.each(['threads', ...(hasMpi ? (['mpi'] as const) : [])] as const)('finds when boosting reached its target on %s', async (fabric) => {
+  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('finds when boosting reached its target on %s', async (fabric) => {
     const one = { workload: 'boosting/waveform', system: 'boost-adaboost', fabric, workers: 2, rows: 1500 }
     const { score, steps } = (await compare({ cases: [{ ...one, reach: 0.7 }] })).rows[0]!
     const first = score!.earlier!.find(({ metric }) => metric >= 0.7)!

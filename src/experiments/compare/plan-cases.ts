@@ -168,7 +168,7 @@ class CasePlanner {
     if (!emulate) return
     this.#namespacesProblem ??= fabricRequirements().then(({ namespacesProblem }) => namespacesProblem)
     const problem = await this.#namespacesProblem
-    if (problem !== undefined) throw new TransportError(problem)
+    if (problem !== undefined) throw new TransportError(`namespaces: hosts cannot be emulated — ${problem}`)
   }
 }
 
