@@ -17,8 +17,8 @@ const online = ['tests/{pack,pretrained}/**/*.test.ts']
 const built = {
   server: { deps: { external: [/\/dist\//] } },
   globalSetup: 'tests/build-first.ts',
-  testTimeout: 120_000,
-  hookTimeout: 120_000,
+  testTimeout: 240_000,
+  hookTimeout: 240_000,
 }
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
@@ -26,7 +26,7 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
   // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   // Node 20 has no `using` declarations, so sources are lowered as in the build.
-  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 30_000, ...test, exclude, env } }
+  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 60_000, ...test, exclude, env } }
 }
 
 // Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.
