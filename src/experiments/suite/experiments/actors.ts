@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/group-by.ts'
-import { formatCount, formatFactor, joinWords } from '../../../base/text/format.ts'
-import { race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
+import { formatCount, formatFactor, formatShare, joinWords } from '../../../base/text/format.ts'
+import { race, raceText, runsOf, type Standing, standingColumns, successOf, timeOf } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { type Experiment, needed, type Results, unanimous } from './experiment.ts'
 
@@ -20,7 +20,7 @@ export const actors: Experiment = {
   statement: 'More actors learn sooner.',
   surveys: ['algorithms'],
   method:
-    'A3C, IMPALA and Ape-X solve CartPole with 1, 2 and 8 simulated actors, whose environments take 1 ms for a step. The statement is confirmed if, for all three, the interval of the speed-up of eight actors over ten seeds lies above 1.',
+    'A3C, IMPALA and Ape-X solve CartPole with 1, 2 and 8 simulated actors, whose environments take 1 ms for a step. The statement is confirmed if, for all three, the interval of the speed-up of eight actors over ten seeds lies above 1, and they solve it no less often.',
   basis: 'simulated',
   part: 'actors',
   isUntimed: true,
@@ -66,7 +66,9 @@ export const actors: Experiment = {
     const most = Object.keys(learners).map((system) =>
       needed(all.find((each) => each.cell.system === system && actorsOf(each) === counts.at(-1))),
     )
-    const factors = joinWords(most.map(({ cell, found }) => `${formatFactor(found.speedup)} with ${cell.system}`))
+    const misses = (each: Standing): string =>
+      successOf(each) < 1 ? ` (which solves it in only ${formatShare(successOf(each))} of its runs)` : ''
+    const factors = joinWords(most.map((each) => `${formatFactor(each.found.speedup)} with ${each.cell.system}${misses(each)}`))
     return {
       truths: [unanimous(most.map((each) => results.isFaster(each, each.one)))],
       sentence: `Against one actor, eight solve CartPole this many times as fast: ${factors}`,

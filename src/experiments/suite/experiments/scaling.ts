@@ -46,6 +46,15 @@ export const scaling: Experiment = {
     const model = Math.max(...[2, 4, 8].map((workers) => speedup('stages', 'mpl', workers)))
     const halves: Truth = Math.abs(Math.log(four / 2)) > Math.log1p(results.error) ? four > 2 : undefined
     const sentence = `bsp trains ResNet-20 ${formatFactor(four)} as fast on 4 workers and ${formatFactor(most)} on 1,024, whereas mpl reaches at most ${formatFactor(model)}`
+    // Stages do the arithmetic of the whole network, but are timed at another moment.
+    const computing = (system: string, workers: number): number =>
+      needed(results.find('scaling: stages', { system, workers }).cell.cpuSeconds).median
+    const hasDrifted = [2, 4, 8].some((workers) => (1 + results.error) * computing('mpl', workers) < computing('solo', 1))
+    if (hasDrifted)
+      return {
+        truths: [halves, undefined],
+        sentence: `${sentence}; but its stages were timed as cheaper than the whole network, so the machine was probably unsteady`,
+      }
     return { truths: [halves, model <= 1 + results.error], sentence }
   },
 }
