@@ -119,7 +119,9 @@ describe('compare', () => {
     rmSync(join(spec.out, 'mlp-waveform-topk-virtual-2-600-s1', 'metrics.jsonl'))
     const again = (await compare({ ...spec, resume: true })).records
     expect(again.map(({ config }, at) => config.id === first[at]!.config.id)).toEqual([true, false])
-    const costs = [...first, ...again].map(({ config }) => config.options.costs['run gradients'].perUnit)
+    const costs = [...first, ...again].map(
+      ({ config }) => (config.options.costs as Record<string, { perUnit: number }>)['run gradients']!.perUnit,
+    )
     expect(new Set(costs).size).toBe(1)
   })
 
