@@ -1,4 +1,4 @@
-import { warn } from '../data/metrics/warn.ts'
+import { warn } from '../base/warn.ts'
 import { type AutoOptions, choosesWorkers, fastestWorkers, mayBeFewer, mostWorkers } from '../run/launch/auto-workers.ts'
 import { workersFor, workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'

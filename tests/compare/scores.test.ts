@@ -1,4 +1,5 @@
 /** A workload scores the model of every system with one function. */
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -123,6 +124,15 @@ describe('compare', () => {
       ({ config }) => (config.options.costs as Record<string, { perUnit: number }>)['run gradients']!.perUnit,
     )
     expect(new Set(costs).size).toBe(1)
+    const [anew] = (await compare({ ...spec, systems: ['bsp'] })).records
+    expect(anew!.config.options.costs).not.toEqual(first[0]!.config.options.costs)
+  })
+
+  it('shows a warning that the warm-up has also caused', async () => {
+    const warned = once(process, 'warning')
+    const one = { workload: 'linear-svm/waveform', system: 'svm-ke', fabric: 'threads', workers: 2, rows: 200 } as const
+    await compare({ cases: [{ ...one, until: { steps: 2 }, systemOptions: { gamma: 3 } }] })
+    expect((await warned)[0].message).toContain('gamma has no effect')
   })
 
   it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {

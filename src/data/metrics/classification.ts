@@ -2,7 +2,7 @@ import { kinds, oneOf } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
 import { checkOptions, commonOptions } from './options.ts'
 import { type ClassOptions, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
-import { warn } from './warn.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The fraction of rows that are predicted correctly. */
 export function accuracyScore(truth: Truth, predictions: ArrayLike<Label>, options: ClassOptions = {}): number {

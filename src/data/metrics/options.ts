@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { type KnownOptions, requireOptions } from '../../base/option-checks.ts'
-import { warn } from './warn.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The options that all metrics of predictions accept, so that a caller can pass the same object to each. */
 export const commonOptions: KnownOptions = { sampleWeight: true, classes: true }

@@ -4,7 +4,7 @@ import { checkOptions, commonOptions } from './options.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { countClasses, placesOf } from './classification.ts'
 import { type ClassOptions, classesOf, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
-import { warn } from './warn.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The classes to score, and the result of a division by zero. */
 interface ScoredClasses extends ClassOptions {

@@ -14,7 +14,7 @@ import type { ClassOptions, Label, Truth } from './labels.ts'
 import { positive } from './precision-recall.ts'
 import { type Scored, type Scores, scoredRows } from './probabilities.ts'
 import { sortByScore } from '../rows/order.ts'
-import { warn } from './warn.ts'
+import { warn } from '../../base/warn.ts'
 import { weightAt } from './weights.ts'
 
 /** Options of {@link rocAucScore} and {@link averagePrecisionScore}. */

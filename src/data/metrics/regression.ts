@@ -1,6 +1,6 @@
 import { checkOptions } from './options.ts'
 import { type Truth, truthValues } from './labels.ts'
-import { warn } from './warn.ts'
+import { warn } from '../../base/warn.ts'
 import { requireComparable, type Weighted, weightAt } from './weights.ts'
 
 /** The weighted mean of `cost` over all rows. */

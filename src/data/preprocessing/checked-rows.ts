@@ -3,7 +3,7 @@ import { DataError, ShapeError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
-import { warn } from '../metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { remembered } from './remembered.ts'
 import type { ColumnInfo, Table, TableRows } from './table.ts'
 

@@ -5,7 +5,7 @@
 import { DataError } from '../../base/errors.ts'
 import { integerIn, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { warn } from '../metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { consecutiveFolds, groupFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
 import { drawnOrder } from '../rows/order.ts'
 import type { GivenTarget } from './fit-target.ts'

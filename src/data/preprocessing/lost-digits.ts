@@ -1,6 +1,6 @@
 /** Matches new rows whose codes or dates were read as numbers, by a reader or by a spreadsheet. */
 import { shownText } from '../../base/text/fault-text.ts'
-import { warn } from '../metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { firstBlurred } from '../needs-float64.ts'
 import { remembered } from './remembered.ts'
 

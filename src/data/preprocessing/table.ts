@@ -6,7 +6,7 @@ import { dateExamples, type DateOrder, daysInColumn, daysOfDate, daysOfNumber, o
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
-import { warn } from '../metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'

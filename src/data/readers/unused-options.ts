@@ -3,7 +3,7 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
-import { warn } from '../metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import type { NumpyOptions } from './numpy.ts'
 import { numbersAmong } from './table-options.ts'
 

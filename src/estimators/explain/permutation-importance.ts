@@ -1,4 +1,4 @@
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { checkOptions } from '../../data/metrics/options.ts'
 import { blockRange } from '../../base/block-range.ts'
 import type { Dataset } from '../../data/dataset.ts'

@@ -15,7 +15,7 @@ import type { ExplainingId, Work } from '../../systems/explain/parts/explaining.
 import { layoutOf, type RowLayout } from './aligned-rows.ts'
 import { modelBytes } from './model-bytes.ts'
 import type { Explainable } from './model-outputs.ts'
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 
 /** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */

@@ -1,5 +1,5 @@
 import { type Kind, kinds, requireKind } from '../../base/option-checks.ts'
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { unseenClasses } from './fold-classes.ts'
 import { checkGroups, splitLike, splittersIn } from './groups.ts'

@@ -5,7 +5,7 @@
  *     StratifiedKFold  0 1 2 0 1 2 0 1 2      the same class proportions in each fold
  *     GroupKFold       a a b b b c c d d      each group in only one fold
  */
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { consecutiveFolds, groupFolds, rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { ConfigError } from '../../base/errors.ts'

@@ -1,6 +1,6 @@
 /** The probabilities of `SVC`: a sigmoid for each pair of classes, fitted to held-out decisions as in LIBSVM. */
 import type { Dataset } from '../../data/dataset.ts'
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { take } from '../../data/rows/take.ts'

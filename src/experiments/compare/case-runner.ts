@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
@@ -49,6 +50,8 @@ export class CaseRunner {
 
   /** Yields each case with its record, or with the reason why it has none. Kept records come first, so that an early stop loses none. */
   async *settle(cases: readonly PlannedCase[], tell: (one: CompareCase, event: Event) => void): AsyncGenerator<[PlannedCase, Outcome]> {
+    // A new comparison times its operations again, because the machine may have changed.
+    if (!this.#spec.resume) for (const { timings } of cases) if (timings !== undefined) rmSync(timings, { force: true })
     const all = cases.map((planned) => ({ planned, kept: this.#kept(planned) }))
     for (const { planned, kept } of all.toSorted((a, b) => Number(!a.kept) - Number(!b.kept))) {
       if (!kept) throwIfAborted(this.#signal)

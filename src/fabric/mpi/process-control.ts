@@ -138,7 +138,8 @@ export async function controlRun(
   // The thread plays all roles of the small job, so it needs no other process.
   const warmUpLeader = async ({ ask }: ProcessInfo): Promise<void> => {
     if (job.warmUpJob === undefined) return
-    await warmUp({ fabric: 'virtual', workers: run.worldSize, module: new URL(moduleUrl), job: unpack(job.warmUpJob), answer: ask }, leader)
+    const { worldSize: workers, timeoutMs } = run
+    await warmUp({ fabric: 'virtual', workers, timeoutMs, module: new URL(moduleUrl), job: unpack(job.warmUpJob), answer: ask }, leader)
   }
   // If the module is not allowed, the driver sends `fail`. The race lets a failed run end even if `prepare` never returns.
   await Promise.all([host.closed, allowed ? Promise.race([host.start(warmUpLeader), host.closed]) : undefined])

@@ -1,7 +1,7 @@
 /** Decides whether the workers start again after a failure. */
 import type { ErrorJSON } from '../../base/errors.ts'
 import { counted } from '../../base/text/format.ts'
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import type { FaultSpec } from '../../fabric/launch.ts'
 import { FailureLimit } from '../../fabric/launchers/failure-limit.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'

@@ -1,4 +1,4 @@
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { fabricNames, type FabricName } from '../../fabric/launch.ts'
 import { checkLaunch } from '../../fabric/launchers/index.ts'

@@ -1,5 +1,5 @@
 import { basename } from 'node:path'
-import { warn } from '../../../data/metrics/warn.ts'
+import { warn } from '../../../base/warn.ts'
 import { blocks } from '../../../data/rows/blocks.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { partFiles } from '../../../data/files/part-files.ts'

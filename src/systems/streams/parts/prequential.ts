@@ -1,5 +1,5 @@
 import { DriftDetector } from './drift-detector.ts'
-import { warn } from '../../../data/metrics/warn.ts'
+import { warn } from '../../../base/warn.ts'
 import { type Extreme, extremeText } from './extreme-values.ts'
 import { RunningScores, type StreamScores } from './running-scores.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
