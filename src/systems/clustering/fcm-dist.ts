@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
-import { warn } from '../../data/metrics/warn.ts'
+import { warn } from '../../base/warn.ts'
 import { upTo } from '../../base/up-to.ts'
 import { addFuzzily } from '../../base/kernels/fuzzy.ts'
 import { type Start, startingCentres } from './parts/starting-centres.ts'
@@ -141,8 +141,9 @@ export const fcmDist = defineRoleSystem({
         site.endIf(moving.length === 0)
         goesOn = yield* site.step(best().objective, () => ({ ...model(best()), ...(isAuto && savedCandidates.toState(candidates)) }))
       }
-      if (site.rank === 0 && best().index > collapsed)
-        warn('fcm-dist: centres coincide for every k, so the choice means nothing (try fuzziness=1.2, or m: 1.2 in FuzzyCMeans)')
+      const problem = isAuto ? 'centres coincide for every k, so the choice means nothing' : 'some centres coincide'
+      if (site.rank === 0 && (isAuto ? best().index : xieBeni(best(), d, weight)) > collapsed)
+        warn(`fcm-dist: ${problem} (try fuzziness=1.2, or m: 1.2 in FuzzyCMeans)`)
       else if (site.rank === 0 && candidates.length > 1 && best() === candidates.at(-1))
         warn(`fcm-dist: k=auto chose ${best().k}, the most clusters that it tried (raise maxK, or lower the fuzziness m)`)
       if (isAuto) site.addToSummary({ clusters: best().k })

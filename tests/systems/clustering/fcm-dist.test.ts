@@ -42,6 +42,13 @@ it('warns if it chooses the most clusters that it tried', async () => {
   expect((await warned)[0].message).toContain('k=auto chose 5, the most')
 })
 
+it('warns if many columns draw all centres into one point', async () => {
+  const warned = once(process, 'warning')
+  const noise = await data.load('linear', { rows: 200, testRows: 0, dims: 50 })
+  await learn({ ...spec, data: noise, systemOptions: { k: 3 } })
+  expect((await warned)[0].message).toContain('some centres coincide')
+})
+
 it('resumes all candidates', async () => {
   expect((await resumedFit(spec, 8, folder)).state).toEqual((await learn(spec)).state)
 })
