@@ -3,7 +3,7 @@ import { u } from '../../base/rng.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import { Consensus } from '../../engine/roles/consensus.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { electCentres } from './parts/elect-centres.ts'
+import { electCentres, layOutElection } from './parts/elect-centres.ts'
 import { meansOptions } from './parts/means-options.ts'
 
 /** The random stream of the election. */
@@ -51,7 +51,10 @@ export const kmOliva = defineRoleSystem({
   },
   stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
-  layOut: (shape, allocate) => layOutLocalMeans({ ...shape, rows: shape.ownRows }, shape.options.k, allocate),
+  layOut: (shape, allocate) => ({
+    ...layOutLocalMeans({ ...shape, rows: shape.ownRows }, shape.options.k, allocate),
+    ...layOutElection(shape.ownRows, allocate),
+  }),
   roles: {
     *sensor(site) {
       const { data, range, options, rank, worldSize, seed, resumed } = site

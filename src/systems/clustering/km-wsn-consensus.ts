@@ -2,7 +2,7 @@ import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { Consensus } from '../../engine/roles/consensus.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
-import { electCentres } from './parts/elect-centres.ts'
+import { electCentres, layOutElection } from './parts/elect-centres.ts'
 import type { CentresInput } from './parts/local-means.ts'
 
 /**
@@ -47,7 +47,7 @@ export const kmWsnConsensus = defineRoleSystem({
   input: defineInput<CentresInput>(),
   stateFrom: 'rank 0',
   metric: { name: 'inertia', better: 'lower' },
-  layOut: layOutMeans,
+  layOut: (shape, allocate) => ({ ...layOutMeans(shape, allocate), ...layOutElection(shape.ownRows, allocate) }),
   roles: {
     *sensor(site) {
       const { options, rank, worldSize } = site
