@@ -68,8 +68,10 @@ export class MachineWatch {
     const idleCores = await measureIdleCores()
     if (!this.#isStrict) return { idleCores }
     // The first products also warm up the code.
-    this.#usualMs ??= median(Array.from({ length: 9 }, productMs))
-    return { idleCores, slowdown: productMs() / this.#usualMs }
+    this.#usualMs ??= lastingProductMs()
+    const slowdown = productMs() / this.#usualMs
+    // A shared core is often slow for a few milliseconds, which does not disturb a run.
+    return { idleCores, slowdown: slowdown > mostSlowdown ? lastingProductMs() / this.#usualMs : slowdown }
   }
 }
 
@@ -89,3 +91,6 @@ function productMs(): number {
   }
   return median(Array.from({ length: 15 }, once))
 }
+
+/** The same over about half a second. */
+const lastingProductMs = (): number => median(Array.from({ length: 9 }, productMs))

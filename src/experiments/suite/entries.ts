@@ -1,4 +1,5 @@
 /** The rows of the suite's table: which system runs which workload, beside which baseline. */
+import { present } from '../../base/present.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import type { CompareCase } from '../compare/spec.ts'
@@ -32,6 +33,19 @@ const shared: Readonly<Record<string, readonly string[]>> = {
   'forest/covtype': ['rf-dist'],
   'hoeffding/waveform': ['st-vfdt', 'st-vht', 'st-hht'],
   'anomalies/blobs': ['ad-hst', 'ad-iforest'],
+}
+
+/** These generated workloads have no target, and are too small to time. With these rows, one worker needs half a second or more. */
+const moreRows: Readonly<Record<string, number>> = {
+  'anomalies/blobs': 100_000,
+  'classifiers/concepts': 600_000,
+  'dbscan/blobs': 1_000_000,
+  'itemsets/quest': 600_000,
+  'matmul/normal': 8192,
+  'similar/profiles': 20_000,
+  'stream/moving-blobs': 500_000,
+  'stream/sea': 500_000,
+  'svr/bathymetry': 12_000,
 }
 
 /** One entry for each system, and a second one for `solo` and `bsp` where they are baselines. */
@@ -89,7 +103,7 @@ export function quickCase(system: AnySystem, run: AnySystem = system): CompareCa
 export function casesOfEntry(entry: Entry, moreWorkers: readonly number[] = []): CompareCase[] {
   const { system, workload: id } = entry
   const { kind, target } = findWorkload(id)
-  const common = { workload: id, group: tableGroup, ...(target && { reach: target.value }) }
+  const common = { workload: id, group: tableGroup, ...present({ reach: target?.value, rows: moreRows[id] }) }
   const least = workersOf(system)
   const counts = [least, ...(system.exampleWorkers === undefined && least > 1 ? moreWorkers : [])]
   const hasProcesses = kind === 'statistic' && system.family !== 'automl' && least > 1 && system.fabrics.includes('mpi')

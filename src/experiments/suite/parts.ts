@@ -57,16 +57,17 @@ function partOf({ system, workload }: Entry): string {
   return kind === 'agent' ? 'agents' : system.family === 'automl' ? 'search' : 'classical'
 }
 
-const casesOf = ({ id, cases }: Pick<Experiment, 'id' | 'cases'>): CompareCase[] =>
+/** The cases of an experiment for one seed, each in a group that starts with its id. */
+export const casesOf = ({ id, cases }: Pick<Experiment, 'id' | 'cases'>): CompareCase[] =>
   (cases?.() ?? []).map((one) => ({ ...one, group: one.group === undefined ? id : `${id}: ${one.group}` }))
 
 /** A text that only equal cases share. */
 export const identityOf = (one: CompareCase): string => JSON.stringify(Object.entries(one).toSorted(([a], [b]) => a.localeCompare(b)))
 
-const distinct = (cases: readonly CompareCase[]): CompareCase[] => groupBy(cases, identityOf).map(([first]) => first)
+export const distinct = (cases: readonly CompareCase[]): CompareCase[] => groupBy(cases, identityOf).map(([first]) => first)
 
 /** All cases of one seed come before the next seed, in shuffled order. */
-function seeded(cases: readonly CompareCase[], seeds: readonly number[]): CompareCase[] {
+export function seeded(cases: readonly CompareCase[], seeds: readonly number[]): CompareCase[] {
   return seeds.flatMap((seed) => Array.from(permutation(seed, 0, cases.length), (at) => ({ ...cases[at]!, seed })))
 }
 

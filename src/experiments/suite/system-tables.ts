@@ -1,7 +1,16 @@
 /** The table of all systems, one part for each family, and its figures. */
 import { groupBy } from '../../base/group-by.ts'
 import { median } from '../../base/statistics.ts'
-import { capital, formatBytes, formatMetric, formatNumber, formatPercent, formatSeconds, formatShare } from '../../base/text/format.ts'
+import {
+  capital,
+  counted,
+  formatBytes,
+  formatMetric,
+  formatNumber,
+  formatPercent,
+  formatSeconds,
+  formatShare,
+} from '../../base/text/format.ts'
 import { learnsAsOne } from '../../run/plan/plan.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
@@ -127,7 +136,8 @@ function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined 
 function targetsText(rows: readonly Standing[]): string {
   const texts = groupBy(rows, ({ of }) => of).map(([{ of }]) => {
     const goal = of.target === undefined ? '' : `, target ${formatMetric(of.metricName, of.target)}`
-    return `${of.workload}: ${of.score ? of.metricTitle : 'no score'}${goal}`
+    const size = of.rows > 0 ? `${counted(of.rows, 'row')}, ` : ''
+    return `${of.workload}: ${size}${of.score ? of.metricTitle : 'no score'}${goal}`
   })
   return `${texts.join('; ')}.`
 }

@@ -91,7 +91,9 @@ export function race(a: Standing, b: Standing, { clock = 'train', error = 0 }: {
 
 /** `1.84 ×`, with a question mark if the runs do not show a difference or a tie. */
 export function raceText({ speedup, outcome }: Race): string {
-  return Number.isNaN(speedup) ? '' : `${formatFactor(speedup)}${outcome === 'unclear' ? ' ?' : ''}`
+  // A configuration can win by reaching the target more often, although it is slower.
+  const isShown = outcome === 'tie' || outcome === (speedup > 1 ? 'faster' : 'slower')
+  return Number.isNaN(speedup) ? '' : `${formatFactor(speedup)}${isShown ? '' : ' ?'}`
 }
 
 const timeText = (seconds: number): string => (Number.isFinite(seconds) ? formatSeconds(seconds) : 'never')

@@ -18,10 +18,9 @@ export const scaling: Experiment = {
   id: 'scaling',
   statement: 'More devices shorten training, by over half for ResNet; model parallelism alone does not scale.',
   surveys: ['principles', 'algorithms'],
-  method: `Steps of ResNet-20 are simulated at 1 Gbit/s: bsp and hvd with ${workerRows} rows for each of 1 to 1,024 workers, and mpl, gpipe and pdream with 2 to 8 stages. The statement is confirmed if four workers of bsp halve the time of an epoch, and mpl gains nothing.`,
+  method: `Steps of ResNet-20 are simulated at 1 Gbit/s: bsp and hvd with ${workerRows} rows for each of 1 to 1,024 workers, and mpl, gpipe and pdream with 2 to 8 stages. Each seed times the operations again. The statement is confirmed if four workers of bsp halve the time of an epoch, and mpl gains nothing.`,
   basis: 'simulated',
   part: 'scaling',
-  numSeeds: 1,
   secondsPerRun: 4,
   cases() {
     const dataParallel = (system: string, workers: number): CompareCase => {
@@ -46,15 +45,6 @@ export const scaling: Experiment = {
     const model = Math.max(...[2, 4, 8].map((workers) => speedup('stages', 'mpl', workers)))
     const halves: Truth = Math.abs(Math.log(four / 2)) > Math.log1p(results.error) ? four > 2 : undefined
     const sentence = `bsp trains ResNet-20 ${formatFactor(four)} as fast on 4 workers and ${formatFactor(most)} on 1,024, whereas mpl reaches at most ${formatFactor(model)}`
-    // Stages do the arithmetic of the whole network, but are timed at another moment.
-    const computing = (system: string, workers: number): number =>
-      needed(results.find('scaling: stages', { system, workers }).cell.cpuSeconds).median
-    const hasDrifted = [2, 4, 8].some((workers) => (1 + results.error) * computing('mpl', workers) < computing('solo', 1))
-    if (hasDrifted)
-      return {
-        truths: [halves, undefined],
-        sentence: `${sentence}; but its stages were timed as cheaper than the whole network, so the machine was probably unsteady`,
-      }
     return { truths: [halves, model <= 1 + results.error], sentence }
   },
 }

@@ -26,18 +26,16 @@ const classical = [
 ]
 
 function casesOnThreads(): CompareCase[] {
-  const ids = Object.values(systems).filter(
-    ({ kind, isSerial, workloads }) => kind === 'deep' && !isSerial && workloads.includes('lenet-5/mnist'),
-  )
-  return ids.flatMap(({ id: system }) => {
-    const common = {
-      workload: 'lenet-5/mnist',
-      system,
-      workers: 2,
-      until: { steps: 160 },
-      train: { evaluateEvery: 160 },
-      group: 'two threads',
-    }
+  const ofLeNet = Object.values(systems)
+    .filter(({ kind, isSerial, workloads }) => kind === 'deep' && !isSerial && workloads.includes('lenet-5/mnist'))
+    .map(({ id }) => ({ workload: 'lenet-5/mnist', system: id, steps: 160 }))
+  const ofTransformer = ['bsp', 'hvd', 'gpipe', 'pdream', 'tp', 'mpl'].map((system) => ({
+    workload: 'transformer-lm/shakespeare',
+    system,
+    steps: 24,
+  }))
+  return [...ofLeNet, ...ofTransformer].flatMap(({ steps, ...job }) => {
+    const common = { ...job, workers: 2, until: { steps }, train: { evaluateEvery: steps }, group: 'two threads' }
     return [
       { ...common, fabric: 'virtual', forecast: true },
       { ...common, fabric: 'threads' },
@@ -67,17 +65,16 @@ function casesOnHosts(): CompareCase[] {
 }
 
 /** The simulated and the real step of a system. */
-interface Check {
+export interface Check {
   readonly of: Case
   readonly real: Cell
   readonly expected: number
   readonly taken: number
 }
 
-const stepOf = (run: RunRow): number => run.warmStepSeconds || run.trainSeconds / run.steps
-const errorOf = ({ expected, taken }: Check): number => Math.abs(expected / taken - 1)
+export const stepOf = (run: RunRow): number => run.warmStepSeconds || run.trainSeconds / run.steps
 
-function checksIn(cases: readonly Case[]): Check[] {
+export function checksIn(cases: readonly Case[]): Check[] {
   return cases
     .filter(({ group }) => isInGroup(group, 'simulator'))
     .flatMap((of) =>
@@ -88,10 +85,21 @@ function checksIn(cases: readonly Case[]): Check[] {
     )
 }
 
+/** The relative errors, the differences between identical real runs, and whether each pair of unequal systems is in the right order. */
+export function accuracyOf(checks: readonly Check[]): { errors: number[]; noise: number[]; orders: boolean[] } {
+  return {
+    errors: checks.map(({ expected, taken }) => Math.abs(expected / taken - 1)),
+    noise: checks.flatMap(({ real: { done } }) => done.slice(1).map((run, at) => Math.abs(stepOf(run) / stepOf(done[at]!) - 1))),
+    orders: checks.flatMap((a) =>
+      checks.filter((b) => a.of === b.of && b.taken > (1 + tolerance.order) * a.taken).map((b) => b.expected > a.expected),
+    ),
+  }
+}
+
 /** The median error of the simulator. Undefined if it was not measured. */
 export function simulatorError(cases: readonly Case[]): number | undefined {
   const checks = checksIn(cases)
-  return checks.length === 0 ? undefined : median(checks.map(errorOf))
+  return checks.length === 0 ? undefined : median(accuracyOf(checks).errors)
 }
 
 export const simulator: Experiment = {
@@ -128,12 +136,8 @@ export const simulator: Experiment = {
     }
   },
   judge({ cases }) {
-    const checks = checksIn(cases)
-    const [middle, largest] = [needed(simulatorError(cases)), Math.max(...checks.map(errorOf))]
-    const noise = checks.flatMap(({ real: { done } }) => done.slice(1).map((run, at) => Math.abs(stepOf(run) / stepOf(done[at]!) - 1)))
-    const orders = checks.flatMap((a) =>
-      checks.filter((b) => a.of === b.of && b.taken > (1 + tolerance.order) * a.taken).map((b) => b.expected > a.expected),
-    )
+    const { errors, noise, orders } = accuracyOf(checksIn(cases))
+    const [middle, largest] = [needed(simulatorError(cases)), Math.max(...errors)]
     const sentence = `The forecasts miss by a median of ${formatShare(middle)} and by up to ${formatShare(largest)}, while identical real runs differ by ${formatShare(median(noise))} and by up to ${formatShare(Math.max(...noise))}; ${orders.filter(Boolean).length} of ${orders.length} pairs of systems are in the right order`
     return { truths: [middle <= tolerance.median, largest <= tolerance.largest, orders.every(Boolean)], sentence }
   },
