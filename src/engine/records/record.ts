@@ -117,8 +117,9 @@ export type MetricRow =
       readonly time: number
       readonly loss?: number
       readonly metric: number
-      /** For an agent: the number of episodes, and the part of the training time that they took. */
+      /** For an agent: the number of episodes. */
       readonly episodes?: number
+      /** For agents and networks with roles: the part of the training time that the evaluation took. */
       readonly seconds?: number
     }
 

@@ -84,8 +84,9 @@ export interface RunRow
   readonly otherSeconds?: number
   /** Present if the rows did not fit into memory, so that the run read them from the disk in passes. */
   readonly inPasses?: boolean
-  /** For an agent: the mean policy lag in updates, if the system reports it, and the part of `trainSeconds` that evaluations took. */
+  /** For an agent: the mean policy lag in updates, if the system reports it. */
   readonly policyLag?: number
+  /** For agents and networks with roles: the part of `trainSeconds` that evaluations took. */
   readonly evaluationSeconds?: number
 }
 

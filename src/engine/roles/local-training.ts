@@ -115,19 +115,21 @@ export interface Passes {
   readonly proximal?: { readonly mu: number; readonly anchor: F32 }
 }
 
+type TrainingSite = Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'> & Partial<Pick<Site, 'now'>>
+
 /** Compiles a network once, and trains or evaluates it on any rows. */
 export class LocalTraining {
   readonly network: Network
   readonly #learning: Learning
   readonly #memory: LearningMemory
-  readonly #site: Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'>
+  readonly #site: TrainingSite
   readonly #divisor = new Float32Array(1)
   readonly #loss = new Float32Array(1)
   readonly #tally: F32
   #step: Bound | undefined
   #judge: Bound | undefined
 
-  constructor(site: Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'>, memory: LearningMemory, learning: Learning) {
+  constructor(site: TrainingSite, memory: LearningMemory, learning: Learning) {
     this.#site = site
     this.#memory = memory
     this.#learning = learning
@@ -186,10 +188,12 @@ export class LocalTraining {
 
   /** Evaluates the network on the validation or test rows of the run, if it has any. */
   *score(): Task<Judged | undefined> {
-    const { judged } = this.#site
+    const { judged, now = () => 0 } = this.#site
     if (judged === undefined) return undefined
     const all = Int32Array.from({ length: judged.rows }, (_, row) => row)
-    return { split: judged.split, ...(yield* this.judge(judged, all)) }
+    const from = now()
+    const scores = yield* this.judge(judged, all)
+    return { split: judged.split, ...scores, seconds: now() - from }
   }
 
   /** Loss and gradient of the batch. */
@@ -208,7 +212,7 @@ export class LocalTraining {
     const others = isTraining
       ? { divisor: this.#divisor, ...Object.fromEntries(masks.map(({ name, values }) => [name, values])) }
       : { tally: this.#tally }
-    const driver = driverFor(model.graph, isPretrained)
+    const driver = driverFor(model.graph, batchSize, isPretrained)
     const executable = (yield compileByLength(model, graphOf, padding, { batchSize, driver })) as Executable
     return this.network.bindCompiled(executable, { ...named, ...others })
   }

@@ -10,7 +10,7 @@ import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import { inferenceGraph } from '../../nn/training-graph.ts'
 import { compile, type DriverName } from '../../nn/runtime/compile.ts'
 import type { Bound, Executable } from '../../nn/runtime/executable.ts'
-import { hasLibrary } from '../../nn/runtime/onednn/library.ts'
+import { backendByTable } from '../../nn/runtime/choice/choose-plan.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { clipGradient, type ClipLimits } from '../parameters/clip-gradient.ts'
 import { layoutParameters, type ParameterLayout, tailLength, viewsByName } from '../parameters/layout.ts'
@@ -53,9 +53,10 @@ export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined
   return { layout, parameters, gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
 }
 
-/** oneDNN is about twice as fast for convolutions. The choice is not measured, so that a seed gives the same result in every run. */
-export function driverFor({ nodes }: Graph, isPretrained = false): DriverName {
-  return (isPretrained || nodes.some(({ op }) => op === 'conv')) && hasLibrary() ? 'onednn' : 'onnxruntime'
+/** oneDNN is about twice as fast for most convolutions. The choice is not measured, so that a seed gives the same result in every run. */
+export function driverFor(graph: Graph, batchSize: number, isPretrained = false): DriverName {
+  if (!isPretrained && !graph.nodes.some(({ op }) => op === 'conv')) return 'onnxruntime'
+  return backendByTable(graph, batchSize) ?? 'onednn'
 }
 
 /** A model with its parameters and optimiser state. A role creates one for each of its models. */
@@ -86,9 +87,14 @@ export class Network {
 
   /**
    * Compiles any graph that uses this model's parameters. The graph writes its gradients to `memory.gradients`.
-   * @param driver - The backend (default: oneDNN for convolutions if it is installed, and otherwise ONNX Runtime)
+   * @param driver - The backend (default: that of {@link driverFor})
    */
-  *bind(graph: Graph, batchSize: number, arrays: Readonly<Record<string, NumericArray>>, driver = driverFor(graph)): Task<Bound> {
+  *bind(
+    graph: Graph,
+    batchSize: number,
+    arrays: Readonly<Record<string, NumericArray>>,
+    driver = driverFor(graph, batchSize),
+  ): Task<Bound> {
     return this.bindCompiled((yield compile(graph, { batchSize, driver })) as Executable, arrays)
   }
 

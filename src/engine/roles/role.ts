@@ -129,8 +129,9 @@ export interface Judged {
   readonly split: 'test' | 'validation'
   readonly loss?: number
   readonly metric: number
-  /** For an agent: the number of episodes, and the time that they took. */
+  /** For an agent: the number of episodes. */
   readonly episodes?: number
+  /** The time that the evaluation took on the train clock. */
   readonly seconds?: number
   /** For an agent: the parameters by name, if this is its best evaluation so far. */
   readonly parameters?: Readonly<Record<string, Float32Array>>

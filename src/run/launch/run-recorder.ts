@@ -198,6 +198,7 @@ function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): M
     const { learningRate, acting } = event
     return { kind: 'step', ...moment, loss: event.loss, ...(learningRate !== undefined && { learningRate }), ...(acting && { acting }) }
   }
-  const played = event.episodes !== undefined && { episodes: event.episodes, seconds: event.seconds ?? 0 }
-  return { kind: 'evaluation', split: event.split, ...moment, ...(loss !== undefined && { loss }), metric: event.metric, ...played }
+  const { episodes, seconds = 0 } = event
+  const effort = episodes === undefined ? seconds > 0 && { seconds } : { episodes, seconds }
+  return { kind: 'evaluation', split: event.split, ...moment, ...(loss !== undefined && { loss }), metric: event.metric, ...effort }
 }

@@ -1,6 +1,7 @@
 /** Which system reaches the target first? */
 import { groupBy } from '../../../base/group-by.ts'
 import { formatMetric, formatSeconds, joinWords } from '../../../base/text/format.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
 import { clockOf, type Figure, nameOf, type Section, type Table, tableOf } from '../../publish/section.ts'
 import { shownRun } from '../report/view.ts'
 import { type Case, nameOfSystem, scoreCurve } from '../verdict/case.ts'
@@ -62,13 +63,19 @@ export function raceTable(standings: readonly Standing[], name: string, title: s
   return tableOf({ name, title, caption, runs: runsOf(standings) }, standings.toSorted(bySpeed), columns)
 }
 
+/** The scores of a run, without the time of its evaluations. */
+function learningCurve(run: RunRow): RunRow['curve'] {
+  const share = run.evaluationSeconds ? 1 - run.evaluationSeconds / run.trainSeconds : 1
+  return scoreCurve(run).map((point) => ({ ...point, time: share * point.time }))
+}
+
 /** The score against time, in as many figures as the lines need. Each has the run with the median time. */
 export function scoreFigures(standings: readonly Standing[], name: string, title: string): Figure[] {
   const drawn = standings.filter(({ cell }) => scoreCurve(shownRun(cell)).length > 1)
   const numFigures = Math.ceil(drawn.length / mostLines)
   return groupBy(drawn, (each) => Math.floor((drawn.indexOf(each) * numFigures) / drawn.length)).map((some, at) => {
     const [{ of }] = some
-    const curves = some.map(({ cell }) => scoreCurve(shownRun(cell)))
+    const curves = some.map(({ cell }) => learningCurve(shownRun(cell)))
     // The first scores of a run would squeeze the part near the target into a few pixels.
     const finals = curves.map((curve) => curve.at(-1)!.metric)
     const goal = of.target ?? Math[of.better === 'higher' ? 'max' : 'min'](...finals)

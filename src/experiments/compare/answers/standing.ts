@@ -23,7 +23,7 @@ export function secondsOf(run: RunRow, of: Case, clock: Clock = 'train'): number
   const seconds = of.target === undefined ? run.trainSeconds : (timeToScore(run, of.target) ?? Number.POSITIVE_INFINITY)
   if (!Number.isFinite(seconds)) return seconds
   const share = run.trainSeconds > 0 ? seconds / run.trainSeconds : 1
-  // An agent is evaluated on its train clock.
+  // Systems with roles evaluate on their train clock.
   if (clock === 'train') return seconds - share * (run.evaluationSeconds ?? 0)
   // The total clock leaves out only the steps and evaluations after the target.
   return run.totalSeconds - (1 - share) * (run.trainSeconds + (run.otherSeconds ?? 0))

@@ -20,10 +20,16 @@ export interface ChoiceOptions extends MeasureOptions {
  * choose with the uncut graph and use the result for every segment, because segments must agree on the layouts of their edges.
  */
 export async function choosePlan(graph: Graph, { measures = false, ...options }: ChoiceOptions): Promise<DriverPlan> {
-  const anchors = anchorsOf(bindBatch(graph, options.batchSize))
-  if (anchors.length === 0) return { driver: 'onnxruntime' }
+  const driver = backendByTable(graph, options.batchSize, measures)
+  return driver === undefined ? measurePlan(graph, options) : { driver }
+}
+
+/** Undefined if both backends must be timed: because the table does not know the processor, or because `measures` asks for it. */
+export function backendByTable(graph: Graph, batchSize: number, measures = false): DriverPlan['driver'] | undefined {
+  const anchors = anchorsOf(bindBatch(graph, batchSize))
+  if (anchors.length === 0) return 'onnxruntime'
   const library = findLibrary()
-  if ('problem' in library) return { driver: 'onnxruntime' }
+  if ('problem' in library) return 'onnxruntime'
   const { avx2, lanes } = library.instructions
-  return measures || !avx2 ? measurePlan(graph, options) : { driver: fasterBackend(anchors, lanes) }
+  return measures || !avx2 ? undefined : fasterBackend(anchors, lanes)
 }
