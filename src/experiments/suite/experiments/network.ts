@@ -54,19 +54,19 @@ export const straggler: Experiment = {
   statement: 'Synchronous workers wait for a slow one; asynchronous workers are faster, but less consistent.',
   surveys: ['efficiency', 'algorithms'],
   method:
-    'The runs of the experiment network at 1 Gbit/s are repeated with one worker that is three times slower. The statement is confirmed if this delays a whole run of asp less than one of bsp, and asp scores no higher.',
+    'The runs of the experiment network at 1 Gbit/s are repeated with one worker that is three times slower. The statement is confirmed if this delays asp less than bsp on the way to 97 %, and asp scores no higher. Every worker has a fixed share of the steps, so a whole run always waits for the slow one.',
   basis: 'simulated',
   part: 'network',
   cases: () => casesWith({ network: networkProfiles.lan, faults: [{ kind: 'slow', rank: -1, afterOperations: 0, factor: 3 }] }),
   views: (results) => viewsOf(results, { [slowed]: 'LeNet-5, 1 of 8 workers is slow' }),
   judge(results) {
     const [bsp, asp] = ['bsp', 'asp'].map((system) => {
-      const late = results.find(slowed, { system })
-      const delay = race(wholeRuns(results.find(fast, { system })), wholeRuns(late)).speedup
-      return { delay, score: needed(late.cell.score).median, range: scoreRange(late) }
+      const [even, late] = [results.find(fast, { system }), results.find(slowed, { system })]
+      const [delay, whole] = [race(even, late).speedup, race(wholeRuns(even), wholeRuns(late)).speedup]
+      return { delay, whole, score: needed(late.cell.score).median, range: scoreRange(late) }
     })
     const gap = Math.log(bsp!.delay / asp!.delay)
-    const sentence = `The slow worker makes bsp take ${formatFactor(bsp!.delay)} as long and asp ${formatFactor(asp!.delay)}; their accuracies are ${formatPercent(bsp!.score)} and ${formatPercent(asp!.score)}`
+    const sentence = `With a slow worker, bsp needs ${formatFactor(bsp!.delay)} as long to reach 97 % and asp ${formatFactor(asp!.delay)}, although their whole runs take ${formatFactor(bsp!.whole)} and ${formatFactor(asp!.whole)} as long; their accuracies are ${formatPercent(bsp!.score)} and ${formatPercent(asp!.score)}`
     // A lead within the range of the seeds refutes nothing.
     const lead = asp!.score - bsp!.score
     const isNoHigher = lead > 0 && lead <= Math.max(asp!.range, bsp!.range) ? undefined : lead <= 0
