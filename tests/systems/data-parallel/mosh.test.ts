@@ -62,6 +62,11 @@ describe('mosh', () => {
     expect(accuracy(virtual)).toBeGreaterThan(0.75)
   })
 
+  it('records how long its evaluations took, which comparisons subtract', async () => {
+    const evaluations = (await mosh({ until: { steps: 16 }, fabric: 'threads' })).metrics.filter(({ kind }) => kind === 'evaluation')
+    expect(evaluations.at(-1)).toHaveProperty('seconds', expect.any(Number))
+  })
+
   it.each(['virtual', 'threads'] as const)('continues to learn without lost workers, on %s', slowExcept(0), async (fabric) => {
     const faults = [
       { rank: 1, kind: 'crash', afterOperations: 20 },
