@@ -43,7 +43,9 @@ export interface SuiteSpec {
 
 export interface SuiteListeners {
   readonly signal?: AbortSignal
-  onProgress?(part: string, progress: CompareProgress): void
+  /** A part begins. It first checks its runs, which takes minutes if they have gigabytes of rows. */
+  onPart?(name: string, runs: number): void
+  onProgress?(progress: CompareProgress): void
 }
 
 /** A part after a call. `seconds` estimates the time of the runs that the call would start, if it had the time. */
@@ -104,8 +106,9 @@ interface PartSpec extends SuiteSpec {
 async function runPart(
   { name, cases, secondsPerRun, isUntimed }: Part,
   spec: PartSpec,
-  { signal, onProgress }: SuiteListeners,
+  { signal, onPart, onProgress }: SuiteListeners,
 ): Promise<PartState> {
+  onPart?.(name, cases.length)
   const { out, preset, deadline, wanted, retryFailed = false } = spec
   const records = new Map<string, RunRecord>()
   const reasons = new Map<string, Pick<Missing, 'reason' | 'isPostponed'>>()
@@ -114,7 +117,7 @@ async function runPart(
     const isStopped = event.type === 'end' && !event.isKept && signal?.aborted === true && event.record.summary.status !== 'done'
     if (event.type === 'end' && !isStopped) records.set(identityOf(one), event.record)
     if (event.type === 'skipped') reasons.set(identityOf(one), present({ reason: event.reason, isPostponed: event.isPostponed }))
-    onProgress?.(name, progress)
+    onProgress?.(progress)
   }
   const missingOf = (one: CompareCase): Missing => {
     const { group, workload, fabric, workers, rows, seed } = one

@@ -14,18 +14,17 @@ import { type ReportPaths, shortPath } from '../compare/compare-report.ts'
 export class SuiteDisplay implements Disposable {
   readonly #output: Output
   readonly #runs: CompareDisplay
-  #part: string | undefined
 
   constructor(output: Output) {
     this.#output = output
     this.#runs = new CompareDisplay(output)
   }
 
-  readonly onProgress = (part: string, progress: CompareProgress): void => {
-    if (part !== this.#part && !this.#output.json) this.#output.note(`part ${part}: ${counted(progress.runs, 'run')}`)
-    this.#part = part
-    this.#runs.onProgress(progress)
+  readonly onPart = (name: string, runs: number): void => {
+    if (!this.#output.json) this.#output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
   }
+
+  readonly onProgress = (progress: CompareProgress): void => this.#runs.onProgress(progress)
 
   close(): void {
     this.#runs.close()
@@ -48,9 +47,9 @@ interface Waiting {
   readonly seconds: number
 }
 
-/** One line for each reason. */
+/** One line for each problem. Its details, after the dash, can differ between the seeds. */
 function reasonsOf(missing: readonly Missing[]): (readonly [string, string])[] {
-  return groupBy(missing, ({ reason }) => reason).map((alike, at) => {
+  return groupBy(missing, ({ reason }) => reason.split(' — ')[0]).map((alike, at) => {
     const systems = [...new Set(alike.map(({ system }) => system))]
     const whose = systems.length > 4 ? counted(systems.length, 'system') : systems.join(', ')
     return [at === 0 ? 'missing' : '', `${counted(alike.length, 'run')} of ${whose}: ${alike[0].reason}`]

@@ -84,7 +84,8 @@ async function run({ part: parts, dryRun, ...flags }: RunFlags, context: Command
   using stop = interrupts()
   using display = new SuiteDisplay(output)
   const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
-  const listeners = dryRun ? {} : { signal: stop.listen('the results so far').signal, onProgress: display.onProgress }
+  const { onPart, onProgress } = display
+  const listeners = dryRun ? { onPart } : { onPart, onProgress, signal: stop.listen('the results so far').signal }
   const states = []
   try {
     for await (const state of runSuite(spec, listeners)) states.push(state)
