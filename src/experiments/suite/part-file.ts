@@ -6,6 +6,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import type { MachineInfo } from '../../engine/records/record.ts'
 import type { RunRow } from '../../engine/records/summary.ts'
 import type { CompareCase } from '../compare/spec.ts'
+import { isClassical } from '../compare/verdict/case.ts'
 import { writeText } from '../publish/write-files.ts'
 import { type Preset, suiteVersion } from './presets.ts'
 
@@ -30,12 +31,15 @@ export interface PartFile {
 }
 
 const folder = 'parts'
-const [mostPoints, mostRanks, digits] = [60, 2, 6]
+const [mostRanks, digits] = [2, 6]
+/** The curve of a classical system shows its own objective, and decides no time. */
+const mostPoints = (row: RunRow): number => (isClassical(row) ? 10 : 60)
 
 /** Drops what no table or figure of the suite uses, and the paths of this machine. */
-export function slim({ stepCheck: _, checkpoint: __, restarts: ___, loss, curve, ranks, ...row }: RunRow): RunRow {
+export function slim(whole: RunRow): RunRow {
+  const { stepCheck: _, checkpoint: __, restarts: ___, loss, curve, ranks, ...row } = whole
   const { checkpoint: ____, message: _____, ...lost } = loss ?? {}
-  const every = Math.ceil(curve.length / mostPoints)
+  const every = Math.ceil(curve.length / mostPoints(whole))
   const goal = row.reach ?? row.target
   const first = goal === undefined ? -1 : curve.findIndex(({ metric }) => (row.better === 'higher' ? metric >= goal : metric <= goal))
   // The two points around the target stay, so that its time does not change.
