@@ -15,6 +15,7 @@ const inner = [
   'experiments/claim-text.js',
   'experiments/hosts/emulated-hosts.js',
   'experiments/measure-claims.js',
+  'experiments/suite/for-scripts.js',
   'experiments/workloads/run.js',
   'data/rows/batches.js',
   'estimators/index.js',

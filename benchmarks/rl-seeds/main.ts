@@ -1,37 +1,31 @@
-import { runWorkload, workloads } from 'tutti'
+import { systems, workloads } from 'tutti'
 import type { BenchContext, BenchRow } from 'tutti/bench'
-import { systems } from 'tutti/systems'
-import { seeds } from '../rl/cases.ts'
+import { casesOfEntry, successOf, tableGroup } from '../../dist/experiments/suite/for-scripts.js'
 import { estimate, intervalText } from '../rl/estimate.ts'
+import { runCases } from '../suite/run-cases.ts'
 
 export const threads = 'the fewest workers that each system needs'
 
 /** There is no other library to compare with, so the baseline of each row is this share of the seeds. */
 const requiredShare = 0.9
 
-/** Runs each system for reinforcement learning on each of its workloads, with default options, and counts the seeds that solve it. */
-export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
-  const tried = context.quick ? seeds.slice(0, 1) : seeds
-  for (const system of Object.values(systems).filter(({ id }) => id.startsWith('rl-')))
-    for (const id of system.workloads) {
-      const workload = workloads[id]
-      if (workload?.kind !== 'agent' || workload.until === undefined) continue
-      const name = `${system.id}, ${id}`
-      const kept = context.kept.find((row) => row.case === name)
-      if (kept !== undefined) {
-        yield kept
-        continue
-      }
-      context.log(`rl-seeds: ${name}`)
-      const steps: number[] = []
-      let solved = 0
-      for (const seed of tried) {
-        const { summary } = await runWorkload(id, { system, seed })
-        steps.push(summary.steps)
-        if ((summary.finalMetric ?? Number.NaN) >= workload.until) solved++
-      }
-      const [needed, peer] = [estimate(steps), Math.ceil(requiredShare * tried.length)]
-      const note = `return ${workload.until} after ${Math.round(needed.value).toLocaleString('en')} steps (${intervalText(needed)})`
-      yield { case: name, unit: 'seeds solved', ours: solved, peer, peerName: 'required', ratio: solved / peer, spread: 0, note }
+function canBeSolved(id: string): boolean {
+  const workload = workloads[id]
+  return workload?.kind === 'agent' && workload.until !== undefined
+}
+
+/** Runs each agent on all its workloads by the rules of the suite, and counts the seeds that solve them. */
+export async function run(context: BenchContext): Promise<BenchRow[]> {
+  // The first case of an entry is its baseline.
+  const cases = Object.values(systems).flatMap((system) =>
+    system.workloads.filter(canBeSolved).flatMap((workload) => casesOfEntry({ system, workload }).slice(1)),
+  )
+  return (await runCases('rl-seeds', cases, 10, context)).standings(tableGroup).map(({ of, cell }) => {
+    const [ours, peer] = [Math.round(successOf({ of, cell }) * cell.runs.length), Math.ceil(requiredShare * cell.runs.length)]
+    const needed = estimate(cell.runs.map(({ steps }) => steps))
+    return {
+      ...{ case: `${cell.system}, ${of.workload}`, unit: 'seeds solved', ours, peer, peerName: 'required', ratio: ours / peer, spread: 0 },
+      note: `return ${of.target} after ${Math.round(needed.value).toLocaleString('en')} steps (${intervalText(needed)})`,
     }
+  })
 }

@@ -59,7 +59,7 @@ export function summary() {
       `none, but it needs more memory: ${ratioOf(streams, /^memory/)}`,
     ],
     [
-      '[Agents](#reinforcement-learning-rl-rl-seeds), against Stable-Baselines3',
+      '[Agents](#reinforcement-learning-rl), against Stable-Baselines3',
       `steps per second: ${range(select(rl, /steps\/s; Stable/))}`,
       `sample efficiency on CartPole: ${range(select(rl, /; steps; Stable/))}`,
     ],

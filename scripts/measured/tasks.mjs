@@ -55,17 +55,6 @@ export function rl() {
   ]
 }
 
-export function rlSeeds() {
-  const rows = results.rlSeeds
-  const seeds = Math.max(...rows.map((row) => row.ours))
-  const failing = rows.filter((row) => row.ours < seeds)
-  return [
-    sourceOf(rows).caption,
-    `With default options, ${rows.length - failing.length} of ${rows.length} pairs of a system and a workload are solved with all ${seeds} unseen seeds. ` +
-      failing.map((row) => `\`${row.case.replace(', ', '` solves `')}\` with ${row.ours}.`).join(' '),
-  ]
-}
-
 export function data() {
   const rows = select(results.data, /rows\/s; pandas$/)
   const memory = (row) => only(results.data, new RegExp(`^${row.case}; MiB`))

@@ -1,6 +1,6 @@
 // The blocks of docs/measured.md about several workers.
 import { bothSides, comparison, factor, groupComparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
-import { median, only, results, select } from './results.mjs'
+import { only, results, select } from './results.mjs'
 
 export function systems() {
   const rows = results.systems
@@ -117,43 +117,5 @@ export function allreduce() {
     comparison(rows.map((row) => ({ ...row, peerName: row.peerName.startsWith('MPI') ? 'C' : 'a copy' }))),
     `Within the same MPI processes, a small call takes ${number(ours.ours - ours.peer, 1)} µs longer than from C. ` +
       `The call from JavaScript costs ${number(bare.ours - bare.peer, 1)} µs of that. The rest pays for checks, counters and timeouts.`,
-  ]
-}
-
-export function plan() {
-  const cases = select(results.plan, /; a run of/)
-  const source = sourceOf(cases)
-  const errorOf = (row) => Math.abs(row.ratio - 1)
-  const largest = (rows) => percent(Math.max(...rows.map(errorOf)))
-  const lines = [...new Set(cases.map((row) => /^(.*(?=:)|[^/]*)/.exec(row.case)[0]))].map((group) => {
-    const rows = select(cases, new RegExp(`^${group}`))
-    const chosen = Math.max(...select(results.plan, new RegExp(`^${group}.*the best way`)).map((row) => row.ratio))
-    return [group + source.mark(rows[0]), rows.length, percent(median(rows.map(errorOf))), largest(rows), factor(chosen)]
-  })
-  const onHosts = select(cases, /hosts/)
-  const queuedIn = (row) => results.plan.find((other) => other.case === row.case && other.unit === '% without a core').ours
-  const [crowded, free] = [onHosts.filter((row) => queuedIn(row) > 25), onHosts.filter((row) => queuedIn(row) <= 25)]
-  const missed = (rows) =>
-    `${rows.filter((row) => errorOf(row) > 0.25).length} have an error above 25 %, and the largest is ${largest(rows)}`
-  const [noise, pairs] = [/^largest error/, /^pairs/].map((pattern) => only(results.plan, pattern))
-  return [
-    source.caption,
-    table(['Group', 'Cases', 'Median error', 'Largest error', 'Recommended / fastest'], lines),
-    `The forecasts miss by a median of ${percent(median(cases.map(errorOf)))}. ` +
-      `In ${crowded.length} cases on hosts, a worker had no core for over a quarter of the time. Of these, ${missed(crowded)}. ` +
-      `Of the other ${free.length} cases on hosts, ${missed(free)}.`,
-    `Two identical real runs on hosts differ by up to ${percent(noise.peer / 100)}. ` +
-      `Of ${pairs.peer} pairs of systems whose real times on hosts differ by a fifth, ${pairs.ours} are in the right order.`,
-  ]
-}
-
-export function planMisses() {
-  const rows = results.planMisses
-  const waiting = (row) => percent(rows.find((other) => other.case === row.case && other.unit === '% waiting').ours / 100)
-  const cases = select(rows, /; a run of/).map((row) => ({ ...row, peerName: 'Real' }))
-  return [
-    sourceOf(rows).caption,
-    comparison(cases, { ours: 'Forecast', more: { Waiting: waiting } }),
-    `Two identical real runs of these cases differ by up to ${percent(only(rows, /^largest error/).peer / 100)}.`,
   ]
 }

@@ -8,8 +8,9 @@ import { root } from './pages.ts'
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = read('docs/measured.md')
 
-/** The results of `claims` and `quality` are on the pages of the systems, and `suite` has its own report. */
-const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !['claims', 'quality', 'suite'].includes(name))
+/** The results of `claims` are on the pages of the systems. `suite` has its own page, which covers the other three. */
+const elsewhere = ['claims', 'suite', 'plan', 'quality', 'rl-seeds']
+const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !elsewhere.includes(name))
 
 describe('the page of benchmarks', () => {
   it('starts with ten tasks', () => {
@@ -59,4 +60,11 @@ describe('the page of benchmarks', () => {
     )
     expect(readme).not.toMatch(/±|\bgoals?\b/i)
   })
+})
+
+it('the results of the common benchmark have every figure that the README repeats', () => {
+  const [table = ''] = /^\| Situation \| Result \| Basis \|\n(\|.*\n)+/m.exec(read('README.md')) ?? []
+  const figures = table.match(/\d+[.,]\d+( ×| rows)/g) ?? []
+  expect(figures.length).toBeGreaterThan(3)
+  expect(figures.filter((figure) => !read('docs/suite.md').includes(` ${figure}`))).toEqual([])
 })
