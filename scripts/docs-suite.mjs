@@ -7,7 +7,7 @@ import { at, writeOrCheck } from './project.mjs'
 const { answers, simulator, sections, source, missingParts } = buildSuiteReport(readParts([at('benchmarks/suite')]))
 
 /** The columns that only the full report has. */
-const leftOut = ['Paper', 'From', 'To', 'Total speed-up', 'CPU time', 'Waiting', 'Without a core']
+const leftOut = ['Paper', 'Total speed-up', 'CPU time', 'Waiting']
 
 const verdict = ({ outcome, sentence }) => `*${outcome[0].toUpperCase()}${outcome.slice(1)}.* ${markdownText(sentence)}`
 

@@ -1,4 +1,4 @@
-/** What the script for `docs/suite.md` and the benchmarks that run cases of the suite import from `dist/`. */
+/** The exports that `scripts/docs-suite.mjs` and some benchmarks import from `dist/`. */
 export { learnsAsOne } from '../../run/plan/plan.ts'
 export { successOf } from '../compare/answers/standing.ts'
 export { runComparison } from '../compare/run-comparison.ts'

@@ -6,7 +6,7 @@ import { timeToScore } from '../compare/verdict/case.ts'
 import { changesBetween } from './changes.ts'
 import { baselineOf, standardEntries, tableGroup } from './entries.ts'
 import { experiments } from './experiments/index.ts'
-import { type PartFile, slim } from './part-file.ts'
+import { type PartFile, readParts, slim } from './part-file.ts'
 import { partsOf } from './parts.ts'
 import { buildSuiteReport } from './report.ts'
 
@@ -96,4 +96,11 @@ it('thins a long curve without changing the time to its target', () => {
   const row = summarizeRun(syntheticRecord({ evaluations: 700, firstMetric: 0.5, finalMetric: 0.99, options: { reach: 0.9 } }))
   expect(slim(row).curve.length).toBeLessThan(70)
   expect(timeToScore(slim(row), 0.9)).toBe(timeToScore(row, 0.9))
+})
+
+it('calls a model the same only if it is that of the baseline', () => {
+  const { tables } = buildSuiteReport(readParts(['benchmarks/suite'])).sections.find(({ name }) => name === 'systems')!
+  const same = tables.flatMap(({ rows }) => rows.map((cells) => JSON.stringify(cells))).filter((row) => row.includes('same model'))
+  const isSame = (id: string) => same.some((row) => row.includes(`"${id}"`))
+  expect(['bsp', 'km-lloyd', 'km-minibatch', 'fl-fedprox'].filter(isSame)).toEqual(['bsp', 'km-lloyd'])
 })

@@ -124,7 +124,7 @@ function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined 
   const [noisy, failed] = [cell.done.filter(isNoisy).length, cell.runs.find(({ error }) => error)?.error]
   const notes = [
     cell.workers === 1 && !baseline && 'baseline',
-    cell.workers > 1 && learnsAsOne(system) && 'same model',
+    cell.workers > 1 && learnsAsOne(system) && (system.kind === 'deep' || baseline?.cell.system === system.id) && 'same model',
     isUnbeaten(row, all) && 'unbeaten',
     cell.oversubscribed && 'workers share cores',
     noisy > 0 && `${noisy} noisy`,
@@ -150,6 +150,14 @@ export function withBaselines(own: readonly SystemRow[], all: readonly SystemRow
     return [...new Set([...baselines, ...alike])]
   })
 }
+
+const titles: Readonly<Record<string, string>> = {
+  automl: 'AutoML',
+  'few-labels': 'Few labels',
+  'matrix-products': 'Matrix products',
+  svm: 'SVM',
+}
+const titleOf = (family: string): string => titles[family] ?? capital(family)
 
 export function systemsSection(results: Results): Section {
   const all = systemRows(results)
@@ -178,12 +186,12 @@ export function systemsSection(results: Results): Section {
     title: 'Every system beside its baseline',
     sentences: [
       'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
-      'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A speed-up is the geometric mean of the ratios for each seed, without noisy runs if two seeds remain. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
+      'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A speed-up is the geometric mean of the ratios for each seed, so it can differ from the ratio of the medians. It leaves out noisy runs if two seeds remain. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
       'A worker is without a core while other threads use it, mostly V8’s compiler. If the workers fill all cores, this can make a run of a few seconds slower than its baseline, which leaves a core free.',
-      '“Same model” marks a system that learns the same as one worker, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
+      '“Same model” marks a system that learns the same as its baseline, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
     ],
     tables: families.map(({ family, rows }) =>
-      tableOf({ name: nameOf('systems', family), title: capital(family), caption: targetsText(rows), runs: runsOf(rows) }, rows, columns),
+      tableOf({ name: nameOf('systems', family), title: titleOf(family), caption: targetsText(rows), runs: runsOf(rows) }, rows, columns),
     ),
     figures: families.flatMap(({ family, rows }) =>
       groupBy(rows, ({ of }) => of)

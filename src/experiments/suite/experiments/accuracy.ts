@@ -58,7 +58,10 @@ export const ensembles: Experiment = {
         text: `${system} is ${formatFactor(race(two, two.one).speedup)} as fast (${metricName} ${scores})`,
       }
     })
-    return { truths: found.flatMap(({ truths }) => truths), sentence: `On two threads, ${joinWords(found.map(({ text }) => text))}` }
+    return {
+      truths: found.flatMap(({ truths }) => truths),
+      sentence: `For a whole run on two threads, ${joinWords(found.map(({ text }) => text))}`,
+    }
   },
 }
 

@@ -1,4 +1,4 @@
-import { formatFactor, formatBytes, joinWords } from '../../../base/text/format.ts'
+import { formatFactor, formatBytes } from '../../../base/text/format.ts'
 import { race, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
 import { clockOf, entry, tableOf } from '../../publish/section.ts'
 import { type Experiment, needed, type Results, type Truth, unanimous } from './experiment.ts'
@@ -27,10 +27,11 @@ function suffers(results: Results, workload: string): { truth: Truth; text: stri
     (each) =>
       each.group === 'memory: one host' && each.workload === workload && each.rows === two.of.rows && each.reason.startsWith('memory:'),
   )
-  const rows = `${workload} with rows of ${multipleOf(two)} times its memory`
+  const rows = `${workload} at ${multipleOf(two)} times its memory`
   if (isRefused) return { truth: true, text: `refuses ${rows}` }
   const factor = formatFactor(race(two, needed(one)).speedup)
-  const text = `${readsDisk(one!) ? 'reads from the disk and ' : ''}takes ${factor} as long for ${rows}`
+  const disk = !readsDisk(one!) ? '' : readsDisk(two) ? ' (both read from the disk)' : ' (only it reads from the disk)'
+  const text = `takes ${factor} as long for ${rows}${disk}`
   return { truth: readsDisk(one!) && results.isFaster(two, one!), text }
 }
 
@@ -82,7 +83,7 @@ export const memory: Experiment = {
   },
   judge(results) {
     const found = jobs.map(({ workload }) => suffers(results, workload))
-    const sentence = `Where two hosts finish, one host ${joinWords(found.map(({ text }) => text))}`
+    const sentence = `Against two hosts, one host ${found.map(({ text }) => text).join('; it ')}`
     return { truths: [unanimous(found.map(({ truth }) => truth))], sentence }
   },
 }

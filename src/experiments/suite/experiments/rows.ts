@@ -75,7 +75,7 @@ export const rows: Experiment = {
     const large = all('four hosts at 1 Gbit/s', 'one host')
     const wins = large.map(({ pairs }) => results.isFaster(...needed(pairs.at(-1))))
     const sizes = joinWords(large.map((duel, at) => `${rangeText(duel)} for ${jobs[at]!.workload}`))
-    const sentence = `On the fewest rows, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads; four hosts at 1 Gbit/s beat one ${sizes}`
+    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads; four hosts at 1 Gbit/s beat one ${sizes}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
 }

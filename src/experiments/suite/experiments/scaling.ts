@@ -44,7 +44,7 @@ export const scaling: Experiment = {
     const [four, most] = [speedup('replicas', 'bsp', 4), speedup('replicas', 'bsp', 1024)]
     const model = Math.max(...[2, 4, 8].map((workers) => speedup('stages', 'mpl', workers)))
     const halves: Truth = Math.abs(Math.log(four / 2)) > Math.log1p(results.error) ? four > 2 : undefined
-    const sentence = `bsp trains ResNet-20 ${formatFactor(four)} as fast on 4 workers and ${formatFactor(most)} on 1,024, whereas mpl reaches at most ${formatFactor(model)}`
+    const sentence = `For ResNet-20, bsp processes rows ${formatFactor(four)} as fast on 4 workers and ${formatFactor(most)} on 1,024, whereas mpl reaches at most ${formatFactor(model)}`
     return { truths: [halves, model <= 1 + results.error], sentence }
   },
 }
