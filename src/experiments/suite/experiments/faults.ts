@@ -41,9 +41,11 @@ export const faults: Experiment = {
       )
     const machines = familyHeads()
       .filter((system) => workersOf(system) === 2 && system.fabrics.includes('mpi'))
-      .flatMap((system) => [
-        ...pair({ ...quickCase(system), emulate: { hosts: 1 }, group: 'one host' }, 'hang'),
-        ...pair({ ...quickCase(system), fabric: 'mpi', workers: 3, emulate: { hosts: 3 }, group: 'three hosts' }, 'hang'),
+      // Three stages need a network with three layers.
+      .map((system) => ({ ...quickCase(system), ...(['pipeline', 'model-parallel'].includes(system.family) && { workload: 'mlp/mnist' }) }))
+      .flatMap((one) => [
+        ...pair({ ...one, emulate: { hosts: 1 }, group: 'one host' }, 'hang'),
+        ...pair({ ...one, fabric: 'mpi', workers: 3, emulate: { hosts: 3 }, group: 'three hosts' }, 'hang'),
       ])
     return [...workers, ...machines]
   },
