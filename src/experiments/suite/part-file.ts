@@ -8,6 +8,7 @@ import type { RunRow } from '../../engine/records/summary.ts'
 import type { CompareCase } from '../compare/spec.ts'
 import { isClassical } from '../compare/verdict/case.ts'
 import { writeText } from '../publish/write-files.ts'
+import { tableGroup } from './entries.ts'
 import { type Preset, suiteVersion } from './presets.ts'
 
 /** A case without a run. */
@@ -44,7 +45,8 @@ export function slim(whole: RunRow): RunRow {
   const first = goal === undefined ? -1 : curve.findIndex(({ metric }) => (row.better === 'higher' ? metric >= goal : metric <= goal))
   // The two points around the target stay, so that its time does not change.
   const kept = curve.filter((_point, at) => at % every === 0 || at === curve.length - 1 || at === first || at === first - 1)
-  return { ...row, ...(loss && { loss: lost as typeof loss }), curve: kept, phases: [], ranks: ranks.length > mostRanks ? [] : ranks }
+  const keepsRanks = row.group === tableGroup && ranks.length <= mostRanks
+  return { ...row, ...(loss && { loss: lost as typeof loss }), curve: kept, phases: [], ranks: keepsRanks ? ranks : [] }
 }
 
 /** Each run has its own line, so that a new measurement changes only these lines. */
