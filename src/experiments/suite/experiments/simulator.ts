@@ -48,7 +48,7 @@ function casesOnHosts(): CompareCase[] {
     [...networks, ...classical].flatMap((job) => {
       const { hosts, megabits } = emulate
       // The perceptron has only three layers for the stages.
-      if (job.system === 'gpipe' && job.workload === 'mlp/mnist' && hosts > 3) return []
+      if (systems[job.system]!.family === 'pipeline' && job.workload === 'mlp/mnist' && hosts > 3) return []
       const isNetwork = 'forecast' in job
       // The measured part must contain whole periods of `local`. At 100 Mbit/s, a step of the perceptron takes a fifth of a second.
       const steps = isNetwork ? (megabits === 100 && job.workload === 'mlp/mnist' ? 32 : 128) : 16
