@@ -1,5 +1,5 @@
 /** A private round that could not be saved is never repeated. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runWorkload } from '../../../dist/experiments/workloads/run.js'
@@ -15,10 +15,10 @@ it('ends a run with a folder before it reports an unsaved round', slow, async ()
   const steps: number[] = []
   const onEvent = (event: RunEvent): void => {
     if (event.type === 'step') steps.push(event.step)
-    if (event.type !== 'checkpoint') return
-    const notes = join(event.dir, `step-${event.step}.notes`)
-    rmSync(notes, { force: true })
-    mkdirSync(notes)
+    // This event comes before the workers start. A file in the place of their folder makes every write fail.
+    if (event.type !== 'preflight') return
+    rmSync(join(out, 'checkpoint'), { force: true, recursive: true })
+    writeFileSync(join(out, 'checkpoint'), '')
   }
   await expect(runWorkload('mlp/waveform', { ...options, out }, { onEvent })).rejects.toThrow(/must not be repeated/)
   expect(steps).toEqual([])
@@ -29,9 +29,11 @@ it('ends a run without a folder only after a loss', slow, async () => {
   writeFileSync(file, '')
   vi.stubEnv('TUTTI_SCRATCH', file)
   onTestFinished(() => void vi.unstubAllEnvs())
-  const { summary, traffic } = await runWorkload('mlp/waveform', options)
+  // The server polls, so its number of operations varies. In a long run, a quarter of them always includes the first round.
+  const long = { ...options, until: { steps: 40 } }
+  const { summary, traffic } = await runWorkload('mlp/waveform', long)
   expect(summary.status).toBe('done')
   const operations = Object.values(traffic.phases).reduce((sum, phase) => sum + phase.operations, 0)
   const faults = [{ rank: 0, kind: 'crash', afterOperations: Math.floor(operations / 4) }] as const
-  await expect(runWorkload('mlp/waveform', { ...options, faults })).rejects.toThrow(/cannot restart/)
+  await expect(runWorkload('mlp/waveform', { ...long, faults })).rejects.toThrow(/cannot restart/)
 })
