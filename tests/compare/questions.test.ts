@@ -121,6 +121,13 @@ describe('resuming', () => {
     expect(readdirSync(first.out).filter((name) => name.startsWith('mlp-'))).toHaveLength(4)
   })
 
+  it('keeps the runs on all rows and updates the exported files when sizes are added', async () => {
+    const first = await compared('--workloads mlp/waveform --systems bsp --workers 2 --steps 5 --format csv')
+    const more = await compared(`--resume ${first.out} --rows 200`)
+    expect(more.rows.map(({ rows }) => rows)).toEqual([first.rows[0].rows, 200])
+    expect(readFileSync(join(first.out, 'runs.csv'), 'utf8').trim().split('\n')).toHaveLength(3)
+  })
+
   it('keeps a failed run, unless it should be retried', async () => {
     const spec = {
       workloads: ['mlp/waveform'],

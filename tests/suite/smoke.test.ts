@@ -125,7 +125,7 @@ describe('tutti suite', () => {
     [['run', '--preset', 'standard', '--out', out], 'expected the preset smoke, got standard'],
     [['run', '--preset', 'standard', '--part', 'clasical', '--dry-run'], 'did you mean classical'],
     [['run', '--systems', 'hvd', '--out', out], 'no run of the preset smoke fits the selection'],
-    [['report', home], 'has no results'],
+    [['report', home], 'has no folder parts/'],
     [['report', out, out], 'two folders have the part smoke'],
   ])('refuses %j in one line', async (args, line) => {
     const { exitCode, stderr } = await runCommand(['suite', ...args])

@@ -40,7 +40,7 @@ const compared = ofCompare({
   workloads: { value: 'a,b', takes: 'ids from `tutti workloads`', default: 'a preset', parse: parseListOf(String) },
   fabrics: { value: 'a,b', takes: fabricNames.join(', '), parse: parseListOf(parseOneOf(fabricNames)) },
   workers: { value: '1,2,4', parse: parseListOf(parseCount) },
-  rows: { value: '1k,10k', parse: parseListOf(parseSize) },
+  rows: { value: '1k,10k', parse: parseListOf((text) => (text === 'all' ? text : parseSize(text))) },
   repeat: {},
   reach: { value: 'metric=value', takes: 'such as accuracy=0.98', parse: parseUntil },
 })

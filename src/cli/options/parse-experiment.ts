@@ -15,7 +15,7 @@ export function parseNetwork(text: string): LinkShape {
   const [delay = '', bandwidth] = text.split(':')
   if (bandwidth === undefined || !/ms$/.test(delay)) {
     throw new ConfigError(
-      `expected ${names.join(', ')} or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb, got '${text}'${didYouMean(text, names)}`,
+      `expected ${names.join(', ')} or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb, got '${text}'${text === '1gbit' ? ' (lan has 1 Gbit/s)' : didYouMean(text, names)}`,
     )
   }
   return { latencyMs: parseNumber(delay.slice(0, -2), { min: 0 }), bandwidthBytesPerS: parseBytes(bandwidth) }

@@ -76,7 +76,7 @@ export class CaseRunner {
   async #start(planned: PlannedCase, tell: (event: Event) => void): Promise<Outcome> {
     if ('reason' in planned.plan) return skipped(planned.plan.reason)
     if (performance.now() > this.#rules.deadline || this.#rules.isWanted?.(planned.case) === false)
-      return { type: 'skipped', reason: 'it has not run yet', isPostponed: true }
+      return { type: 'skipped', reason: 'a run has not started yet', isPostponed: true }
     try {
       const faults = await dueFaults(planned, this.#signal)
       if (faults === undefined) return skipped('the time of its fault is unknown, because the run fails even without the fault')

@@ -60,7 +60,7 @@ function combinationsOf(spec: CompareSpec, own: OwnTask | undefined): CompareCas
   const cases: CompareCase[] = []
   for (const workload of own ? [own.id] : new Set(spec.workloads)) {
     const chosen = contenders(spec, spec.systems ?? (own ? defaultSystems : findWorkload(workload).defaultSystems))
-    for (const rows of new Set<number | undefined>(spec.rows ?? [undefined]))
+    for (const rows of new Set((spec.rows ?? ['all']).map((size) => (size === 'all' ? undefined : size))))
       for (const seed of seeds)
         for (const one of chosen)
           for (const fabric of fabricsFor(one.workers, spec)) {

@@ -73,8 +73,8 @@ export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | '
   readonly workerBatchSize?: Count
   /** Take the times of networks from `plan`, without learning. It suits thousands of workers. @default false */
   readonly forecast?: boolean
-  /** Numbers of training rows. @default set by the workload */
-  readonly rows?: readonly number[]
+  /** Numbers of training rows, or `all` for those of the workload. @default all */
+  readonly rows?: readonly (number | 'all')[]
   /** Repeat each run that has several workers with these faults. Set `restarts` to measure how it recovers. */
   readonly faults?: readonly FaultSpec[]
   /** Runs per combination, with seeds 1, 2, … @default 1 */

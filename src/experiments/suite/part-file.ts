@@ -82,7 +82,7 @@ export function readParts(dirs: readonly string[]): PartFile[] {
   const parts = dirs.flatMap((dir) => {
     const found = partsIn(dir)
     if (found.length > 0) return found
-    throw new ConfigError(`suite: ${dir} has no results — expected the folder of tutti suite run --out`)
+    throw new ConfigError(`suite: ${dir} has no folder parts/ — expected the --out of tutti suite run, not that of a report`)
   })
   const presets = [...new Set(parts.map(({ preset }) => preset))]
   if (presets.length > 1)

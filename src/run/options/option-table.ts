@@ -152,7 +152,7 @@ export const compareSpec = {
     kind: 'count',
   },
   forecast: { doc: 'Take the times of networks from `plan`, without learning', default: false, kind: 'flag' },
-  rows: { doc: 'Numbers of training rows', default: 'set by the workload', kind: 'array' },
+  rows: { doc: 'Numbers of training rows, or `all` for those of the workload', default: 'all', kind: 'array' },
   faults: { doc: 'Repeat each run that has several workers with these faults', kind: 'array' },
   repeat: { doc: 'Runs per combination, with seeds 1, 2, …', default: 1, kind: 'count' },
   until: { doc: 'When to stop', default: 'set by the workload' },

@@ -78,11 +78,12 @@ export class CompareDisplay implements Disposable {
 }
 
 /** For example, `lenet-5/mnist · bsp · mpi ×2 · 10,000 rows`. Mentions injected faults, too. */
-export function caseTitle({ workload, system, fabric, workers, rows, faults }: CompareCase): string {
+export function caseTitle({ workload, system, systemOptions = {}, fabric, workers, rows, faults }: CompareCase): string {
   const spread = workers === 1 && fabric !== 'virtual' ? 'solo' : `${fabric} ×${workers}`
   const size = rows === undefined ? '' : ` · ${rows.toLocaleString('en-US')} rows`
   const loss = faults?.some((fault) => fault.kind !== 'slow') ? ' · a worker is lost on purpose' : ''
-  const id = typeof system === 'string' ? system : system.id
+  const settings = Object.entries(systemOptions).map(([name, value]) => `:${name}=${String(value)}`)
+  const id = (typeof system === 'string' ? system : system.id) + settings.join('')
   return `${workload} · ${id === spread ? id : `${id} · ${spread}`}${size}${loss}`
 }
 

@@ -14,7 +14,7 @@ import { type CompareSettings, compareOptions } from '../../options/compare-opti
 import { requireNamedModule } from '../../options/named-module.ts'
 import { addOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
 import { formatFlag } from './format-flag.ts'
-import { extendedComparison, rememberComparison } from './saved-comparison.ts'
+import { extendedComparison, extendedHistory, rememberComparison } from './saved-comparison.ts'
 import type { Format } from '../../../experiments/publish/formats.ts'
 
 const examples = `
@@ -72,15 +72,17 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   // The folder is checked only now, because another comparison may have finished there in the meantime.
   if (flags.force !== true && !spec.resume) requireFreeComparisonFolder(out)
   using display = new CompareDisplay(output, api.scoreOf)
+  const call = { commands: [['tutti', ...process.argv.slice(2).map(withoutLogin)].join(' ')], formats: flags.format ?? [] }
+  const history = spec.resume ? extendedHistory(out, call) : call
   let [isRemembered, numPostponed] = [false, 0]
   const onProgress = (progress: CompareProgress): void => {
     // The first event shows that the settings are valid.
-    if (!isRemembered) rememberComparison(out, settings, api.defaultLists(spec))
+    if (!isRemembered) rememberComparison(out, settings, api.defaultLists(spec), history)
     isRemembered = true
     if (progress.event.type === 'skipped' && progress.event.isPostponed) numPostponed++
     display.onProgress(progress)
   }
-  const written = { command: ['tutti', ...process.argv.slice(2).map(withoutLogin)].join(' '), formats: flags.format ?? [] }
+  const written = { command: history.commands.join('; '), formats: history.formats }
   stop.listen('the report of the runs so far')
   const comparison = await api.compare(spec, { signal: stop.signal, onProgress }).catch(async (error: unknown) => {
     display.close()

@@ -58,7 +58,7 @@ export function defaultLists({ cases, workloads, forecast }: CompareSpec): Compa
   if (cases) return {}
   const [first = defaultSystems, ...others] = workloads?.map((id) => findWorkload(id).defaultSystems) ?? []
   const systems = others.every((ids) => ids.join() === first.join()) ? [...new Set(first)] : undefined
-  return { workers: [1, 2], fabrics: [forecast ? 'virtual' : 'threads'], ...present({ systems }) }
+  return { workers: [1, 2], rows: ['all'], fabrics: [forecast ? 'virtual' : 'threads'], ...present({ systems }) }
 }
 
 /** Reads the file of `--data`. `--rows` counts training rows, so the whole file is read. */

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path'
 import { CheckpointError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
+import type { Format } from '../../../experiments/publish/formats.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
 import { settingsOver } from '../../options/run-options.ts'
@@ -24,17 +25,36 @@ function withAbsolutePaths(settings: CompareSettings): CompareSettings {
   }
 }
 
+/** The command lines that have built a comparison, and the formats that it has been written in. */
+export interface History {
+  readonly commands: readonly string[]
+  readonly formats: readonly Format[]
+}
+
+const savedIn = (dir: string) => (existsSync(join(dir, file)) ? objectIn(readFileSync(join(dir, file), 'utf8')) : undefined)
+
+/** Adds a call to the history of a folder, so that the report shows all commands, and no exported file is outdated. */
+export function extendedHistory(dir: string, call: History): History {
+  const { commands, formats } = (savedIn(dir)?.['history'] ?? {}) as Partial<History>
+  const joined = <T>(saved: unknown, added: readonly T[]): T[] => [...new Set([...(Array.isArray(saved) ? (saved as T[]) : []), ...added])]
+  return { commands: joined(commands, call.commands), formats: joined(formats, call.formats) }
+}
+
 /** @param defaults - The lists that the settings leave to the library, so that a later call can extend them */
-export function rememberComparison(dir: string, settings: CompareSettings, defaults: CompareSettings): void {
+export function rememberComparison(dir: string, settings: CompareSettings, defaults: CompareSettings, history: History): void {
   const { minutes: _, retryFailed: __, ...lasting } = withAbsolutePaths({ ...defaults, ...settings })
-  const text = JSON.stringify(lasting, (_key, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)
+  const text = JSON.stringify(
+    { ...lasting, history },
+    (_key, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value),
+    2,
+  )
   replaceFile(join(dir, file), new TextEncoder().encode(`${text}\n`))
 }
 
 /** The saved settings with the given ones. A given list extends the saved list, and any other setting replaces the saved one. */
 export function extendedComparison(dir: string, given: CompareSettings): CompareSettings {
   const path = join(dir, file)
-  const saved = existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as CompareSettings | undefined) : undefined
+  const saved = savedIn(dir) as CompareSettings | undefined
   const names = ['systems', 'workloads', 'fabrics', 'workers', 'rows'] as const
   if (saved === undefined || names.some((name) => !Array.isArray(saved[name] ?? []))) {
     const got = existsSync(path) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'

@@ -5,6 +5,7 @@
 import type { Case } from './case.ts'
 import { inOrder, isWay } from './contest.ts'
 import { startUpOutweighs } from './cost.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { capital, formatRows, joinWords } from '../../../base/text/format.ts'
 import type { JudgedCase } from './judge.ts'
 import { type Dimension, type Verdict, type VerdictOutcome, dimensions } from './verdict.ts'
@@ -42,7 +43,8 @@ function overall(dimension: Dimension, judged: readonly Judged[]): OverallVerdic
   const decided = groups.reduce((sum, group) => sum + group.entries.length, 0)
   const base = { dimension, decided, cases: found.length }
   if (found.every(({ verdict }) => verdict.outcome === 'not measured')) {
-    return { ...base, outcome: 'not measured', sentence: 'No run measured this.' }
+    const isSimulated = dimension === 'memory' && found.length > 0 && found.every((entry) => entry.isSimulated)
+    return { ...base, outcome: 'not measured', sentence: isSimulated ? 'Simulated runs are not judged by it.' : 'No run measured this.' }
   }
   const clauses =
     dimension === 'faults'
@@ -50,6 +52,7 @@ function overall(dimension: Dimension, judged: readonly Judged[]): OverallVerdic
       : [winClauses(dimension, groups, found.length), ...openClauses(dimension, found)].filter((clause) => clause !== '')
   const sentence = [
     `${beginning(clauses.join('; '), found)}.`,
+    ...basisSentences(found),
     ...sizeSentence(found),
     ...(dimension === 'cost' ? startUpSentence(found) : []),
   ].join(' ')
@@ -142,7 +145,10 @@ function openClauses(dimension: Contested, found: readonly Entry[]): string[] {
   return [
     ...clause('tie', (who, where) => `${who} tie ${where}`),
     ...clause('unclear', (_, where) => `the runs do not show which is ${ahead[dimension][1]} ${where}`),
-    ...clause('trade-off', (_, where) => `each is better in one respect ${where}`),
+    ...clause(
+      'trade-off',
+      (who, where) => `${who} ${dimension === 'communication' ? 'trade bytes for time' : 'are each better in one respect'} ${where}`,
+    ),
     ...clause('no contest', (who, where) => `only ${who === several ? 'one mode' : who} was measured ${where}`),
     ...clause('not measured', (_, where) => `not measured ${where}`),
   ]
@@ -152,6 +158,25 @@ function openClauses(dimension: Contested, found: readonly Entry[]): string[] {
 function placeOf(entries: readonly Entry[], total: number): string {
   if (entries.length === total && total > 1) return `in all ${total} cases`
   return entries.length <= 2 ? `in ${joinWords(entries.map(({ of }) => of.title))}` : `in ${entries.length} of ${total} cases`
+}
+
+/** What a winner was judged by, if a reader of the table would assume something else. */
+function unusualBasis(entry: Entry): string | undefined {
+  const { dimension, values, ahead } = entry.verdict
+  const winner = winnerOf(entry)
+  if (winner === undefined) return undefined
+  if (dimension === 'communication') return ahead?.bytes === undefined ? 'the time spent on it, because the bytes do not decide' : undefined
+  if (dimension !== 'cost') return undefined
+  const { reached, seconds, trainSeconds } = values[winner] ?? {}
+  if (reached !== undefined) return 'the time to the same score, not that of the whole run'
+  return seconds === trainSeconds ? undefined : 'the time of one epoch, because the budgets differ'
+}
+
+function basisSentences(found: readonly Entry[]): string[] {
+  return groupBy(found, unusualBasis).flatMap((entries) => {
+    const basis = unusualBasis(entries[0])
+    return basis === undefined ? [] : [`${capital(placeOf(entries, found.length))}, this compares ${basis}.`]
+  })
 }
 
 /**
