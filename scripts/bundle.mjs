@@ -39,6 +39,9 @@ const inner = [
   'engine/program/overlay.js',
   'engine/dry-run/simulate.js',
   'engine/parameter-server/store.js',
+  'sites/local-group.js',
+  'sites/coordinator/hub.js',
+  'sites/site/serve-site.js',
 ]
 
 /** The programs that are started most often, with their entry modules. */

@@ -17,6 +17,13 @@ const systemParts = [
   { what: 'iproute2', for: 'test', present: () => hasCommand('ip'), packages: [['iproute2']] },
   { what: 'LaTeX', for: 'slow test', present: () => hasCommand('pdflatex'), packages: [['texlive-latex-recommended']] },
   {
+    what: 'Mosquitto',
+    for: 'slow test',
+    present: () => existsSync('/usr/sbin/mosquitto'),
+    packages: [['mosquitto']],
+    services: ['mosquitto'],
+  },
+  {
     what: 'RabbitMQ',
     for: 'slow test',
     present: () => existsSync(process.env.RABBITMQ_SERVER ?? '/usr/lib/rabbitmq/bin/rabbitmq-server'),

@@ -15,6 +15,7 @@ import { addExec } from './commands/exec.ts'
 import { addExplain } from './commands/explain/explain.ts'
 import { addExport } from './commands/export.ts'
 import { addFit } from './commands/fit/fit.ts'
+import { addGroup } from './commands/group/group.ts'
 import { addImport } from './commands/import.ts'
 import { addLabel } from './commands/label/label.ts'
 import { addPlan } from './commands/plan/plan.ts'
@@ -22,6 +23,7 @@ import { addPlay } from './commands/play.ts'
 import { addPredict } from './commands/predict/predict.ts'
 import { addRules } from './commands/rules/rules.ts'
 import { addRun } from './commands/run/run.ts'
+import { addSite } from './commands/site/site.ts'
 import { addStream } from './commands/stream/stream.ts'
 import { addSuite } from './commands/suite/suite.ts'
 import { addSystems } from './commands/systems.ts'
@@ -37,6 +39,8 @@ import { packageVersion } from '../base/files/versions.ts'
 const commands: readonly AddCommand[] = [
   addRun,
   addFit,
+  addGroup,
+  addSite,
   addStream,
   addLabel,
   addRules,

@@ -14,6 +14,7 @@ import { Transformer, type TransformerJSON } from '../data/preprocessing/transfo
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
+import { atSites } from './at-sites.ts'
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
 import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
 import type { AsLateAs } from './eventually.ts'
@@ -80,6 +81,11 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {
     const { y, how } = afterRows(second as Target | FitOptions | undefined, third)
     const last = this.#last.clone()
+    const sites = atSites(x)
+    if (sites) {
+      this.#fitted = { before: await sites.fitEstimator(last, this.steps.slice(0, -1), y, how), last }
+      return this
+    }
     const before: Preparing[] = []
     let rows = tableRows(x)
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {

@@ -28,6 +28,7 @@ import { runJob } from './launch/run-job.ts'
 import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { type Spread, spreadOf } from './launch/spread.ts'
 import { threadsAhead } from './launch/threads-ahead.ts'
+import { ownersOf } from './owners.ts'
 import { warnOfCodes } from './warn-of-codes.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
 
@@ -157,6 +158,8 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
 export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   requireOptions('fit', given, fitOptions)
   const spec = await withAutoResume(given)
+  const sites = ownersOf(spec.data)?.delegate
+  if (sites) return await sites.fit(spec, options)
   return await onChosenWorkers(spec, fitSize, (chosen) => runFit(chosen, options))
 }
 

@@ -25,6 +25,7 @@ import { rowOrderOf } from './launch/same-rows.ts'
 import { backendAhead, threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './agents/train-agent.ts'
+import { ownersOf } from './owners.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
@@ -39,6 +40,8 @@ export type { TrainRun }
 export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+  const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
+  if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)
   if (isAgentSpec(given)) return await trainAgent(given, options)
   const spec = given.system === automatic ? await withChosenSystem(given, options) : given

@@ -50,6 +50,8 @@ export interface SystemMetadata {
   readonly isFromAbstract?: boolean
   /** The protocol hides what each worker contributes, so `tutti explain --by worker` refuses its runs. */
   readonly isSecure?: boolean
+  /** What leaves a worker between the sites of a group. Sites run only systems that declare `sums` (default: `rows`). */
+  readonly reveals?: 'sums' | 'rows'
   readonly fabrics: readonly FabricName[]
   /** How closely the result matches one worker: bit for bit, to a relative error, in its score, or in its mean score over seeds. */
   readonly rung: 'bit' | '1e-9' | '1e-5' | 'metric' | 'statistical'

@@ -17,7 +17,7 @@ export interface LearnerShape<O extends Options = Options, Input = object>
 /** The rows and the memory of a learner on one worker. */
 export interface LearnerContext<Memory, O extends Options = Options, Input = object>
   extends LearnerShape<O, Input>,
-    Pick<Site<Memory>, 'rank' | 'seed' | 'data' | 'range' | 'blocks' | 'kernels' | 'memory'> {
+    Pick<Site<Memory>, 'owners' | 'rank' | 'seed' | 'data' | 'range' | 'blocks' | 'kernels' | 'memory'> {
   /** Summed over all workers, in place, between `localStat` and `nextState`. */
   readonly statistic: F64
 }

@@ -1,3 +1,6 @@
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import { BackendError } from '../errors.ts'
 
 /** The packages that `npm install --omit=optional` leaves out, and what needs them. Native code is in a second package. */
@@ -50,4 +53,16 @@ export async function loadAmqplib(): Promise<typeof import('amqplib')> {
   } catch (cause) {
     throw missingPackage('amqplib', cause)
   }
+}
+
+/** The packages of `tutti group` and `tutti site`. They are optional, too. */
+const sitePackages = ['aedes', 'mqtt', 'noise-handshake', 'selfsigned', 'valibot', 'ws']
+
+/** Call it before a module of `sites/` is imported. @throws {BackendError} with the command that installs the missing packages */
+export function requireSitePackages(): void {
+  const { resolve } = createRequire(import.meta.url)
+  const missing = sitePackages.filter((name) => !resolve.paths(name)?.some((dir) => existsSync(join(dir, name))))
+  if (missing.length === 0) return
+  const fix = `npm install --include=optional ${missing.join(' ')}`
+  throw new BackendError(`sites: a package is missing — groups and sites need ${missing.join(', ')} (run ${fix})`, { package: missing[0] })
 }

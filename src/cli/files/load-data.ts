@@ -73,16 +73,15 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
 /** Reads the user's file. */
 export async function readUserFile(path: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const { findReader, readFile } = await import('../../data/readers/read-file.ts')
-  const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates, unlabelled = 'drop' } = settings
+  const { target, rows, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
-  const { image, sheet, headerRow, encoding, isLegacy, fixesColumns } = settings
+  const { image, isLegacy, fixesColumns } = settings
   const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
     ...present({ target, rows }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
-    ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: settings.text?.flat() }),
-    ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
-    ...present({ decimal, dtype, dates, sheet, headerRow, encoding, detect }),
+    ...readerOptions(settings),
+    ...present({ detect }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }
@@ -95,6 +94,16 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
+}
+
+/** The flags that say how the cells of a table are read, as options of a reader. */
+export function readerOptions(settings: FileSettings) {
+  const { ignore, numeric, categorical, text, missingValues, decimal, dtype, dates, sheet, headerRow, encoding } = settings
+  return {
+    ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: text?.flat() }),
+    ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
+    ...present({ decimal, dtype, dates, sheet, headerRow, encoding }),
+  }
 }
 
 /** Applies `--split`. Without it, the workload holds out random rows. */

@@ -123,6 +123,20 @@ export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest
   return isWhole
 }
 
+/** The run folder of one step, for `CheckpointSpec.isOwn`. */
+export const folderOfStep = (dir: string, step: number): string => join(dir, `step-${step}`)
+
+/** Writes a complete checkpoint of one worker to {@link folderOfStep}. */
+export function publishOwn(
+  dir: string,
+  manifest: Omit<CheckpointManifest, 'version' | 'files'>,
+  tensors: Readonly<Record<string, NamedTensor>>,
+): void {
+  const own = join(folderOfStep(dir, manifest.step), 'checkpoint')
+  writeTensors(own, manifest.step, undefined, tensors)
+  publishCheckpoint(own, { ...manifest, perRank: false })
+}
+
 /**
  * Removes files that belong to no checkpoint: older ones, and those left by a killed worker or a full disk.
  * @param current - The files of the current checkpoint (default: those listed in `latest.json`)

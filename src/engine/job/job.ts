@@ -56,6 +56,8 @@ export interface CheckpointSpec {
   readonly survives?: true
   /** Only restarts read the folder, so a run that reaches its end saves nothing there. The first write creates the folder. */
   readonly isTemporary?: true
+  /** Each worker has its own `dir`, and writes every checkpoint to a new folder in it. The caller removes old ones. */
+  readonly isOwn?: true
   /** The number of earlier starts of the workers by this driver, plus 1 after `resume: 'auto'`. */
   readonly attempt?: number
 }

@@ -33,9 +33,19 @@ export function epsilonOf(noise: number, { sampleRate: q, steps, delta }: Privat
   require(q > 0 && q <= 1, 'sample rate', 'a number above 0 and at most 1', q)
   require(delta > 0 && delta < 1, 'delta', 'a number above 0 and below 1', delta)
   require(Number.isInteger(steps) && steps >= 0, 'number of steps', 'an integer of at least 0', steps)
-  if (steps === 0) return 0
-  const bounds = orders.map((a) => steps * divergence(noise, q, a) + Math.log((a - 1) / a) - Math.log(delta * a) / (a - 1))
-  return Math.max(0, Math.min(...bounds))
+  return epsilonOfAll([{ noise, sampleRate: q, steps }], delta)
+}
+
+/** Steps with the same noise and sample rate. */
+export interface NoisySteps extends Omit<PrivateSteps, 'delta'> {
+  readonly noise: number
+}
+
+/** The epsilon that several runs spend together. */
+export function epsilonOfAll(runs: readonly NoisySteps[], delta: number): number {
+  if (runs.every(({ steps }) => steps === 0)) return 0
+  const total = (a: number): number => runs.reduce((sum, { noise, sampleRate, steps }) => sum + steps * divergence(noise, sampleRate, a), 0)
+  return Math.max(0, Math.min(...orders.map((a) => total(a) + Math.log((a - 1) / a) - Math.log(delta * a) / (a - 1))))
 }
 
 /**

@@ -18,7 +18,7 @@ export interface RunConfig {
   readonly workload: string
   /** The pretrained model that the run began with: `hf:NAME` or the name of a folder, its commit on the hub, and its licence. */
   readonly origin?: { readonly name: string; readonly commit?: string; readonly licence?: string }
-  readonly fabric: FabricName
+  readonly fabric: FabricName | 'sites'
   /** Where the workers run: solo (1 worker), parallel (threads), distributed (processes), hybrid or virtual. */
   readonly paradigm: 'solo' | 'parallel' | 'distributed' | 'hybrid' | 'virtual'
   readonly workers: number
@@ -186,6 +186,8 @@ export interface PrivacySpent {
   readonly noise: number
   /** The noise came from the seed of a reproducible run. Anyone who knows the seed can remove it, so the guarantee does not hold. */
   readonly isSeeded: boolean
+  /** What the guarantee protects (default: a whole client). */
+  readonly unit?: 'row'
 }
 
 /** One evaluation. `time` is the train clock in seconds. */

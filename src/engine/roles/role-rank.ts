@@ -54,7 +54,8 @@ function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' |
   if (needs === 'columns')
     return Object.fromEntries(ranks.map((rank) => [`own ${rank}`, { ...job, ranks: [rank], columns: blockRange(width, worldSize, rank) }]))
   if (generator || readsOnDemand(job)) return { own: { ...job, ranks: [] } }
-  return { own: code.rows === 'all' || needs === 'stream' || needs === 'splits' ? job : { ...job, ranks } }
+  const needsAll = (code.rows === 'all' && !job.rows.owners) || needs === 'stream' || needs === 'splits'
+  return { own: needsAll ? job : { ...job, ranks } }
 }
 
 /** Runs the role of one rank. */
@@ -136,7 +137,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
 /** Allocates the buffers for communication, in the communicator's segment. */
 function layOutBuffers(code: RoleCode, shape: RoleShape, allocate: Allocate) {
   return {
-    outbox: allocate('uint8', code.sendsMessages?.(shape) === false ? 0 : (code.outboxBytes ?? 2 ** 20), 'outbox'),
+    outbox: allocate('uint8', shape.owners || code.sendsMessages?.(shape) === false ? 0 : (code.outboxBytes ?? 2 ** 20), 'outbox'),
     staging: allocate('uint8', stagingBytes, 'staging of sums'),
     requests: allocate('int32', 2, 'requests'),
     summed: allocate('float64', (code.statisticLength?.(shape) ?? 0) + 2, 'statistic'),
@@ -200,5 +201,6 @@ export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'in
     isSparse: entries !== undefined,
     featureDtype,
     windowRows: plan.windowRows,
+    ...(plan.owners && { owners: plan.owners }),
   }
 }

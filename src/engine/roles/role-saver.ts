@@ -8,6 +8,7 @@ import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
 import {
   type CheckpointManifest,
   publishCheckpoint,
+  publishOwn,
   readManifest,
   readTensors,
   refusalOf,
@@ -97,7 +98,7 @@ export class RoleSaver {
     }
     if (rank.rank !== 0) return
     this.#notes = new NoteFile(dir, resume, this.firstStep)
-    if (resume === undefined || saved === undefined) return
+    if (resume === undefined || saved === undefined || checkpoint.isOwn) return
     this.#base = { seconds: 0 }
     if (resume === dir) return
     for (const each of saved.files.keys()) writeTensors(dir, saved.step, saved.perRank ? each : undefined, readTensors(resume, saved, each))
@@ -137,6 +138,13 @@ export class RoleSaver {
     if (checkpoint === undefined) return
     const { rank, comm, now } = this.#rank
     const from = now()
+    if (checkpoint.isOwn) {
+      this.#checkpoints.saved(from)
+      const manifest = manifestOf(this.#job, step, this.#rank.worldSize, status)
+      if (this.#writes.attempt(step, () => publishOwn(checkpoint.dir, manifest, state())))
+        this.#rank.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
+      return this.#checkpoints.finished(now())
+    }
     if (!this.savesOnce) {
       this.#write(step, () => writeTensors(checkpoint.dir, step, rank, state()))
       yield* this.#clock.pause(() => comm.start({ kind: 'barrier' }, { phase: 'checkpoint' }))

@@ -25,7 +25,7 @@ import type { Rng } from '../../base/rng.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { PartitionSpec } from '../job/job.ts'
-import type { RoleRows, RowBlock, TakesPasses } from '../rows/row-plan.ts'
+import type { RoleRows, RowBlock, RowOwners, TakesPasses } from '../rows/row-plan.ts'
 import type { ReadSplit } from '../rows/split-reader.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import type { BasicInstruction } from '../program/instructions/table.ts'
@@ -59,6 +59,8 @@ export interface RoleShape<O extends Options = Options, Input = object> {
   readonly isSparse: boolean
   /** The element type of the stored features. */
   readonly featureDtype?: FeatureDType | undefined
+  /** Present if the workers are the sites of a group. They can then only sum, and no sum may show the rows of one worker. */
+  readonly owners?: RowOwners | undefined
 }
 
 /** The identity, random numbers and clock of a worker. */

@@ -39,6 +39,12 @@ export interface RowBlock extends RowRange {
   readonly weight: number
 }
 
+/** Present if each block belongs to a site, which only masked sums may leave. */
+export interface RowOwners {
+  /** The smallest group of rows that a sum may describe. */
+  readonly leastCount: number
+}
+
 /** A description of a dataset and the assignment of its rows, as plain data. */
 export interface RowPlan extends KnownRows {
   readonly name: string
@@ -72,6 +78,7 @@ export interface RowPlan extends KnownRows {
   readonly needs?: RoleRows
   /** The generator of an endless stream. */
   readonly generator?: DatasetSource
+  readonly owners?: RowOwners
 }
 
 /** The options of {@link planRows}. */
@@ -88,6 +95,8 @@ export interface RowPlanOptions {
   /** Whether the ranks can take sparse rows (default: false). */
   readonly takesSparse?: boolean
   readonly needs?: RoleRows | undefined
+  /** The number of rows of each rank (default: equal blocks). */
+  readonly sizes?: readonly number[] | undefined
 }
 
 /** @throws {ConfigError} if the rows cannot be partitioned as requested */
@@ -109,8 +118,8 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const padding = paddingOf(data.order)
   let start = 0
   const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
-    const end =
-      needs === 'single' || needs === 'columns' ? rows : order ? start + parts![rank]!.length : blockRange(rows, workers, rank).end
+    const size = options.sizes?.[rank] ?? (order && parts![rank]!.length)
+    const end = needs === 'single' || needs === 'columns' ? rows : size === undefined ? blockRange(rows, workers, rank).end : start + size
     const block = { start, end, weight: weight ? sumOf(weight.subarray(start, end)) : end - start }
     if (needs !== 'columns') start = end
     return block

@@ -7,6 +7,7 @@ import {
   type CheckpointManifest,
   openTensors,
   publishCheckpoint,
+  publishOwn,
   readBestScore,
   readManifest,
   refusalOf,
@@ -84,10 +85,18 @@ export class Saver {
     if (job.checkpoint === undefined) return
     this.wanted = false
     this.#clock.saved(rank.now())
-    yield* this.#write(job.checkpoint, at)
+    if (job.checkpoint.isOwn) this.#writeOwn(job.checkpoint.dir, at.step)
+    else yield* this.#write(job.checkpoint, at)
     // Recurrent state is saved often. Without a barrier, the other ranks would count their wait for rank 0 as a part of the next step.
     if (job.model.carried && this.#goTogether) yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' }))
     this.#clock.finished(rank.now())
+  }
+
+  #writeOwn(dir: string, step: number): void {
+    const { job, rank, buffers } = this.#parts
+    const tensors = namedTensors(job.layout, buffers.parameters, buffers.slots, undefined, Object.entries(buffers.arrays))
+    const described = manifest(job, step, rank.worldSize, this.#evaluator.state)
+    if (this.#writes.attempt(step, () => publishOwn(dir, described, tensors))) rank.emit({ type: 'checkpoint', step, dir })
   }
 
   *#write(checkpoint: CheckpointSpec, at: { readonly step: number }): RankTask {
@@ -363,7 +372,7 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void 
   if (optimizer !== job.optimizer.kind && slotNames(job.optimizer).length > 0)
     throw refuse('the optimiser', optimizer, job.optimizer.kind, 'use the same, because its state is restored')
   if (seed !== job.seed) throw refuse('seed', seed, job.seed, 'use the same, so that the order of the rows continues')
-  if (saved.perRank !== savesEveryRank(job.program)) {
+  if (saved.perRank !== savesEveryRank(job.program) && !job.checkpoint?.isOwn) {
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')
   }

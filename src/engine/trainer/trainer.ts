@@ -316,7 +316,8 @@ export class Trainer implements Machine, WorkingRank {
       epoch: this.epoch,
       samples: this.step * this.job.globalBatchSize,
       time,
-      loss,
+      // Until the replicas of sites are first summed, the loss is that of one site.
+      loss: this.job.rows.owners && this.job.program.replicasDiffer && this.lastSummed === 'gradients' ? Number.NaN : loss,
       learningRate: this.#rateAt(this.step - 1),
     })
   }

@@ -1,6 +1,7 @@
 /** The base classes of linear models. They compute w·x + b once per row, or once per row and class if there are more than two classes. */
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { ownersOf } from '../../run/owners.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
 import { sparseOf } from '../../data/sparse.ts'
@@ -149,7 +150,7 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     requireSquares(this.constructor.name, data)
     const plan = planForSystem(this, own, data, how)
     const { classWeight } = this.options as { readonly classWeight: ClassWeight }
-    const rows = usesProcesses(how) || how.passes ? data : thinRows(data)
+    const rows = usesProcesses(how) || how.passes || ownersOf(data) ? data : thinRows(data)
     if (classWeight === 'none') return super.learn(rows, plan, how)
     const labelled = withTargetInMemory(data)
     const weighted = withClassWeight(this.constructor.name, labelled, classWeight, how, this.balances)

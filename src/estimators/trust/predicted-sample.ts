@@ -17,6 +17,8 @@ export interface PredictedSample {
   /** The classes of the model. */
   readonly classes: readonly string[]
   readonly areProbabilities?: boolean
+  /** Each element stands for as many rows as its weight, and all scored rows are among them. */
+  readonly areCounts?: boolean
 }
 
 /** The maximum number of rows in a sample, for a model with this many classes. */

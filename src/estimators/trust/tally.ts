@@ -12,24 +12,34 @@ const z = 1.96
 
 /** Compares the errors of a model with other errors on the same rows. */
 class PairedErrors {
-  own = 0
-  other = 0
-  #ownSquares = 0
-  #otherSquares = 0
-  #products = 0
+  /** The sums of `own`, `other`, their squares, and their products. */
+  readonly #sums: Float64Array
+
+  constructor(sums: Float64Array) {
+    this.#sums = sums
+  }
 
   add(own: number, other: number): void {
-    this.own += own
-    this.other += other
-    this.#ownSquares += own * own
-    this.#otherSquares += other * other
-    this.#products += own * other
+    const sums = this.#sums
+    sums[0] += own
+    sums[1] += other
+    sums[2] += own * own
+    sums[3] += other * other
+    sums[4] += own * other
+  }
+
+  get own(): number {
+    return this.#sums[0]
+  }
+
+  get other(): number {
+    return this.#sums[1]
   }
 
   /** The standard error of log(own / other), by the delta method. */
   get noise(): number {
-    const { own, other } = this
-    return Math.sqrt(this.#ownSquares / own ** 2 + this.#otherSquares / other ** 2 - (2 * this.#products) / (own * other)) || 0
+    const [own, other, ownSquares, otherSquares, products] = this.#sums
+    return Math.sqrt(ownSquares / own ** 2 + otherSquares / other ** 2 - (2 * products) / (own * other)) || 0
   }
 
   /** By how many standard errors `own` is smaller. The noise has a minimum, so that rounding errors give no lead. */
@@ -72,30 +82,38 @@ export function classTally(classes: readonly string[], usual: number): Tally {
   }
 }
 
-/** @param mean - The mean target of the scored rows @param usual - The value that the baseline predicts */
-export function valueTally(mean: number, usual: number): Tally {
-  const [spread, squared, absolute] = [new PairedErrors(), new PairedErrors(), new PairedErrors()]
-  let [rows, total] = [0, 0]
-  const errorsOf = (side: 'own' | 'other'): ValueErrors => ({
-    r2: r2Of(squared[side] / total, spread.other / total, rows),
-    rootMeanSquaredError: Math.sqrt(squared[side] / total),
-    meanAbsoluteError: absolute[side] / total,
-  })
+/**
+ * `sums` is the whole state, so the tallies of several sites can be added.
+ * @param mean - The mean target of the scored rows
+ * @param usual - The value that the baseline predicts
+ */
+export function valueTally(mean: number, usual: number): Tally & { readonly sums: Float64Array<ArrayBuffer> } {
+  const sums = new Float64Array(17)
+  const [spread, squared, absolute] = [2, 7, 12].map((at) => new PairedErrors(sums.subarray(at, at + 5)))
+  function errorsOf(side: 'own' | 'other'): ValueErrors {
+    const [rows, total] = sums
+    return {
+      r2: r2Of(squared[side] / total, spread.other / total, rows),
+      rootMeanSquaredError: Math.sqrt(squared[side] / total),
+      meanAbsoluteError: absolute[side] / total,
+    }
+  }
   return {
+    sums,
     add(predicted, right, weight) {
       const missed = weight * (right - predicted) ** 2
       spread.add(missed, weight * (right - mean) ** 2)
       squared.add(missed, weight * (right - usual) ** 2)
       absolute.add(weight * Math.abs(right - predicted), weight * Math.abs(right - usual))
-      total += weight
-      rows++
+      sums[0]++
+      sums[1] += weight
     },
     scores() {
       const [errors, factor] = [errorsOf('own'), Math.exp(z * spread.noise)]
       const interval = [1 - (1 - errors.r2) * factor, 1 - (1 - errors.r2) / factor] as const
       // A few extreme targets make the squared errors noisy, so the absolute errors may confirm a gain of more than 5 %.
       const lead = squared.own < 0.95 * squared.other ? Math.max(squared.lead, absolute.lead) : squared.lead
-      return { task: 'values', rows, ...errors, baseline: errorsOf('other'), interval, lead }
+      return { task: 'values', rows: sums[0], ...errors, baseline: errorsOf('other'), interval, lead }
     },
   }
 }

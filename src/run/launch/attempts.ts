@@ -137,7 +137,7 @@ export class Attempts<Plan extends JobPlan> {
     // The delay of a restart must be that of an ordinary run.
     const warmUp = this.#wasBroken ? undefined : options.warmUp
     const launch: LaunchOptions<Job> = {
-      ...{ fabric, workers, threadsPerProcess, module, job },
+      ...{ fabric: fabric === 'sites' ? 'mpi' : fabric, workers, threadsPerProcess, module, job },
       ...present({ mpirunArgs, timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
       ...(spec.faults && { faults: restarts.faults.filter(({ rank }) => rank < workers) }),
       ...(job.kind === 'roles' && present({ mayLose: job.mayLose, replaces: job.replaces })),
@@ -165,7 +165,7 @@ export class Attempts<Plan extends JobPlan> {
         recorder.add(event, 'step' in event && event.step <= this.#replayedStep)
       },
     }
-    const ended = await launchJob(launch, isLocal).finally(() => watching?.[Symbol.dispose]())
+    const ended = await (options.launch ?? launchJob)(launch, isLocal).finally(() => watching?.[Symbol.dispose]())
     if (this.#pending && ended.error?.code !== 'ABORT') this.#noteReport()
     return { ...ended, change: stop.signal.reason as Change | undefined }
   }
@@ -210,9 +210,15 @@ export class Attempts<Plan extends JobPlan> {
     if (!this.#restarts.areOn) return
     const replays = saved !== undefined && recoveryOf(next.system).state === 'journal'
     if (replays) this.#replayedStep = Math.max(this.#replayedStep, step)
-    const { workers, hosts } = next.described.spread
+    const { fabric, workers, hosts } = next.described.spread
     const lostHosts = loss?.hosts.filter((host) => planner.pool.missing.includes(host)) ?? []
-    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause: lossText(lostHosts, loss?.ranks ?? ended.lost) }
+    const cause =
+      fabric === 'sites'
+        ? lossText('site', loss?.hosts ?? [])
+        : lostHosts.length > 0
+          ? lossText('host', lostHosts)
+          : lossText('rank', loss?.ranks ?? ended.lost)
+    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause }
     const repeatedSteps = replays ? 0 : step - restartedAt
     this.#pending = { ...change, step, seconds, workersBefore: old.described.spread.workers, workers, hosts, lostHosts, repeatedSteps }
   }
@@ -234,8 +240,6 @@ export class Attempts<Plan extends JobPlan> {
   }
 }
 
-/** Names the lost hosts, or else the lost ranks. */
-function lossText(hosts: readonly string[], ranks: readonly number[]): string {
-  const [noun, names] = hosts.length > 0 ? ['host', hosts] : ['rank', ranks]
+function lossText(noun: string, names: readonly (string | number)[]): string {
   return names.length === 0 ? 'workers lost' : `${noun}${names.length > 1 ? 's' : ''} ${names.join(', ')} lost`
 }

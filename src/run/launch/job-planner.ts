@@ -8,6 +8,7 @@ import { settleCheckpoint } from '../../engine/checkpoint/rescue.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { Restart } from '../../engine/records/record.ts'
 import { closeCopies } from '../../engine/rows/data-reference.ts'
+import type { LaunchOptions } from '../../fabric/launch.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { recoveryOf } from '../../systems/recovery.ts'
@@ -30,6 +31,8 @@ export interface JobOptions extends RunOptions {
   readonly onStart?: (step: number) => void
   /** See `LaunchOptions.warmUpJob`. The job refers to its rows only weakly, so `rows` keeps them alive. */
   readonly warmUp?: { readonly job: Job; readonly rows: Dataset } | undefined
+  /** Starts the workers of one attempt (default: on the fabric of the plan). */
+  readonly launch?: (options: LaunchOptions<Job>, isLocal: boolean) => Promise<Launched>
   /** Ends a wait for hosts (default: `signal`). */
   readonly waitSignal?: AbortSignal | undefined
 }

@@ -1,6 +1,6 @@
 import { warn } from '../../base/warn.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { fabricNames, type FabricName } from '../../fabric/launch.ts'
+import { fabricNames } from '../../fabric/launch.ts'
 import { checkLaunch } from '../../fabric/launchers/index.ts'
 import { leavesThisHost, numberOfHosts } from '../../fabric/mpi/host-list.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
@@ -10,10 +10,11 @@ import { requireOptions, shown } from '../../base/option-checks.ts'
 import type { RunConfig } from '../../engine/records/record.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { SpreadOptions } from '../options/spec.ts'
+import { ownersOf } from '../owners.ts'
 
 /** The distribution of the workers over processes and threads. */
 export interface Spread {
-  readonly fabric: FabricName
+  readonly fabric: RunConfig['fabric']
   readonly workers: number
   readonly processes: number
   readonly threadsPerProcess: number
@@ -49,7 +50,12 @@ export function workersFor(options: SpreadOptions, count: number): Pick<SpreadOp
 }
 
 /** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */
-export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
+export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, system: AnySystem): Spread {
+  const names = ownersOf(options.data)?.sites.map(({ name }) => name)
+  if (names) {
+    const each = { threadsPerProcess: 1, processesOnHost: 1, isLocal: false, memory: memoryOf(options), passes: false }
+    return { fabric: 'sites', paradigm: 'distributed', workers: names.length, processes: names.length, hosts: names, ...each }
+  }
   const workers = workersOf(options)
   const fabric = options.fabric ?? 'threads'
   if (!fabricNames.includes(fabric)) {

@@ -9,12 +9,18 @@ import type { JobRows, PartitionSpec } from '../../engine/job/job.ts'
 import { isAsynchronous, type Program } from '../../engine/program/program.ts'
 import { planRows, type RowPlanOptions } from '../../engine/rows/row-plan.ts'
 import { rowOrderOf } from '../launch/same-rows.ts'
+import { ownersOf } from '../owners.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import type { Spread } from '../launch/spread.ts'
 import { sharesBatches } from './check-combination.ts'
 
 /** Assigns the rows of a dataset to the workers, and decides how they get them. @throws {ConfigError} if the partition does not fit */
 export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanOptions, 'workers' | 'isReadAgain'>): JobRows {
+  const owners = ownersOf(dataset)
+  if (owners) {
+    const rows = planRows(dataset, { ...options, workers: spread.workers, sizes: owners.sites.map((site) => site.rows) })
+    return { data: referenceForWorkers(dataset, true), rows: { ...rows, owners: { leastCount: owners.leastCount } } }
+  }
   const hasProcesses = spread.fabric === 'mpi' || spread.fabric === 'hybrid'
   const readsSplits = options.needs === 'splits'
   const data = referenceForWorkers(dataset, !hasProcesses, readsSplits)

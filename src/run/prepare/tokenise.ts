@@ -1,5 +1,5 @@
 /** Prepares a training run on texts: the rows become tokens, and the model is shortened to the longest text. */
-import type { Dataset } from '../../data/dataset.ts'
+import type { Dataset, RowOrder } from '../../data/dataset.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
 import { takeOf } from '../../data/rows/take.ts'
 import { roundedLength } from '../../data/text-length.ts'
@@ -12,6 +12,9 @@ import { upTo } from '../../base/up-to.ts'
 
 /** Rows are sorted by length within blocks of this size. Larger blocks need less padding, and smaller ones mix the rows better. */
 const block = 2048
+
+/** The order in which training visits rows of tokens. */
+export const textOrder = ({ padding }: TextJSON): RowOrder => ({ kind: 'bucketed', block, padding })
 
 /** The datasets of a run. */
 interface Sets {
@@ -59,8 +62,14 @@ export function tokenise(given: TrainedModel, text: TextJSON, { data, validation
     // The padding of a language model is its token for the end of a text.
     const next = (list: readonly number[]): readonly number[] => (list.length === 0 ? list : [...list.slice(1), text.padding])
     const targets = isLanguageModel ? { target: tensor(tokens.map(next), -1) } : { target, targetName, classes }
-    const order = { kind: 'bucketed', block, padding: text.padding } as const
-    return makeDataset({ name, features: tensor(tokens, text.padding), ...targets, normalize: { scale: 1, shift: 0 }, order, test })
+    return makeDataset({
+      name,
+      features: tensor(tokens, text.padding),
+      ...targets,
+      normalize: { scale: 1, shift: 0 },
+      order: textOrder(text),
+      test,
+    })
   }
   const [test, held] = [sets[1], sets[2]].map((set) => set && datasetOf(byLength(set)))
   return {

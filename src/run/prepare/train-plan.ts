@@ -254,7 +254,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const isInStep = learnsInStep(program, recipe.optimizer, workers)
   // Simulations compare the systems as they were published, so they send whole gradients.
   const isReal = spread.fabric !== 'virtual' && spec.network === undefined
-  const sumPlan = isInStep && isReal ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
+  const sumPlan = isInStep && isReal && spread.fabric !== 'sites' ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
   const units = isSpread(program, workers) ? scoringUnits(evaluationGraph(model, loss, metric), layout) : []
 
   const intraOpThreads = intraOpThreadsOf(spec.intraOpThreads, spread)

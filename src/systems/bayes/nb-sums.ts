@@ -27,6 +27,7 @@ export const nbSums = defineRoleSystem({
     year: 1961,
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the mean log-probability of a row in its class',

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
+import type { F64 } from '../../base/memory/dtype.ts'
 import { SecretMeans } from './parts/secret-means.ts'
 import { provenLinks } from '../../engine/privacy/proven-links.ts'
 import { type Links, secretSum } from '../../engine/privacy/secret-sum.ts'
@@ -44,6 +45,7 @@ export const kmPrivate = defineRoleSystem({
   },
   isFromAbstract: true,
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: '1e-5',
   maxStaleness: '0',
   evaluates: 'the inertia of all rows',
@@ -72,15 +74,21 @@ export const kmPrivate = defineRoleSystem({
   },
   roles: {
     *party(site) {
+      // Sites have proved their identities to each other already, and their sums are masked.
+      if (site.owners) return yield* clusterWith(site.sum, site)
       return yield* clusterOver(yield* provenLinks(site, site.options.proofRounds), site)
     },
   },
 })
 
 /** K-means in which all numbers about rows pass through `links`, as shares. */
-export function* clusterOver(links: Links, site: Site<LloydMemory, Options>): Task<Outcome> {
+export function clusterOver(links: Links, site: Site<LloydMemory, Options>): Task<Outcome> {
   const t = thresholdOf(site)
-  const means = new SecretMeans(site, (values) => secretSum(links, values, t))
+  return clusterWith((values) => secretSum(links, values, t), site)
+}
+
+function* clusterWith(sum: (values: F64) => Task, site: Site<LloydMemory, Options>): Task<Outcome> {
+  const means = new SecretMeans(site, sum)
   yield* means.start()
   for (let goesOn = site.firstStep < site.maxSteps; goesOn && !means.hasConverged; ) {
     const inertia = yield* means.move()

@@ -19,6 +19,7 @@ export const bsp = defineSystem({
   summary: 'All workers sum their gradients before every update. The result equals serial SGD with the same global batch.',
   reference: { authors: 'Valiant', title: 'A bridging model for parallel computation', venue: 'Communications of the ACM', year: 1990 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: '1e-5',
   bytesPerStep: '2n(p−1)/p with a ring; 2n to and from a parameter server; less with large embedding tables',
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],

@@ -23,6 +23,7 @@ export const diloco = defineSystem({
     url: 'https://arxiv.org/abs/2311.08105',
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: 'metric',
   maxStaleness: 'H steps',
   evaluates: 'the average of the replicas',

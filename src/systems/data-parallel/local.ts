@@ -22,6 +22,7 @@ export const local = defineSystem({
     url: 'https://arxiv.org/abs/1805.09767',
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: 'metric',
   maxStaleness: 'τ steps',
   evaluates: 'the average of the replicas',

@@ -24,6 +24,7 @@ export const pcaDist = defineRoleSystem({
     year: 1901,
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the fraction of the variance that the components explain',

@@ -28,6 +28,7 @@ export const fedprox = defineRoleSystem({
     url: 'https://arxiv.org/abs/1812.06127',
   },
   isFromAbstract: true,
+  reveals: 'sums',
   rung: 'bit',
   repeats: 'yes, except with `noise` or `epsilon`',
   bytesPerStep: 'the server sends m·n for the m = max(C·K, 1) clients of a round; the other workers together send as much',

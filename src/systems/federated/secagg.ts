@@ -30,6 +30,7 @@ export const secagg = defineRoleSystem({
     place: 'Figure 4',
     url: 'https://eprint.iacr.org/2017/281',
   },
+  reveals: 'sums',
   rung: 'bit',
   repeats: 'yes, except with `noise` or `epsilon`',
   bytesPerStep:

@@ -27,6 +27,7 @@ export const linLbfgs = defineRoleSystem({
     year: 2014,
     place: 'section 2, without its first phase',
   },
+  reveals: 'sums',
   rung: '1e-5',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss, usually one per step; once (d+1)²·8·2(p−1)/p',

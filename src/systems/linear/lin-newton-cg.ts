@@ -50,6 +50,7 @@ export const linNewtonCg = defineRoleSystem({
     year: 2015,
     place: 'section 3',
   },
+  reveals: 'sums',
   rung: '1e-5',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss and per product; a step takes 5 to 20 products',

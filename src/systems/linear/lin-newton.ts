@@ -48,6 +48,7 @@ export const linNewton = defineRoleSystem({
     year: 2010,
     place: 'sections 2 to 4',
   },
+  reveals: 'sums',
   rung: '1e-5',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)² + d + 2)·K·8·2(p−1)/p; the square covers at most 1024 columns',

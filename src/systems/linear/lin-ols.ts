@@ -3,6 +3,7 @@ import { packAboutMean, solveNormalEquations } from './parts/normal-equations.ts
 import type { Learner, StatisticLearner } from '../statistic-learner.ts'
 import { DataError } from '../../base/errors.ts'
 import { gramScratchBytes } from '../../base/kernels/scratch.ts'
+import { aboutMean, aboutZero } from '../shared/moments/about-zero.ts'
 import { copyFloats } from '../shared/float-rows.ts'
 import type { F64, U8 } from '../../base/memory/dtype.ts'
 import { option, defineStatisticSystem } from '../define.ts'
@@ -36,7 +37,7 @@ const learner: StatisticLearner<Memory> = {
     block: allocate('float64', blockRows * d, 'block of rows'),
     blockTargets: allocate('float64', blockRows, 'targets of a block'),
   }),
-  open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d }): Learner {
+  open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d, owners }): Learner {
     const { features, targets, targetWidth, scale, shift } = visibleRows(data)
     const { weight: weights } = data
     if (targetWidth !== 1 || targets instanceof Int32Array) {
@@ -47,6 +48,8 @@ const learner: StatisticLearner<Memory> = {
     const fitIntercept = options.fitIntercept as boolean
     const coefficients = new Float64Array(d)
     const intercept = new Float64Array(1)
+    const packed = ((d + 1) * (d + 2)) / 2
+    const [products, firstSlot] = [statistic.subarray(0, packed), statistic.subarray(packed, packed + d + 2)]
     let score = Number.NaN
 
     /** Writes √w·([x, y] − origin) of `count` rows to the block, and adds w·([x, y] − origin) to `sums`. */
@@ -100,10 +103,12 @@ const learner: StatisticLearner<Memory> = {
         if (weight === 0) return
         memory.gram.fill(0)
         const { origin, sums } = addRows()
-        const packed = packAboutMean(memory.gram, sums, weight, statistic)
-        statistic.set([weight, ...origin.map((value, j) => value + sums[j] / weight)], packed + rank * (d + 2))
+        packAboutMean(memory.gram, sums, weight, statistic)
+        statistic.set([weight, ...origin.map((value, j) => value + sums[j] / weight)], packed + (owners ? 0 : rank) * (d + 2))
+        if (owners) aboutZero(products, firstSlot)
       },
       nextState() {
+        if (owners) aboutMean(products, firstSlot)
         const solution = solveNormalEquations(statistic, d, { lambda, fitIntercept })
         coefficients.set(solution.coefficients)
         intercept[0] = solution.intercept
@@ -141,6 +146,7 @@ export const linOls = defineStatisticSystem({
   summary: 'Each worker computes the Gram matrix of its rows. One all-reduce and a Cholesky solve give the exact solution.',
   reference: { authors: 'Gauss', title: 'Theoria combinationis observationum', venue: 'normal equations', year: 1823 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the solution',

@@ -34,6 +34,7 @@ export const gbtHist = defineRoleSystem({
     place: 'data-parallel tree learner; Friedman 2001 for the losses; Meng et al., NIPS 2016, for voting (PV-Tree)',
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  reveals: 'sums',
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the mean loss of the training rows, or of the held-out rows',

@@ -16,6 +16,8 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly embed?: string
   readonly embedColumns?: readonly string[]
   readonly data: string
+  readonly group?: string
+  readonly epsilon?: number
   /** The fraction of the rows to hold out. It agrees with `split`. */
   readonly test: number
   readonly split?: string
@@ -45,7 +47,7 @@ export const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'sp
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {
   const { data = '', save, system, embed, hostsFrom } = flags
-  const isPath = existsSync(data) || /[*?[{]/.test(data)
+  const isPath = flags.group === undefined && (existsSync(data) || /[*?[{]/.test(data))
   return {
     ...flags,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),

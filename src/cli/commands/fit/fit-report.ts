@@ -11,6 +11,7 @@ import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
 import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
+import { ownersOf } from '../../../run/owners.ts'
 import { formatCount, formatSeconds } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
@@ -58,10 +59,11 @@ export function verdictText({ verdict, drivers = [] }: Findings): string | undef
 }
 
 function heading({ name, task, parts: { rule, train, test, all, weights }, seconds }: Fitted): string {
-  const labelled = labelledRows(train).rows
+  const sites = ownersOf(train)?.sites.length
+  const labelled = sites ? train.rows : labelledRows(train).rows
   const some = labelled < train.rows ? ` (${formatCount(labelled)} with a label)` : ''
   const weighted = weights ? `, weighted by ${shownText(weights.column)}` : ''
-  const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows of ${all.name}${some} in ${formatSeconds(seconds)}${weighted}`
+  const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows ${sites ? `at ${sites} sites` : `of ${all.name}`}${some} in ${formatSeconds(seconds)}${weighted}`
   if (task === 'nothing') return head
   if (!test) return `${head}\n\nOn the training rows, because no rows were held out:`
   const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''

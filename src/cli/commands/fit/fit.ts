@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { CheckpointError, ConfigError } from '../../../base/errors.ts'
+import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
-import { addOptions } from '../../options/run-options.ts'
-import type { AddCommand } from '../../terminal/context.ts'
+import { addOptions, readingOptions } from '../../options/run-options.ts'
+import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { addSeriesFlags } from '../forecast/flags.ts'
@@ -24,6 +25,7 @@ Examples:
   tutti fit --data daily-sales.csv --target units --time day --horizon 14 --by shop
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
+  tutti fit --group clinics --data patients --target stroke --estimator hist-gradient-boosting
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
 
 Without --estimator, or with several, the command compares them by cross-validation, tunes their options and averages the best.
@@ -73,6 +75,9 @@ export const addFit: AddCommand = (program, context) => {
     )
     .option('--positive <class>', 'the one of two classes that f1 and average-precision score (default: the rarer one)')
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
+    .optionsGroup('Rows that stay with their owners:')
+    .option('--group <name>', 'fit one estimator at the sites of this group; --data is then the name of their table')
+    .addOption(epsilonFlag())
     .optionsGroup('Record and output:')
     .option('--resume <dir>', 'resume the fit in this folder, with its original options')
     .addOption(resumeOrStartFlag())
@@ -89,6 +94,10 @@ export const addFit: AddCommand = (program, context) => {
       if (data !== undefined) command.setOptionValueWithSource('data', data, 'cli')
       const given = await withResumeFlag(command.opts<FitFlags>(), [fitStateFile])
       if (given.resumeOrStart && (await (await import('./run-fit.ts')).showFinishedFit(given, context.output))) return
+      const isAtSites = (given.group ?? (given.resume && (readFitState(given.resume)?.flags as FitFlags | undefined)?.group)) !== undefined
+      if (isAtSites) return await fitGroup(flagsOf(given, command), command, context)
+      if (given.epsilon !== undefined)
+        throw new ConfigError('--epsilon: privacy for rows needs sites — expected --group, too (or try tutti group demo)')
       if (['time', 'horizon', 'by', 'duplicates'].some((name) => name in parsed))
         return (await import('../forecast/fit-series.ts')).fitSeries(command, context)
       const flags = flagsOf(given, command)
@@ -101,6 +110,36 @@ export const addFit: AddCommand = (program, context) => {
       // This module is imported late, so that `--help` is fast.
       await (await import('./run-fit.ts')).runFit(flags, context)
     })
+}
+
+const epsilonFlag = (): Option =>
+  new Option('--epsilon <n>', 'with sites: train with differential privacy for each row, and spend this much of their budgets').argParser(
+    argument((text) => parseNumber(text, { min: 0.001, max: 1000 })),
+  )
+
+/** The flags of `tutti fit` that apply to the rows of a group. */
+const atSites = [
+  ...['data', 'group', 'epsilon', 'estimator', 'set', 'system', 'systemSet', 'test', 'refit', 'target', 'task', 'ignore', 'seed'],
+  ...['restarts', 'timeoutMs', 'resume', 'resumeOrStart', 'out', 'save', 'force', 'json'],
+]
+
+async function fitGroup(flags: FitFlags, command: Command, context: CommandContext): Promise<void> {
+  const foreign = Object.keys(command.opts()).find((name) => command.getOptionValueSource(name) === 'cli' && !atSites.includes(name))
+  if (foreign)
+    throw new ConfigError(
+      `${flagOf(foreign)}: it does not apply with --group, because the owners decide how their tables are read and used (leave it out)`,
+    )
+  requireSitePackages()
+  await (await import('./fit-group.ts')).fitAtSites(flags, context)
+}
+
+/** Copies the flags of `tutti fit` that `tutti group demo` has, too. */
+export function addGroupFitFlags(demo: Command, fit: Command): Command {
+  const names = [...atSites, ...readingOptions.map(({ name }) => name)]
+  const own = ['data', 'group', 'resume', 'resumeOrStart', 'restarts', 'timeoutMs']
+  for (const option of fit.options)
+    if (names.includes(option.attributeName()) && !own.includes(option.attributeName())) demo.addOption(option)
+  return demo
 }
 
 /** From a tenth of a second to a week. */

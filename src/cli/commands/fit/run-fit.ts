@@ -8,7 +8,7 @@ import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.
 import { fitStateFile, hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
 import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
 import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
-import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
+import type { Fitted, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
@@ -53,6 +53,11 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   })
   display.close()
   if (fit.failure !== undefined && (isLarge || exitCodeOf(fit.failure) === exitCodes.interrupted)) output.note(resumeHint(dir))
+  reportFit(fit, flags, dir, output)
+}
+
+/** Prints the result, and writes the file of `--save`. @throws if a model could not be saved, or if the second fit has failed */
+export function reportFit(fit: Fitted, flags: FitFlags, dir: string, output: Output): void {
   printFit(fit, dir, output)
   // This comes last, because some estimators cannot be saved as ONNX, and the scores should be printed anyway.
   const [file, copy] = [fit.files!.model, flags.save === undefined ? undefined : new FittedFile(flags.save)]
@@ -126,7 +131,7 @@ export function chooseFolder(flags: FitFlags, id: string, output: Output): strin
 const resumeHint = (dir: string): string => `continue with: tutti fit --resume ${dir}`
 
 /** After an interrupt or a lost worker, adds the command that resumes the fit, if there is a checkpoint. */
-function withResumeHint(error: unknown, dir: string): unknown {
+export function withResumeHint(error: unknown, dir: string): unknown {
   if (!hasCheckpoint(dir)) return error
   if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted; ${resumeHint(dir)}`)
   const { code, message, details } = errorToJSON(error)

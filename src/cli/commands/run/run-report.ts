@@ -77,8 +77,8 @@ function formatBackend({ driver, precision, intraOpThreads }: RunRecord['config'
 }
 
 /** Formats the privacy that a run has spent. Epsilon is rounded up, so that the text never promises too much. */
-export function formatPrivacy({ epsilon, delta, noise, isSeeded }: PrivacySpent): string {
-  const spent = `epsilon ${Math.ceil(1000 * epsilon) / 1000} at delta ${delta} for each client, with noise ${formatNumber(noise)}`
+export function formatPrivacy({ epsilon, delta, noise, isSeeded, unit }: PrivacySpent): string {
+  const spent = `epsilon ${Math.ceil(1000 * epsilon) / 1000} at delta ${delta} for each ${unit ?? 'client'}, with noise ${formatNumber(noise)}`
   return isSeeded ? `${spent}; not private, because a reproducible run draws its noise from the seed` : spent
 }
 

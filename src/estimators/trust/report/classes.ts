@@ -43,6 +43,7 @@ export function confusionChart(scores: ClassScores): string {
 /** The scores and charts of a classifier. */
 export function classSections(scores: ClassScores, sample: PredictedSample): Sections {
   const counts = countsOf(scores)
+  const isWeighted = sample.weights !== undefined && !sample.areCounts
   const present = counts.filter((each) => each.rows > 0)
   const { usual, accuracy: share } = scores.baseline
   const f1 = ({ hits, rows: own, predicted }: (typeof counts)[number]): number => (2 * hits) / (own + predicted)
@@ -53,7 +54,7 @@ export function classSections(scores: ClassScores, sample: PredictedSample): Sec
     counts.length > count ? ` Only the ${count} of ${counts.length} classes with the most errors are shown.` : ''
   const lines = listed.map((each) => ({
     name: each.name,
-    cells: [percent(each.hits / each.predicted), percent(each.hits / each.rows), (sample.weights ? formatShort : formatCount)(each.rows)],
+    cells: [percent(each.hits / each.predicted), percent(each.hits / each.rows), (isWeighted ? formatShort : formatCount)(each.rows)],
   }))
   const summary = html`${tiles([
     ['Accuracy', percent(scores.accuracy), `baseline ${percent(share)}`],
@@ -71,7 +72,7 @@ ${figures([
 ])}
 <h2>Classes</h2>
 <p class="soft">Precision is how often a prediction of the class is correct, and recall is how many rows of the class are found.${which(most.table)}</p>
-${table(['Class', 'Precision', 'Recall', sample.weights ? 'Weight' : 'Rows'], lines)}`
+${table(['Class', 'Precision', 'Recall', isWeighted ? 'Weight' : 'Rows'], lines)}`
   return { summary, details }
 }
 
@@ -93,7 +94,7 @@ function curves(scores: ClassScores, found: PredictedSample): Markup[] {
   const options = { classes, sampleWeight: found.weights?.filter((_, row) => isUsed(row)), ...(posLabel !== undefined && { posLabel }) }
   const each = classes.length > 2 ? ' Each curve is one class against the rest.' : ''
   const notes = `${each}${classes.length > most.curves ? ` Only the ${most.curves} hardest classes are shown.` : ''}`
-  const sampled = names.length < scores.rows ? ` Based on a sample of ${formatCount(names.length)} rows.` : ''
+  const sampled = names.length < scores.rows && !found.areCounts ? ` Based on a sample of ${formatCount(names.length)} rows.` : ''
   const limited = { ...options, most: most.curves }
   const captions = {
     roc: 'The closer a curve comes to the top left corner, the better the model ranks the rows; guessing gives the dashed line.',

@@ -1,7 +1,8 @@
 import { costText } from '../../../engine/records/run-outcome.ts'
 import type { Restart } from '../../../engine/records/record.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
-import { capital, counted, formatCount, formatSeconds, formatShare } from '../../../base/text/format.ts'
+import { capital, counted, formatCount, formatSeconds, formatShare, joinWords } from '../../../base/text/format.ts'
+import { ownersOf } from '../../../run/owners.ts'
 import type { Found } from '../../automl/search-models.ts'
 import type { Search } from '../../charts/leaderboard.ts'
 import type { HeldOut } from '../../model-selection/hold-out.ts'
@@ -37,16 +38,18 @@ export function reportPage(report: FitReport): string {
   const { all, train, weights } = parts
   const title = scores && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
   const fitted = `${capital(name)} was fitted on ${counted(train.rows, 'row')} in ${formatSeconds(seconds)}.`
+  const sites = ownersOf(train)?.sites
   const unlabelled = all.assumed?.find(({ kind }) => kind === 'unlabelled')
   const origin = [
     fitted,
+    sites && `The rows stayed at the sites ${joinWords(sites.map(({ name }) => name))}.`,
     scores && scoredOn(parts),
     weights && `The rows are weighted by ${weights.column}.`,
     unlabelled && `${unlabelled.text}.`,
   ]
   const end = html`${clusters && clusterSection(clusters, train.rows)}
-${columns && columnSections(columns)}
-${scores && untriedSection(report)}
+${columns && columnSections(columns, sites !== undefined)}
+${scores && !sites && untriedSection(report)}
 ${restartSection(report)}
 ${search ? searchSection(search) : optionSection([{ name, options: model.estimator_.options }])}`
   return findingsPage(report, { command: 'fit', title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
@@ -73,7 +76,7 @@ const uses: Readonly<Record<Exclude<ColumnUse['use'], 'dropped'>, string>> = {
   text: 'Free text',
 }
 
-function columnSections(columns: readonly ColumnUse[]): Markup {
+function columnSections(columns: readonly ColumnUse[], hasOwners: boolean): Markup {
   const groups = Object.entries(uses).flatMap(([kind, title]) => {
     const names = columns.filter(({ use }) => use === kind).map(({ column }) => column)
     const more = names.length > mostNames ? ` and ${formatCount(names.length - mostNames)} more` : ''
@@ -81,7 +84,7 @@ function columnSections(columns: readonly ColumnUse[]): Markup {
   })
   const dropped = columns.flatMap(({ column, reason }) => (reason ? [[column, `${capital(reason)}.`] as const] : []))
   return html`<h2>How the columns were used</h2>${facts(groups)}
-<p class="soft">To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.</p>
+<p class="soft">${hasOwners ? 'The owners decide which columns their sites offer, and how they are read.' : html`To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.`}</p>
 <h2>Dropped columns</h2>${dropped.length > 0 ? facts(dropped) : html`<p class="soft">No column was dropped.</p>`}`
 }
 

@@ -23,7 +23,7 @@ export function valueSections(scores: ValueScores, { truth: rows, values: predic
     error('Mean absolute error', 'meanAbsoluteError'),
   ])}
 <p class="soft">The baseline always predicts the mean of ${origin}. R² is 1 for perfect predictions${interval[0] < interval[1] && `, and its 95 % interval is ${shownR2(interval[0])} to ${shownR2(interval[1])}`}. The errors have the unit of the target.</p>`
-  if (!predictions.every(Number.isFinite)) return { summary, details: undefined }
+  if (predictions.length === 0 || !predictions.every(Number.isFinite)) return { summary, details: undefined }
   const plots = [
     figure(charts.predictedAgainstTrue(rows, predictions), captions.values + sampled),
     figure(charts.residuals(rows, predictions), captions.residuals + sampled),

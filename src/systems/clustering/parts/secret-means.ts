@@ -1,3 +1,4 @@
+import type { F64 } from '../../../base/memory/dtype.ts'
 import { DataError } from '../../../base/errors.ts'
 import { shifted } from './shifted.ts'
 import type { Outcome, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -18,18 +19,18 @@ const progressName = 'means:progress'
 /** Lloyd's algorithm on one worker, with no other communication than `sum`. It never uses a row as a centre. */
 export class SecretMeans {
   readonly #site: MeansSite
-  readonly #sum: (values: Float64Array) => Task
+  readonly #sum: (values: F64) => Task
   readonly #centers: Centers
   readonly #rows: LloydRows
   readonly #labels: Int32Array
   /** The number of rows of each cluster on all workers, in the last step. */
-  readonly #counts: Float64Array
+  readonly #counts: F64
   /** The mean variance of the columns. */
   #variance = 0
   hasConverged = false
 
   /** @param sum - Sums over all workers, in place */
-  constructor(site: MeansSite, sum: (values: Float64Array) => Task) {
+  constructor(site: MeansSite, sum: (values: F64) => Task) {
     const { data, memory, options } = site
     this.#site = site
     this.#sum = sum

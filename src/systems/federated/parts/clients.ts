@@ -3,6 +3,7 @@ import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F32, I32 } from '../../../base/memory/dtype.ts'
 import { learningRateAt } from '../../../nn/schedule.ts'
 import { rng } from '../../../base/rng.ts'
+import { privateGradient, type RowPrivacy } from '../../../engine/privacy/private-steps.ts'
 import { clientRows } from '../../../engine/roles/client-rows.ts'
 import { learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../../engine/roles/local-training.ts'
 import type { Judged, RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -11,7 +12,18 @@ import { isPrivate, type Settings, settingsOf } from './federated-options.ts'
 /** The arrays of a worker. `anchor` is the global model of the proximal term. */
 export interface FederatedMemory extends LearningMemory {
   readonly anchor: F32
+  /** With privacy for rows: the sum of their clipped gradients. */
+  readonly clipped: F32
 }
+
+/** Present in the input of a site that protects its rows with noise. */
+export const rowPrivacyIn = (input: object): RowPrivacy | undefined => (input as { readonly rowPrivacy?: RowPrivacy }).rowPrivacy
+
+/** With privacy for rows, each row needs its own gradient. */
+const clientLearning = (input: object): ReturnType<typeof learningIn> => ({
+  ...learningIn(input),
+  ...(rowPrivacyIn(input) && { batchSize: 1 }),
+})
 
 /** The task of client k in one round. */
 export interface Visit {
@@ -35,8 +47,13 @@ const virtualRowsPerSecond = 1e5
 
 /** Allocates the arrays of {@link Clients}. */
 export function layOutClients({ options, input }: RoleShape, allocate: Allocate): FederatedMemory {
-  const memory = layOutLearning(learningIn(input), allocate)
-  return { ...memory, anchor: allocate('float32', settingsOf(options).mu > 0 ? memory.layout.length : 0, 'global model') }
+  const memory = layOutLearning(clientLearning(input), allocate)
+  const flat = (isNeeded: boolean, label: string): F32 => allocate('float32', isNeeded ? memory.layout.length : 0, label)
+  return {
+    ...memory,
+    anchor: flat(settingsOf(options).mu > 0, 'global model'),
+    clipped: flat(rowPrivacyIn(input) !== undefined, 'clipped gradients'),
+  }
 }
 
 /** Runs clients on this worker. A model w is the flat array of the parameters that are trained, so frozen ones are never sent. */
@@ -57,10 +74,11 @@ export class Clients {
   constructor(site: Site<FederatedMemory>) {
     this.#site = site
     this.#settings = settingsOf(site.options)
-    this.#learning = learningIn(site.input)
+    this.#learning = clientLearning(site.input)
     this.#training = new LocalTraining(site, site.memory, this.#learning)
-    this.#rows = clientRows(site, this.#settings.clients, this.#learning.partition)
-    this.mostWeight = isPrivate(this.#settings) ? 1 : this.#rows.reduce((most, { length }) => Math.max(most, length), 0)
+    this.#rows = site.owners ? ownRows(site) : clientRows(site, this.#settings.clients, this.#learning.partition)
+    const mostRows = site.owners ? site.ownRows : this.#rows.reduce((most, { length }) => Math.max(most, length), 0)
+    this.mostWeight = isPrivate(this.#settings) ? 1 : mostRows
     const { layout, parameters, slots } = site.memory
     this.#freshSlots = slots.map((slot) => slot.slice())
     for (const { offset, length, update } of layout.ranges) {
@@ -87,12 +105,15 @@ export class Clients {
     this.#training.network.updates = 0
     for (const [at, slot] of memory.slots.entries()) slot.set(this.#freshSlots[at])
     memory.anchor.set(memory.parameters.subarray(0, memory.anchor.length))
-    const loss = yield* this.#training.learn(rows, {
+    const learningRate = learningRateAt(schedule, optimizer.learningRate, round - 1, maxSteps)
+    const passes = {
       epochs,
-      learningRate: learningRateAt(schedule, optimizer.learningRate, round - 1, maxSteps),
+      learningRate,
       rng: rng(seed, 1e6 + 1e4 * k + round),
       ...(mu > 0 && { proximal: { mu, anchor: memory.anchor } }),
-    })
+    }
+    const privacy = rowPrivacyIn(this.#site.input)
+    const loss = yield* privacy ? this.#learnPrivately(rows, privacy, learningRate) : this.#training.learn(rows, passes)
     this.#site.advance((epochs * rows.length) / virtualRowsPerSecond)
     const change = this.#read()
     for (let i = 0; i < change.length; i++) change[i] -= w[i]
@@ -111,6 +132,16 @@ export class Clients {
     return this.#training.network.state
   }
 
+  /** Returns 0, because the loss would leave the client without noise. */
+  *#learnPrivately(rows: I32, privacy: RowPrivacy, learningRate: number): Task<number> {
+    const { memory, kernels } = this.#site
+    for (let step = 0; step < privacy.steps; step++) {
+      yield* privateGradient(this.#training, rows, privacy, memory.clipped, kernels)
+      this.#training.network.update(this.#learning.optimizer, learningRate, this.#learning)
+    }
+    return 0
+  }
+
   #read(): F32 {
     const w = new Float32Array(this.length)
     for (const { values, at } of this.#trained) w.set(values, at)
@@ -120,6 +151,11 @@ export class Clients {
   #write(w: Float32Array): void {
     for (const { values, at } of this.#trained) values.set(w.subarray(at, at + values.length))
   }
+}
+
+/** Between sites, client k is the worker of rank k. It does not have the rows of the others. */
+function ownRows({ blocks, rank, range }: Site): I32[] {
+  return blocks.map((_, k) => Int32Array.from({ length: k === rank ? range.end - range.start : 0 }, (_, at) => range.start + at))
 }
 
 /** Δ·min(1, S / ‖Δ‖), in place. The factor is slightly smaller, so that rounding to float32 cannot exceed S. */

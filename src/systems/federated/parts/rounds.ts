@@ -15,10 +15,10 @@ import { defineRecord } from '../../../engine/roles/records.ts'
 import type { Outcome, RoleCode, Site, State, Task } from '../../../engine/roles/role.ts'
 import type { RunShape } from '../../metadata.ts'
 import { type Aggregation, plainAggregation, type PlannedVisit } from './aggregation.ts'
-import { Clients, type FederatedMemory, layOutClients } from './clients.ts'
+import { Clients, type FederatedMemory, layOutClients, rowPrivacyIn } from './clients.ts'
 import { checkSettings, isPrivate, numChosen, numSending, type Settings, settingsOf } from './federated-options.ts'
 import { PrivacyBudget } from './privacy-budget.ts'
-import { secureAggregation } from './secure-aggregation.ts'
+import { maskedTotal, secureAggregation } from './secure-aggregation.ts'
 
 /** The random stream that selects the clients, and the purpose of the numbers that choose the epochs of stragglers. */
 const [clientStream, stragglerPurpose] = [6000, 2]
@@ -77,6 +77,24 @@ function* server(site: Site<FederatedMemory>): Task<Outcome> {
   return { state: clients.stateOf(w), ...(budget && { privacy: budget.spentAfter(round) }) }
 }
 
+/** Between sites, there is no server. Each site is one client, and applies the total of every round to its own copy of the model. */
+function* owner(site: Site<FederatedMemory>): Task<Outcome> {
+  const { epochs } = settingsOf(site.options)
+  const clients = new Clients(site)
+  const w = clients.start()
+  const isNoisy = rowPrivacyIn(site.input) !== undefined
+  for (let round = site.firstStep + 1, goesOn = round <= site.maxSteps; goesOn; round++) {
+    const visit = { k: site.rank, round, epochs }
+    const update = yield* clients.update(visit, w)
+    // The site writes the cost of the round to its ledger before the update leaves.
+    if (isNoisy) yield* site.askDriver(round)
+    const { change, weight, loss } = yield* maskedTotal(site, clients, visit, update)
+    for (let i = 0; i < w.length; i++) w[i] += change[i] / weight
+    goesOn = yield* site.step(isNoisy ? Number.NaN : loss / weight, () => clients.stateOf(w), isNoisy ? 'later' : undefined)
+  }
+  return { state: clients.stateOf(w) }
+}
+
 /**
  * The clients of a round. They are in random order, in which the stragglers come first and the dropouts last.
  * @param isSampled - Decides for each client whether it takes part (default: the first m clients do)
@@ -125,8 +143,8 @@ const code: RoleCode<FederatedMemory> = {
     checkSettings(settingsOf(shape.options))
     return layOutClients(shape, allocate)
   },
-  roleOf: (rank) => (rank === 0 ? 'server' : 'host'),
-  roles: { server, host: (site) => aggregationOf(settingsOf(site.options)).host(site, new Clients(site)) },
+  roleOf: (rank, { owners }) => (owners ? 'owner' : rank === 0 ? 'server' : 'host'),
+  roles: { server, owner, host: (site) => aggregationOf(settingsOf(site.options)).host(site, new Clients(site)) },
 }
 
 /** The code and the metadata that all federated systems share. */

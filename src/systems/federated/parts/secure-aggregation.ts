@@ -12,7 +12,7 @@ import { meetSigners, Signers } from '../../../engine/privacy/signers.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { defineMessages } from '../../../engine/roles/typed-messages.ts'
 import { type Aggregation, type PlannedVisit, type Total, totalOf } from './aggregation.ts'
-import type { Clients, Update } from './clients.ts'
+import type { Clients, Update, Visit } from './clients.ts'
 import { isPrivate, numSending, type Settings, settingsOf } from './federated-options.ts'
 
 const messages = defineMessages({
@@ -70,6 +70,14 @@ export const secureAggregation: Aggregation = {
   },
 }
 
+/** The total of a round between sites, whose fabric masks every sum. Each site passes its own update. */
+export function* maskedTotal(site: Site, clients: Clients, visit: Visit, update: Update): Task<Total> {
+  const settings = settingsOf(site.options)
+  const x = integersOf(update, visit, clients, settings)
+  yield* site.sum(x)
+  return totalIn(x, unitOf(clients, settings))
+}
+
 /** t, the least number of `m` clients that must answer every stage. */
 const thresholdOf = (m: number, { threshold }: Settings): number => Math.min(m, Math.floor(threshold * m) + 1)
 
@@ -109,7 +117,7 @@ function unitOf({ mostWeight }: Clients, settings: Settings): number {
 }
 
 /** The change is rounded towards 0, so its norm stays within that of clipping. */
-function integersOf({ change, weight, loss }: Update, { k, round }: PlannedVisit, clients: Clients, settings: Settings): Int32Array {
+function integersOf({ change, weight, loss }: Update, { k, round }: Visit, clients: Clients, settings: Settings): Int32Array<ArrayBuffer> {
   const x = new Int32Array(change.length + 1 + lossUnits.length)
   const factor = weight / unitOf(clients, settings)
   requireInRange(change, rangeOf(settings), k, round)

@@ -30,7 +30,9 @@ export interface FarColumns {
 }
 
 /** Returns undefined if no column is far from 0, and for sparse rows. @param hasIntercept - If false, b stays 0 */
-export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasIntercept: boolean): Task<FarColumns | undefined> {
+export function* findFarColumns(site: Site, hasIntercept: boolean): Task<FarColumns | undefined> {
+  if (site.owners) return yield* farByMoments(site, hasIntercept)
+  const { data, range, rows, width: d, sum } = site
   const found = new Float64Array(2 * d)
   const count = data.sparse ? 0 : Math.min(looks, range.end - range.start)
   const cell = (look: number, column: number): number =>
@@ -44,6 +46,20 @@ export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasI
   }
   yield* sum(found)
   return farColumnsOf(found.slice(0, d), found.subarray(d), hasIntercept)
+}
+
+/** A sum of sampled rows would reveal them, so sites use the mean and the standard deviation of all rows. */
+function* farByMoments({ data, range, rows, width: d, sum }: Site, hasIntercept: boolean): Task<FarColumns | undefined> {
+  const found = new Float64Array(2 * d)
+  for (let row = range.start; row < range.end; row++)
+    for (let j = 0, at = placeOf(data, row) * d; j < d; j++) {
+      const value = visibleRows(data).features[at + j] * data.scale + data.shift
+      found[j] += value / rows
+      found[d + j] += value ** 2 / rows
+    }
+  yield* sum(found)
+  const spread = found.subarray(d).map((squares, j) => Math.sqrt(Math.max(0, squares - found[j] ** 2)))
+  return farColumnsOf(found.slice(0, d), spread, hasIntercept)
 }
 
 /** Like {@link findFarColumns}, given one value of each column as its origin, and the spread of the other values. */

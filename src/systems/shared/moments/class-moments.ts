@@ -5,6 +5,7 @@ import { type Moments, productKernels } from '../../../base/kernels/products.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
+import { aboutMean, aboutZero } from './about-zero.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
@@ -40,7 +41,7 @@ export interface ClassMoments {
 
 /** @param classes - The targets of `visibleRows(data)` (default: all rows are of one class) */
 export function* momentsOfAll(
-  { data, range, width: d, rank, worldSize, sum }: Pick<Site, 'data' | 'range' | 'width' | 'rank' | 'worldSize' | 'sum'>,
+  { data, range, width: d, rank, worldSize, sum, owners }: Pick<Site, 'data' | 'range' | 'width' | 'rank' | 'worldSize' | 'sum' | 'owners'>,
   { origin, statistic, ...moments }: MomentMemory,
   classes?: Int32Array,
 ): Task<ClassMoments> {
@@ -60,13 +61,15 @@ export function* momentsOfAll(
     const { weight, mean } = own[c]
     if (weight === 0) continue
     for (let at = c * d; at < (c + 1) * d; at++) statistic[at] = Math.max(0, squares[at] - sums[at] ** 2 / weight)
-    const place = numClasses * d + (c * worldSize + rank) * (d + 1)
+    const place = numClasses * d + (c * worldSize + (owners ? 0 : rank)) * (d + 1)
     statistic[place] = weight
     statistic.set(mean, place + 1)
+    if (owners) aboutZero(statistic.subarray(c * d, (c + 1) * d), statistic.subarray(place, place + d + 1))
   }
   yield* sum(statistic)
   const all = own.map((_, c) => {
     const ranks = statistic.subarray(numClasses * d + c * worldSize * (d + 1), numClasses * d + (c + 1) * worldSize * (d + 1))
+    if (owners) aboutMean(statistic.subarray(c * d, (c + 1) * d), ranks.subarray(0, d + 1))
     const merged = mergedMean(ranks, d)
     for (let of = 0; of < ranks.length; of += d + 1)
       for (let j = 0; j < d; j++) if (ranks[of] > 0) statistic[c * d + j] += ranks[of] * (ranks[of + 1 + j] - merged.mean[j]) ** 2

@@ -9,6 +9,7 @@ import type { F64, U8 } from '../../../base/memory/dtype.ts'
 import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
+import { aboutMean, aboutZero } from './about-zero.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { addBlocks, type ColumnMemory, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
@@ -42,7 +43,7 @@ export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'w
   }
 }
 
-type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum'>
+type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum' | 'owners'>
 
 /**
  * Computes the scatter matrix of rows `[start, end)` of all workers.
@@ -56,13 +57,15 @@ export function* scatterOfAll(
   into: F64,
   digits: 'all' | 'few' = 'all',
 ): Task<Mean> {
-  const { width: d, rank, worldSize } = site
+  const { width: d, rank, worldSize, owners } = site
   const { statistic } = memory
   const packed = statistic.length - worldSize * (d + 1)
   const weight = addRows(site, memory, start, end, digits)
-  pack(memory, weight, d, packed + rank * (d + 1))
+  const [products, ranks] = [statistic.subarray(0, packed), statistic.subarray(packed)]
+  pack(memory, weight, d, packed + (owners ? 0 : rank) * (d + 1))
+  if (owners) aboutZero(products, ranks.subarray(0, d + 1))
   yield* site.sum(statistic)
-  const ranks = statistic.subarray(packed)
+  if (owners) aboutMean(products, ranks.subarray(0, d + 1))
   const all = mergedMean(ranks, d)
   unpack(memory, ranks, all, into)
   return all

@@ -12,6 +12,7 @@ import { defineRecord } from '../../../engine/roles/records.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
+import { pooledQuantiles, sampleOfRanges } from '../../shared/pooled-quantiles.ts'
 import { type BinEnds, type BinMemory, cutFeature, narrowed, sampleRows, valueBlocks } from './bins.ts'
 import { ByteExchange } from './byte-exchange.ts'
 import { type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
@@ -59,20 +60,25 @@ export function* binRows(
   const { start, end } = site.columns
   // Each worker computes the cuts and flags of some features.
   const all = overColumns ?? site
-  const own = overColumns ? site.columns : blockRange(d, site.worldSize, site.rank)
-  const sample = yield* sampleOf(site, kernels, overColumns === undefined && site.worldSize > 1)
+  const { owners } = site
+  const own = overColumns || owners ? site.columns : blockRange(d, site.worldSize, site.rank)
+  const sample = yield* owners
+    ? pooledSample(site, owners.leastCount)
+    : sampleOf(site, kernels, overColumns === undefined && site.worldSize > 1)
   const isWide = sample.some((features) => valueKindOf({ features, width: 1, scale: 1, shift: 0 }) === Float64Array)
   const Kind = (yield* all.sumOf(Number(isWide))) > 0 ? Float64Array : Float32Array
   const [cuts, block] = [valuesIn(Kind, memory.cuts), valuesIn(Kind, memory.block)]
   const bothEnds = memory.ends && valuesIn(Kind, memory.ends)
-  const isWhole = site.rows <= sampleRows
+  const isWhole = site.rows <= sampleRows && !owners
   const ends = bothEnds && { lowest: bothEnds.subarray(0, cuts.length), highest: bothEnds.subarray(cuts.length), isWhole }
   const flags = sample.map((values, at) => {
     const rows = cutFeature(values, own.start + at, maxBins, { cuts, ends }, memory.cutting)
-    return isApart(own.start + at) ? undefined : rows
+    // A pooled sample does not show which features occur together.
+    return owners || isApart(own.start + at) ? undefined : rows
   })
   // Each worker has filled some features, and the others are 0. A sum of the bits keeps every value as it is.
-  for (const table of [cuts, bothEnds]) if (table) yield* site.sum(new Int32Array(table.buffer, table.byteOffset, table.byteLength / 4))
+  for (const table of owners ? [] : [cuts, bothEnds])
+    if (table) yield* site.sum(new Int32Array(table.buffer, table.byteOffset, table.byteLength / 4))
   for (const f of categorical) for (let c = 0; c < 255; c++) cuts[f * 256 + c] = c < 254 ? c + 0.5 : Number.POSITIVE_INFINITY
   const { of, clashes } = memory.places
   const isOwn = (f: number): boolean => f >= start && f < end
@@ -92,7 +98,7 @@ export function* binRows(
     })
   }
 
-  for (let groups = groupsOf(site.worldSize > 1 ? (yield* gatherSets(all.gather, flags)).flat() : flags); ; ) {
+  for (let groups = groupsOf(site.worldSize > 1 && !owners ? (yield* gatherSets(all.gather, flags)).flat() : flags); ; ) {
     const columns = placeColumns(
       groups.filter((features) => features.some(isOwn)),
       cuts,
@@ -115,6 +121,17 @@ function rowsWithFlag({ values, width }: Bins, column: number): Int32Array {
   const rows = new Int32Array(Math.ceil(values.length / width / 32))
   for (let at = column, row = 0; at < values.length; at += width, row++) if (values[at] > 0) rows[row >> 5] |= 1 << (row & 31)
   return rows
+}
+
+/** Columns with the distributions of all sites. No row leaves its site for them. */
+function* pooledSample(site: Site<BinMemory>, leastCount: number): Task<Values[]> {
+  const { range, rows, width } = site
+  const values = new Float32Array((range.end - range.start) * width)
+  for (const some of valueBlocks(site, site.memory.block)) values.set(some.values, some.first * width)
+  const counting = pooledQuantiles(values, { width, rows, leastCount })
+  let next = counting.next()
+  for (; !next.done; next = counting.next()) yield* site.sum(next.value)
+  return next.value.map((ranges) => sampleOfRanges(ranges, rows, Math.min(rows, sampleRows)))
 }
 
 /**

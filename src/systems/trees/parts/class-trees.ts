@@ -34,7 +34,8 @@ export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: Gr
   const { rows, classes, worldSize: p, windowRows, options } = shape
   const histogramBytes = maxLeaves * shape.width * 2048
   const room = Math.max(mostCopiedBytes.inAll / p, mostCopiedBytes.perWorker)
-  if (p === 1 || windowRows || options.parallel !== 'rows' || 2 * rows * shape.width + histogramBytes > room) return undefined
+  if (p === 1 || shape.owners || windowRows || options.parallel !== 'rows' || 2 * rows * shape.width + histogramBytes > room)
+    return undefined
   const isDealt = classes > 2 && (12 * rows) / p <= histogramBytes
   const numDealt = isDealt ? classes - (rows / p < leastSharedRows ? 0 : classes % p) : 0
   // The steps of the other losses need the residuals of the rows.

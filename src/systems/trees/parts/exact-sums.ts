@@ -6,16 +6,24 @@ import type { Site, Task } from '../../../engine/roles/role.ts'
  * @param terms - Calls `add` with the index of the sum and the term, for all terms of this worker. It runs twice.
  */
 export function* exactSums(
-  site: Pick<Site, 'rows' | 'gather' | 'sum'>,
+  site: Pick<Site, 'rows' | 'gather' | 'sum' | 'owners'>,
   length: number,
   terms: (add: (at: number, term: number) => void) => void,
 ): Task<Float64Array> {
+  const sums = new Float64Array(length)
+  // The largest term would reveal a row of a site. The number of sites is fixed, so their terms need no rounding.
+  if (site.owners) {
+    terms((at, term) => {
+      sums[at] += term
+    })
+    yield* site.sum(sums)
+    return sums
+  }
   let largest = 0
   terms((_, term) => {
     largest = Math.max(largest, Math.abs(term))
   })
   const unit = yield* commonUnit(site, largest)
-  const sums = new Float64Array(length)
   if (unit === undefined) return sums
   terms((at, term) => {
     sums[at] = sums[at] + Math.round(term * unit)

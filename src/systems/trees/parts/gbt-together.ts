@@ -86,8 +86,30 @@ function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> 
     site.memory.tables.used.subarray(startOf(block), startOf(block + 1)).reduce((sum, bins) => sum + 16 * Math.min((bins + 3) >> 1, 128), 0)
   const own = site.rank % blocks
   grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1), packedBytes: Math.max(...upTo(blocks).map(packedBytesOf)) })
+  if (site.owners) return byMaskedSums(site, grower)
   grower.set({ ...site.memory.sample, numSampleRows: yield* shareSample(site, bins), maxFailures: 1 })
   return { sum: site.sum, split: inKernels(site, grower) }
+}
+
+/** Between sites, a message is a masked sum of counts and histograms over all rows. */
+function byMaskedSums({ sum }: GbtSite, grower: PairGrower): Together {
+  const { wasm, at, memory } = grower
+  const words = new Int32Array(memory.outbox.buffer, memory.outbox.byteOffset, memory.outbox.length / 4)
+  // Only the sites with few rows on one side would count the column of a split, so their counts would be the total.
+  grower.set({ rank: 0, maxFailures: 0 })
+  return {
+    sum,
+    *split() {
+      let used = 0
+      while (wasm.planPairJobs(at) > 0) {
+        words.fill(0, 0, used)
+        used = wasm.writePairJobs(at) / 4
+        yield* sum(words.subarray(0, used))
+        wasm.readPairJobs(at)
+      }
+      words.fill(0, 0, used)
+    },
+  }
 }
 
 /** Gives all workers the bins of the same evenly spaced rows, and returns their number. */

@@ -277,7 +277,9 @@ function holdOut(learned: F32, share: number, words: Uint32Array): void {
 }
 
 /** The factor that makes the largest weight about 1, and whether the rows of all workers have the same weight. */
-function* weightsOfAll({ data, range, gather }: Site): Task<{ readonly weightUnit: number; readonly areEqual: boolean }> {
+function* weightsOfAll({ data, range, gather, owners }: Site): Task<{ readonly weightUnit: number; readonly areEqual: boolean }> {
+  // Sites have only class weights, which are near 1.
+  if (owners) return { weightUnit: 1, areEqual: !data.weight }
   const own = data.weight?.subarray(range.start, range.end) ?? Float64Array.of(1)
   const ends = own.reduce(([least, most], weight) => [Math.min(least, weight), Math.max(most, weight)], [Infinity, 0])
   const ofRanks = (yield* gather(new Uint8Array(Float64Array.from(ends).buffer))).map(({ buffer }) => new Float64Array(buffer))

@@ -39,11 +39,13 @@ export type GbtSite = Site<ReturnType<typeof layOutPairs>, PairTreeOptions & Rea
 const sampleRows = 512
 
 /** How the workers grow a tree together on `width` columns of bins. */
-function growerShape({ worldSize, rows, options }: GbtShape, width: number): GrowerShape {
+function growerShape({ worldSize, rows, options, owners }: GbtShape, width: number): GrowerShape {
   const maxLeaves = Math.min(options.leaves, 2 ** options.depth, Math.max(2, Math.floor(rows / options.minRows)))
   if (worldSize === 1 || options.parallel !== 'rows') return { width, maxLeaves, worldSize, maxJobs: 1, blocks: 0 }
   // Both of the following savings double the memory of the histograms.
   const hasRoom = maxLeaves * width * 2048 <= 2 ** 27
+  // Sites sum their messages, so all search all columns. The total takes the place of the first of two workers, and the second has zeros.
+  if (owners) return { width, maxLeaves, worldSize: 2, maxJobs: hasRoom ? maxLeaves : 1, blocks: 1 }
   // If both of two workers search all columns, a pass needs one message instead of two. That pays unless the search takes long.
   const blocks = hasRoom && worldSize === 2 && width <= Math.max(32, Math.min(256, rows / 2000)) ? 1 : worldSize
   // With sampled features, a node is searched only when it joins the tree. If the workers divide that search, each leaf needs a message anyway.
@@ -58,7 +60,7 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
   const { width } = bins.bins
   const growing = growerShape(shape, width)
   const outputs = outputsOf(shape)
-  const sampled = growing.blocks > 0 ? Math.min(sampleRows, shape.rows) : 0
+  const sampled = growing.blocks > 0 && !shape.owners ? Math.min(sampleRows, shape.rows) : 0
   return {
     ...bins,
     ...layOutLoss(shape, allocate),

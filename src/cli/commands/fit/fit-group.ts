@@ -1,0 +1,61 @@
+import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
+import { Group } from '../../../sites/coordinator/group.ts'
+import { runGroupWorkflow } from '../../../sites/coordinator/group-workflow.ts'
+import type { Demo } from '../../../sites/demo.ts'
+import { requireOfferedEstimator } from '../../../sites/work/offered.ts'
+import { type RunSettings, settingsOf } from '../../options/run-options.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { FitDisplay } from './fit-display.ts'
+import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
+import { chooseFolder, optionsOf, reportFit, withResumeHint } from './run-fit.ts'
+
+/** Runs `tutti fit --group` and `tutti group demo`. */
+export async function fitAtSites(flags: FitFlags, context: CommandContext, start?: (signal: AbortSignal) => Promise<Demo>): Promise<void> {
+  const { output } = context
+  if (asksForSearch(flags))
+    throw new ConfigError('--group: sites fit one estimator — expected one --estimator, such as hist-gradient-boosting')
+  const settings = settingsOf(flags, shared) as RunSettings
+  const { split: _, weight: __, embed: ___, embedColumns: ____, ...options } = await optionsOf(flags, settings)
+  const classes = estimatorClasses(options.estimator!)
+  for (const each of Object.values(classes)) requireOfferedEstimator(each.name)
+  const hasTarget = !('nothing' in classes)
+  if (hasTarget && settings.target === undefined) throw new ConfigError('--target: expected the name of the column to predict')
+  const dir = chooseFolder(flags, options.estimator!, output)
+  using stop = context.interrupts().listen()
+  using started = await start?.(stop.signal)
+  const onNote = (text: string): void => output.note(text)
+  await using group = await Group.open(started?.name ?? flags.group!, {
+    home: started?.home,
+    timeoutMs: options.timeoutMs,
+    signal: stop.signal,
+    onNote,
+  })
+  using display = new FitDisplay(context, stop, options, { saving: 'a checkpoint after this step', cores: undefined })
+  const [target, ignore] = [
+    settings.target === undefined ? undefined : String(settings.target),
+    started ? [] : (settings.ignore?.flat().map(String) ?? []),
+  ]
+  const columns = hasTarget
+    ? { target, task: settings.task, ignore, test: flags.test }
+    : { ignore: [...ignore, ...(target === undefined ? [] : [target])] }
+  const how = {
+    ...(flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : { resume: dir }),
+    // The group of a demo ends with its command, so it cannot be resumed, and the record gets no path.
+    ...present({ flags: started ? undefined : portable(flags) }),
+    onEvent: display.onEvent,
+    signal: stop.signal,
+  }
+  const fitting = async () =>
+    runGroupWorkflow(
+      await group.siteTable(started?.table ?? flags.data, { ...columns, epsilon: flags.epsilon }),
+      { ...options, ...how },
+      display,
+    )
+  const fit = await Promise.race([fitting(), ...(started ? [started.failed] : [])]).catch((error: unknown) => {
+    throw started ? error : withResumeHint(error, dir)
+  })
+  display.close()
+  reportFit(fit, flags, dir, output)
+}

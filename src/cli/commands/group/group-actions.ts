@@ -1,0 +1,73 @@
+import { fileURLToPath } from 'node:url'
+import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
+import { admitSites } from '../../../sites/coordinator/admit.ts'
+import * as folder from '../../../sites/coordinator/group-folder.ts'
+import { startDemo } from '../../../sites/demo.ts'
+import { readerOptions } from '../../files/load-data.ts'
+import { type RunSettings, settingsOf } from '../../options/run-options.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import type { Output } from '../../terminal/output.ts'
+import { formatFacts } from '../../terminal/table.ts'
+import { type FitFlags, shared } from '../fit/fit-flags.ts'
+import { fitAtSites } from '../fit/fit-group.ts'
+
+interface Flags extends folder.CreateOptions {
+  readonly group?: string
+  readonly sites: number
+}
+
+export async function create(name: string, { sites, ...options }: Flags, { output }: CommandContext): Promise<void> {
+  printInvitations(await folder.createGroup(name, options), sites, output)
+}
+
+export function invite({ group, sites }: Flags, { output }: CommandContext): void {
+  printInvitations(folder.findGroup(group), sites, output)
+}
+
+function printInvitations(dir: string, count: number, output: Output): void {
+  const invitations = folder.invite(dir, count)
+  output.result({ invitations, dir }, () =>
+    [
+      `Send each owner a separate invitation, and keep it secret. It can be used once, within ${folder.invitationDays} days.`,
+      ...invitations,
+      'The owner runs:  tutti site join INVITATION --name NAME --table TABLE=FILE\nYou then run:    tutti group admit NAME',
+    ].join('\n\n'),
+  )
+}
+
+export async function admit(names: readonly string[], { group }: Flags, context: CommandContext): Promise<void> {
+  using stop = context.interrupts().listen()
+  printGroup(await admitSites(folder.findGroup(group), names, stop.signal, (text) => context.output.note(text)), context.output)
+}
+
+export function remove(name: string, { group }: Flags, { output }: CommandContext): void {
+  printGroup(folder.removeSite(folder.findGroup(group), name), output)
+}
+
+export function show({ group }: Flags, { output }: CommandContext): void {
+  printGroup(folder.readGroup(folder.findGroup(group)), output)
+}
+
+function printGroup(state: folder.GroupState, output: Output): void {
+  const [group, address] = [state.contact.group, withoutLogin(state.contact.url)]
+  const [sites, fingerprint] = [state.members.map(({ name }) => name), folder.groupFingerprint(state)]
+  const invitations = folder.openInvitations(state).length
+  const facts = formatFacts([
+    ['group', `${group} at ${address}`],
+    ['sites', sites.join(', ') || 'none'],
+    ['invitations', `${invitations} open`],
+    ['fingerprint', fingerprint],
+  ])
+  const advice = 'The fingerprint changes with the sites. Owners compare it with each other, and pass it to tutti site run --trust.'
+  output.result({ group, address, sites, invitations, fingerprint }, () => `${facts}\n\n${advice}`)
+}
+
+export async function demo({ by, ...flags }: FitFlags & { readonly by: string }, context: CommandContext): Promise<void> {
+  const { target, epsilon, data: file } = flags as FitFlags & { readonly target?: string }
+  const read = readerOptions(settingsOf(flags, shared) as RunSettings)
+  const note = (text: string): void => context.output.note(text)
+  const options = { file, by, read, target, isPrivate: epsilon !== undefined, program: programPath, note }
+  await fitAtSites(flags, context, (signal) => startDemo({ ...options, signal }))
+}
+
+const programPath = fileURLToPath(new URL('../../main.js', import.meta.url))

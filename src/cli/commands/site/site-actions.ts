@@ -1,0 +1,87 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { ConfigError } from '../../../base/errors.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
+import { formatNumber } from '../../../base/text/format.ts'
+import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
+import { answer, openQuestions, shortId } from '../../../sites/site/approvals.ts'
+import { awaitAdmission, setUpSite } from '../../../sites/site/join-group.ts'
+import { spentEpsilon } from '../../../sites/site/ledger.ts'
+import { readRules, rulesPath } from '../../../sites/site/rules.ts'
+import { serveSite } from '../../../sites/site/serve-site.ts'
+import { findSite, readSite } from '../../../sites/site/site-folder.ts'
+import { logLines, logPath } from '../../../sites/site/site-log.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { formatFacts } from '../../terminal/table.ts'
+
+interface Flags {
+  readonly group?: string
+  readonly trust?: string
+  readonly refuse?: boolean
+}
+
+export async function join(
+  given: string,
+  flags: { name: string; table: (readonly [string, string])[] },
+  context: CommandContext,
+): Promise<void> {
+  const { output } = context
+  const note = (text: string): void => output.note(text)
+  const invitation = !given.startsWith('tutti-ey') && existsSync(given) ? readFileSync(given, 'utf8') : given
+  const dir = await setUpSite(invitation, { name: flags.name, tables: Object.fromEntries(flags.table), note })
+  using stop = context.interrupts().listen()
+  note(`waiting for the coordinator to run: tutti group admit ${flags.name}`)
+  await awaitAdmission(dir, stop.signal, note)
+  output.print(`${flags.name} has joined ${readSite(dir).contact.group}.`)
+  output.print('When all sites have joined, ask the coordinator for the fingerprint, and compare it with the other owners. Then run:')
+  output.print('  tutti site run --trust FINGERPRINT')
+}
+
+export async function run({ group, trust }: Flags, context: CommandContext): Promise<void> {
+  using stop = context.interrupts().listen()
+  // A site of `tutti group demo` ends with its parent.
+  const orphaned = new AbortController()
+  process.once('disconnect', () => orphaned.abort()).channel?.unref()
+  await serveSite(findSite(group), {
+    trust,
+    signal: AbortSignal.any([stop.signal, orphaned.signal]),
+    note: (text) => context.output.note(text),
+  })
+}
+
+export function approve(id: string | undefined, { group, refuse = false }: Flags, { output }: CommandContext): void {
+  const dir = findSite(group)
+  if (id !== undefined) return output.print(`${refuse ? 'refused' : 'approved'}: ${answer(dir, id, !refuse).text}`)
+  if (refuse) throw new ConfigError('site approve: --refuse needs the id of a request (tutti site approve lists them)')
+  const lines = openQuestions(dir).map((question) => `${shortId(question)}  ${question.text}`)
+  output.print(
+    lines.length === 0
+      ? 'No request is waiting.'
+      : `${lines.join('\n')}\n\nTo allow one: tutti site approve ID. To refuse it, add --refuse.`,
+  )
+}
+
+export async function log({ group }: Flags, { output }: CommandContext): Promise<void> {
+  const dir = findSite(group)
+  for await (const line of logLines(dir)) output.print(shownText(line))
+  output.note(`${logPath(dir)} has one line for each message, with the content of those that are not masked`)
+}
+
+export function show({ group }: Flags, { output }: CommandContext): void {
+  const dir = findSite(group)
+  const [{ name, contact, trusted }, rules] = [readSite(dir), readRules(dir)]
+  const [spent, address] = [spentEpsilon(dir, rules), withoutLogin(contact.url)]
+  const budget = rules.epsilon === null ? 'requests without noise are allowed' : `the budget is ${rules.epsilon}`
+  output.result({ name, group: contact.group, address, trusted, rules, spentEpsilon: spent, dir }, () =>
+    formatFacts([
+      ['site', `${name}, in the group ${contact.group} at ${address}`],
+      ['trusts', trusted ?? 'no fingerprint yet'],
+      ...Object.entries(rules.tables).map(
+        ([table, { file, columns }]) => ['table', `${table} from ${file}: ${columns.join(', ')}`] as const,
+      ),
+      ['at least', `${rules.leastSites} sites, ${rules.leastRows} rows, and ${rules.leastCount} rows of a category`],
+      ['approval', rules.approve ? 'needed for each new kind of job' : 'not needed'],
+      ['privacy', `epsilon ${formatNumber(spent)} is spent at delta ${rules.delta}; ${budget}`],
+      ['rules', rulesPath(dir)],
+    ]),
+  )
+}

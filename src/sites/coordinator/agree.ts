@@ -1,0 +1,102 @@
+/** Finds the columns and classes that all sites have, from their descriptions. */
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { didYouMean } from '../../base/nearest-name.ts'
+import { listed, shownText } from '../../base/text/fault-text.ts'
+import { isNumber } from '../../data/preprocessing/table.ts'
+import { type AgreedColumn, type Description, most, type Selection } from '../work/request.ts'
+
+/** The options of `group.table`. */
+export interface TableOptions {
+  /** The column to predict (default: none). */
+  readonly target?: string | undefined
+  /** Whether the target has classes or values (default: classes for text, and for at most 20 different integers). */
+  readonly task?: 'classes' | 'values' | undefined
+  /** Columns to leave out. */
+  readonly ignore?: readonly string[] | undefined
+  /** The fraction of its rows that each site holds out for scoring: 0, 0.1, … or 0.9 (default: 0.2, or 0 without a target). */
+  readonly test?: number | undefined
+  /** Train with differential privacy for each row. Each training spends this much of the budget of every site (default: no noise). */
+  readonly epsilon?: number | undefined
+}
+
+export interface Agreement {
+  readonly columns: readonly AgreedColumn[]
+  readonly target: Selection['target']
+  /** With differential privacy: the range of each column of numbers, by name. */
+  readonly ranges: ReadonlyMap<string, readonly [number, number]>
+}
+
+type Described = Description['columns'][number]
+
+/** @param sites - By name @throws {DataError} with the site and the column, if the sites disagree */
+export function agreeOn(sites: ReadonlyMap<string, Description>, { target, task, ignore = [] }: TableOptions): Agreement {
+  const byName = [...sites].map(([site, { columns }]) => ({ site, columns: new Map(columns.map((column) => [column.name, column])) }))
+  const names = [...new Set(byName.flatMap(({ columns }) => [...columns.keys()]))]
+  for (const name of [...ignore, ...(target === undefined ? [] : [target])])
+    if (!names.includes(name))
+      throw new ConfigError(
+        shownText(`sites: no site offers the column '${name}'${didYouMean(name, names) || ` — expected one of ${listed(names)}`}`),
+      )
+
+  const ranges = new Map<string, readonly [number, number]>()
+  function agreed(name: string): AgreedColumn {
+    const lacking = byName.find(({ columns }) => !columns.has(name))
+    const fix = name === target ? 'its owner must offer it' : 'its owner must offer it, or else ignore the column'
+    if (lacking) throw new DataError(shownText(`site ${lacking.site} does not offer the column ${name}, but others do (${fix})`))
+    const found = byName.map(({ site, columns }) => ({ site, ...columns.get(name)! })).filter(({ isEmpty }) => !isEmpty)
+    const odd = found.find((each) => typeOf(each) !== typeOf(found[0]!))
+    if (odd) {
+      const types = `site ${odd.site} has ${typeOf(odd)} in the column ${name}, but ${found[0]!.site} has ${typeOf(found[0]!)}`
+      throw new DataError(shownText(`${types} (an owner must list it under read in the rules, as categorical or numeric)`))
+    }
+    const bounds = found.flatMap(({ range = [] }) => range)
+    if (bounds.length > 0) ranges.set(name, [Math.min(...bounds), Math.max(...bounds)])
+    const { words, date } = found[0] ?? {}
+    return {
+      name,
+      ...(words && {
+        words: commonWords(
+          found.map((each) => each.words ?? []),
+          most.categories,
+        ),
+      }),
+      ...(date && { date }),
+    }
+  }
+
+  const columns = names.filter((name) => name !== target && !ignore.includes(name)).map(agreed)
+  if (columns.length === 0) throw new DataError('sites: no column is left — expected at least one besides the target')
+  return { columns, ranges, target: target === undefined ? undefined : targetOf(agreed(target), [...sites.values()], task) }
+}
+
+const typeOf = ({ words, date }: Described): string => (words ? 'text' : date ? 'dates' : 'numbers')
+
+/** The words that most sites have named, in sorted order. */
+function commonWords(lists: readonly (readonly string[])[], size: number): string[] {
+  const counts = new Map<string, number>()
+  for (const word of lists.flat().sort()) counts.set(word, (counts.get(word) ?? 0) + 1)
+  return [...counts.keys()]
+    .sort((a, b) => counts.get(b)! - counts.get(a)!)
+    .slice(0, size)
+    .sort()
+}
+
+function targetOf({ name, words }: AgreedColumn, sites: readonly Description[], task: TableOptions['task']): Selection['target'] {
+  const hasClasses = sites.every(({ classes }) => classes)
+  if (task === 'values' ? words : task === 'classes' && !hasClasses)
+    throw new DataError(
+      shownText(`sites: the target ${name} has no ${task} — it has ${words ? 'text' : 'many different numbers'} (leave out the task)`),
+    )
+  if (task === 'values' || !hasClasses) return { name }
+  const classes = commonWords(
+    sites.map((each) => each.classes ?? []),
+    most.classes,
+  )
+  if (classes.length < 2)
+    throw new DataError(
+      shownText(
+        `sites: the target ${name} has fewer than two frequent classes (a site names a class only if it has leastCount rows of it)`,
+      ),
+    )
+  return { name, classes: classes.every(isNumber) ? classes.sort((a, b) => Number(a) - Number(b)) : classes }
+}

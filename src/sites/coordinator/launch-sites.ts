@@ -1,0 +1,157 @@
+/** Runs a training at the sites, with the record, the restarts and the resume of any other run. */
+import { existsSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { CheckpointError, errorToJSON, PeerLostError, ProtocolError, TuttiError } from '../../base/errors.ts'
+import { writeFailure } from '../../base/files/replace-file.ts'
+import { present } from '../../base/present.ts'
+import { publishCheckpoint, readManifest, writeTensors } from '../../engine/checkpoint/checkpoint.ts'
+import type { Job } from '../../engine/job/job.ts'
+import type { RankResult } from '../../engine/job/rank-result.ts'
+import type { RunRecord } from '../../engine/records/record.ts'
+import type { State } from '../../engine/roles/role.ts'
+import type { LaunchOptions } from '../../fabric/launch.ts'
+import type { Launched } from '../../run/launch/assemble-record.ts'
+import type { JobSpec } from '../../run/launch/job-planner.ts'
+import { runJob } from '../../run/launch/run-job.ts'
+import type { KeptModels } from '../../run/launch/run-recorder.ts'
+import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
+import { type RunEvent, tell } from '../../run/options/events.ts'
+import type { RunOptions } from '../../run/options/spec.ts'
+import { decode, encode } from '../link/codec.ts'
+import { digestOf, newToken } from '../link/identity.ts'
+import type { Done } from '../link/messages.ts'
+import { type Place, planRequest } from '../work/plan-request.ts'
+import { type RequestFor, request as anyRequest } from '../work/request.ts'
+import { awaitSites, gather, type Patience, siteNames } from './gather.ts'
+import type { Hub } from './hub.ts'
+
+/** The options of a run that apply at the coordinator. */
+export type RecordSpec = Pick<JobSpec, 'out' | 'resume' | 'overwrite' | 'restarts' | 'timeoutMs'>
+
+/**
+ * @param local - Rows with the columns of the preprocessed ones, and the network, if there is one
+ * @param modelsOf - Builds the files of the run folder from the learned arrays
+ */
+export async function runAtSites(
+  hub: Hub,
+  given: RequestFor<'train'>,
+  local: Pick<Place, 'rows' | 'network'> & { readonly spec: RecordSpec; readonly patience: Patience },
+  options: RunOptions,
+  modelsOf?: (state: State) => KeptModels,
+): Promise<{ readonly record: RunRecord; readonly state: State }> {
+  const { spec, patience, ...place } = local
+  // A request that the sites would refuse fails here, with the same words.
+  const request = decode(anyRequest, encode(given)) as RequestFor<'train'>
+  const hash = digestOf(encode(request))
+  const { system, ...planned } = await planRequest(request, { ...place, names: siteNames(hub), rank: undefined, hash })
+  // The memory and the traffic of this machine say nothing about the sites.
+  const described = { ...planned.described, memoryBytes: 0, bytesPerStep: 0, expectedSeconds: 0 }
+  const plan = { ...planned, described, system: { ...system, recovery: { state: 'checkpoint' } } as const }
+  const earlier = checkpointSpec(spec).checkpoint?.resume
+  const saved = earlier === undefined ? undefined : readManifest(earlier)
+  if (saved && saved.programHash !== hash)
+    throw new CheckpointError(
+      `resume: ${spec.resume} was written for other options, sites or rows — expected the same (or start a new run)`,
+    )
+  const launcher = new Launcher(hub, request, { run: String(saved?.state['run'] ?? newToken()), hash, steps: plan.described.steps })
+  const waiting: Patience = {
+    signal: options.signal ?? patience.signal,
+    timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
+    onWaiting: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onWaiting(message)),
+  }
+  const launch = (attempt: LaunchOptions<Job>) => launcher.launch(attempt, waiting)
+  const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))
+  const { record, results } = await runJob(spec, { ...options, launch }, async () => plan, models)
+  return { record, state: results[0]?.state ?? {} }
+}
+
+/** The checkpoint of the coordinator has no arrays. It names the step that all sites have saved. */
+class Launcher {
+  readonly #hub: Hub
+  readonly #request: RequestFor<'train'>
+  readonly #facts: { readonly run: string; readonly hash: string; readonly steps: number }
+
+  constructor(hub: Hub, request: RequestFor<'train'>, facts: { readonly run: string; readonly hash: string; readonly steps: number }) {
+    this.#hub = hub
+    this.#request = request
+    this.#facts = facts
+  }
+
+  async launch({ job: { checkpoint }, onEvent, signal }: LaunchOptions<Job>, patience: Patience): Promise<Launched> {
+    const { run, hash, steps } = this.#facts
+    const names = siteNames(this.#hub)
+    const emit = (event: RunEvent): void => onEvent?.(event, 0)
+    const manifestPath = checkpoint?.resume && join(checkpoint.resume, 'latest.json')
+    let step = manifestPath && existsSync(manifestPath) ? readManifest(checkpoint.resume!).step : 0
+    const sent = { bytes: names.map(() => 0), sums: 0 }
+    const launched = (done: readonly Done[]): Launched => ({
+      results: names.map((_, rank) => done[rank] && resultOf(done, rank)),
+      usage: names.map((host, rank) => ({ host, pid: 0, ...usageOf(done[rank]) })),
+      // The coordinator is not a worker, so both ends of a link name the site.
+      traffic: sent.bytes.map((bytes, rank) => ({
+        links: [{ from: rank, to: rank, phase: 'sum', bytes, messages: sent.sums }],
+        phases: { sum: { rounds: sent.sums, operations: sent.sums, waitSeconds: done[rank]?.usage?.exchangeSeconds ?? 0 } },
+      })),
+      ...{ lost: [], rankErrors: [] },
+    })
+    try {
+      await awaitSites(this.#hub, { ...patience, signal })
+      const done = await gather(this.#hub, this.#request, {
+        ...{ ...patience, signal, run, step },
+        onProgress({ type, value, ...moment }) {
+          step = moment.step
+          emit(type === 'step' ? { type, ...moment, steps, loss: value } : { type, ...moment, split: 'train', metric: value })
+        },
+        onSaved(savedStep) {
+          if (!checkpoint) return
+          const error = writeFailure(() => {
+            writeTensors(checkpoint.dir, savedStep, undefined, {})
+            publishCheckpoint(checkpoint.dir, {
+              step: savedStep,
+              worldSize: names.length,
+              programHash: hash,
+              perRank: false,
+              state: { run },
+            })
+          })
+          emit(
+            error
+              ? { type: 'unsaved', what: 'checkpoint', step: savedStep, error: error.toJSON() }
+              : { type: 'checkpoint', step: savedStep, dir: checkpoint.dir },
+          )
+        },
+        onTotal(_, bytes) {
+          sent.sums++
+          for (const [rank, size] of bytes.entries()) sent.bytes[rank]! += size
+        },
+      })
+      if (!done[0]?.state || done.some(({ usage }) => !usage)) throw new ProtocolError('sites: a site has ended without its result')
+      // The sites have removed their checkpoints.
+      if (checkpoint && !done[0].usage?.interrupted) rmSync(checkpoint.dir, { recursive: true, force: true })
+      return launched(done)
+    } catch (error) {
+      const details = error instanceof TuttiError ? error.details : {}
+      const lacksStep = error instanceof CheckpointError && manifestPath !== undefined && existsSync(manifestPath)
+      if (lacksStep) rmSync(manifestPath)
+      const hosts = (lacksStep ? [details['site']] : error instanceof PeerLostError && details['lostSites']) as string[] | undefined
+      const loss = hosts && { ranks: hosts.map((name) => names.indexOf(name)), hosts, silentHosts: [], step, at: performance.now() }
+      return { ...launched([]), error: errorToJSON(error), ...(loss && { loss }) }
+    }
+  }
+}
+
+const usageOf = (done: Done | undefined) => ({ cpuSeconds: done?.usage?.cpuSeconds ?? 0, peakRssBytes: done?.usage?.peakRssBytes ?? 0 })
+
+function resultOf(all: readonly Done[], rank: number): RankResult {
+  const { usage, state } = all[rank]!
+  const { cpuSeconds: _, peakRssBytes: __, ...times } = usage!
+  // The record names the weakest guarantee of any site.
+  const [privacy] = all.flatMap((each) => each.privacy ?? []).sort((a, b) => b.epsilon - a.epsilon)
+  return {
+    ...times,
+    stepTimes: [],
+    trace: [],
+    ...present({ state }),
+    facts: privacy ? { privacy: { ...privacy, isSeeded: false, unit: 'row' } } : {},
+  }
+}

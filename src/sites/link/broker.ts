@@ -1,0 +1,72 @@
+/** The built-in broker: aedes on one port. A site may publish only to its own topic, and read only its own messages. */
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import { type Duplex, duplexPair } from 'node:stream'
+import { Aedes } from 'aedes'
+import { WebSocketServer } from 'ws'
+import { TransportError } from '../../base/errors.ts'
+import { mostFrameBytes, streamOf } from './dial.ts'
+import type { topicsOf } from './identity.ts'
+
+/** The login of a site needs far fewer bytes. */
+const mostBytesBeforeLogin = 4096
+
+export interface BrokerOptions {
+  readonly host: string | undefined
+  readonly port: number
+  /** Both in PEM. */
+  readonly certificate: string
+  readonly key: string
+  readonly topics: ReturnType<typeof topicsOf>
+  /** Checks the login of a site. */
+  admits(id: string, password: string): boolean
+}
+
+export interface Broker extends AsyncDisposable {
+  /** The coordinator's own connection. It needs no socket and no login. */
+  readonly stream: Duplex
+}
+
+/** @throws {TransportError} if the port cannot be used */
+export async function startBroker({ host, port, certificate, key, topics, admits }: BrokerOptions): Promise<Broker> {
+  const [stream, own] = duplexPair()
+  const known = new WeakSet<object>([own])
+  const broker = await Aedes.createBroker({
+    maxClientsIdLength: 64,
+    authenticate({ id, conn }, _, password, done) {
+      if (conn !== own && admits(id, String(password))) known.add(conn)
+      done(null, known.has(conn))
+    },
+    authorizePublish(client, { topic, qos, retain, payload }, done) {
+      const isOwn = client?.conn === own || topic === topics.up(client?.id ?? '')
+      done(isOwn && qos === 0 && !retain && payload.length <= mostFrameBytes ? null : new Error('this packet is not allowed'))
+    },
+    authorizeSubscribe: ({ id, conn }, wanted, done) =>
+      done(null, conn === own || [topics.all, topics.down(id)].includes(wanted.topic) ? wanted : null),
+  })
+  // Load balancers check the health of a server with plain requests.
+  const server = createServer({ cert: certificate, key }, (_, response) => response.end('tutti group\n'))
+  const sockets = new WebSocketServer({ server, maxPayload: mostFrameBytes, perMessageDeflate: false }).on('error', () => {})
+  sockets.on('connection', (webSocket, request) => {
+    const connection = streamOf(webSocket)
+    let bytes = 0
+    webSocket.on('message', (message: Buffer) => {
+      bytes += message.length
+      if (bytes > mostBytesBeforeLogin && !known.has(connection)) connection.destroy()
+    })
+    broker.handle(connection, request)
+  })
+  async function close(): Promise<void> {
+    await new Promise<void>((resolve) => broker.close(resolve))
+    for (const webSocket of sockets.clients) webSocket.terminate()
+    server.closeAllConnections()
+    server.close()
+  }
+  await once(server.listen({ port, ...(host !== undefined && { host }) }), 'listening').catch(async ({ code }: NodeJS.ErrnoException) => {
+    await close()
+    const why = { EACCES: 'only root may open a port below 1024', EADDRINUSE: 'another program uses it' }[code ?? ''] ?? code
+    throw new TransportError(`group: cannot listen on port ${port} — ${why} (set listen in group.json to another port, and forward to it)`)
+  })
+  broker.handle(own)
+  return { stream, [Symbol.asyncDispose]: close }
+}

@@ -1,0 +1,158 @@
+/** Checks a request against the rules of the owner, and carries it out. */
+import { errorToJSON } from '../../base/errors.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import { counted, joinWords } from '../../base/text/format.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { encode } from '../link/codec.ts'
+import { digestOf } from '../link/identity.ts'
+import type { Done } from '../link/messages.ts'
+import { requireOffered, requireOfferedEstimator } from '../work/offered.ts'
+import { asTokens } from '../work/pretrained.ts'
+import type { Request, RequestFor, Selection } from '../work/request.ts'
+import { scoreNoise, sendScores } from '../work/scores.ts'
+import { summarise } from '../work/summary.ts'
+import { awaitAnswer, isApproved, type Question, questionOf, shortId, smallestChange, writeQuestion } from './approvals.ts'
+import { requireBudget, spend } from './ledger.ts'
+import { estimatorAt, networkAt, ownNetwork, prepared } from './own-model.ts'
+import type { OwnTable, Selected } from './own-table.ts'
+import { Refusal, refuseUnless, type Rules } from './rules.ts'
+import type { SiteAttempt } from './site-attempt.ts'
+import { trainAtSite } from './train-at-site.ts'
+
+/** A request at a site that trusts its group. */
+export interface Task {
+  readonly attempt: SiteAttempt
+  readonly dir: string
+  readonly rules: Rules
+  readonly table: OwnTable
+  readonly rank: number
+  /** Tells the owner, and writes the log. */
+  note(text: string): void
+  /** Calls `work` if the coordinator reports that the run is complete. */
+  onFinished(work: () => void): void
+}
+
+/** Describes a request to the owner. */
+export function requestText(request: Request): string {
+  const { table } = request
+  if (request.task === 'describe') return `describe the columns of ${table}`
+  const goal = request.target ? ` to predict ${request.target.name}` : ''
+  const privacy = request.epsilon === undefined ? '' : `, with differential privacy`
+  if (request.task === 'train') return `train ${request.training.system} on ${table}${goal}${privacy}`
+  if (request.task === 'score') return `score a model on ${table}${goal}${privacy}`
+  return request.task === 'count' ? `count the rows of ${table}` : `sum statistics of the columns of ${table}`
+}
+
+/** @throws {Refusal} if a rule forbids the request */
+export async function carryOut(task: Task): Promise<Omit<Done, 'type' | 'attempt'>> {
+  const { attempt, rules, table } = task
+  const { request } = attempt.start
+  const { leastCount } = rules
+  const isPrivate = request.task === 'describe' ? request.isPrivate : request.epsilon !== undefined
+  refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (set epsilon)')
+  if (request.task === 'describe')
+    return { description: isPrivate ? table.describeByRules(request.target, leastCount) : table.describe(request.target, leastCount) }
+
+  refuseUnless(request.leastCount >= leastCount, `it describes no fewer than ${leastCount} rows at once`)
+  const { train, test } = await selectRows(request, task)
+  if (request.task === 'count') return { description: { columns: [], rows: [train.length, test.length], leastCount } }
+  if (request.task === 'score') return await score(request, task, request.heldOut > 0 ? test : train)
+  if (request.task === 'summarise') {
+    refuseUnless(!isPrivate, 'statistics of the columns have no noise')
+    const sum = await attempt.openSums()
+    for (const term of summarise(request, table.rowsOf(request, train))) term.set(await sum(term))
+    return {}
+  }
+  const { id } = openly(() => requireOffered(request))
+  refuseUnless(rules.systems === 'any' || rules.systems.includes(id), `its rules do not allow the system ${id}`)
+  refuseUnless(
+    request.rows.length === attempt.start.members.length && request.rows[task.rank] === train.length,
+    'its table has changed (start again)',
+  )
+  await ask(task, trainingQuestion(request))
+  if (rules.approve) writeQuestion(task.dir, scoringQuestion(request), 'approved')
+  return await trainAtSite(request, task, train)
+}
+
+/** Runs a check that does not look at the rows, so that its error may leave. */
+function openly<Result>(check: () => Result): Result {
+  try {
+    return check()
+  } catch (error) {
+    throw new Refusal(errorToJSON(error).message.replace('sites: ', ''))
+  }
+}
+
+async function selectRows(request: Selection, task: Task): Promise<Selected> {
+  const { dir, table, rules } = task
+  const { train, test } = table.select(request)
+  const { leastRows, leastCount } = rules
+  refuseUnless(train.length + test.length >= leastRows, `it has fewer than ${leastRows} usable rows in ${request.table}`)
+  const isEnough = train.length >= leastCount && (request.heldOut === 0 || test.length >= leastCount)
+  refuseUnless(isEnough, `it would train on or hold out fewer than ${leastCount} rows (hold out another share)`)
+  // Noise hides small differences, too.
+  if (request.epsilon !== undefined) return { train, test }
+  const usable = Uint32Array.from([...train, ...test], (row) => table.ids[row]!)
+  const change = smallestChange(dir, usable)
+  const risk = 'so the difference of the results can reveal them'
+  const text = `use rows of ${request.table} that differ from those of an earlier request in only ${counted(change.rows, 'row')}, ${risk}`
+  if (change.rows < leastRows) await ask(task, questionOf(change.id, text))
+  change.remember()
+  return { train, test }
+}
+
+function columnsText({ columns }: Selection): string {
+  return `, from the columns ${joinWords(columns.map(({ name }) => name))}`
+}
+
+const usedIn = ({ table, columns, target, epsilon }: Selection) => [
+  table,
+  columns.map(({ name }) => name),
+  target?.name,
+  epsilon !== undefined,
+]
+
+/** A job is of a new kind if it has other columns, another system or another graph. */
+function trainingQuestion(request: RequestFor<'train'>): Question {
+  const { system, job } = request.training
+  const graph = job.kind === 'train' ? job.network.model : job.input.learning?.model
+  // The constants and sizes of a graph follow the categories and scales of the rows, so they are part of its hash.
+  const hash = graph && digestOf(encode(graph))
+  return questionOf(
+    [usedIn(request), system, hash],
+    `${requestText(request)}${columnsText(request)}${graph ? `, with the network ${graph.name}` : ''}`,
+  )
+}
+
+/** The approval of a training covers the scores on the same columns. */
+function scoringQuestion(request: Selection): Question {
+  return questionOf([usedIn(request), 'score'], `score models on ${request.table}${columnsText(request)}`)
+}
+
+async function ask({ attempt, dir, rules, note }: Task, question: Question): Promise<void> {
+  if (!rules.approve || isApproved(dir, question)) return
+  const answered = awaitAnswer(dir, { ...question, text: shownText(question.text) }, attempt.signal)
+  note(`a request waits for you: ${question.text}. To allow it, run: tutti site approve ${shortId(question)}`)
+  attempt.send({ type: 'waiting', reason: `its owner must approve the request ${shortId(question)}` })
+  await answered
+}
+
+async function score(request: RequestFor<'score'>, task: Task, numbers: Int32Array): Promise<object> {
+  const { attempt, dir, rules, table } = task
+  const { model, epsilon, target, columns } = request
+  refuseUnless(epsilon === undefined || target?.classes, 'with differential privacy, it scores only classes')
+  if ('estimator' in model) openly(() => requireOfferedEstimator(model.estimator))
+  await ask(task, scoringQuestion(request))
+  const cost = { noise: scoreNoise, sampleRate: 1, steps: 1 }
+  if (epsilon !== undefined) requireBudget(dir, rules, cost)
+  const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
+  await using network = given instanceof TrainedModel ? given : undefined
+  const texts = network?.table.text && table.textsOf(columns[0]?.name ?? '', numbers)
+  refuseUnless(!texts || !request.ranksColumns, 'a model of texts has no columns to rank')
+  const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)
+  const predicting = 'estimator' in model ? estimatorAt(model.estimator, model.bytes, prepare) : networkAt(network!, prepare, rules.cores)
+  const sum = await attempt.openSums()
+  if (epsilon !== undefined) spend(dir, cost)
+  await sendScores(request, table.rowsOf(request, numbers), predicting, sum)
+  return {}
+}

@@ -1,0 +1,83 @@
+/** Sets up a site, and asks the coordinator to admit it. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { AbortError, ConfigError, DataError } from '../../base/errors.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import type { Table } from '../../data/preprocessing/table.ts'
+import { KeyPair } from '../../engine/privacy/ciphers.ts'
+import { newToken, parseInvitation, requireName } from '../link/identity.ts'
+import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
+import { Line } from './line.ts'
+import { readTable } from './own-table.ts'
+import { completeRules, type GivenRules, rulesPath } from './rules.ts'
+import { aborted } from './serve-site.ts'
+import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
+
+export interface JoinOptions {
+  readonly name: string
+  /** The file of each table. */
+  readonly tables: Readonly<Record<string, string>>
+  readonly home?: string | undefined
+  note(text: string): void
+}
+
+/** Writes the folder of a site. An existing site keeps its key and its rules. @returns the folder */
+export async function setUpSite(invitation: string, { name, tables, home, note }: JoinOptions): Promise<string> {
+  const { secret, ...contact } = parseInvitation(invitation)
+  const dir = siteFolder(contact.group, home)
+  requireName('--name', name)
+  const isKnown = hasSite(dir)
+  if (isKnown && readSite(dir).contact.coordinator !== contact.coordinator)
+    throw new ConfigError(`site join: ${dir} belongs to another group with the same name (move that folder, or set TUTTI_HOME)`)
+  const offered: GivenRules['tables'] = {}
+  const hasRules = existsSync(rulesPath(dir))
+  for (const [table, file] of hasRules ? [] : Object.entries(tables))
+    offered[requireName('--table', table)] = { file: resolve(file), columns: await columnsToOffer(table, file, note) }
+  makePrivateFolder(dir)
+  if (!isKnown) writeSecrets(dir, new KeyPair(), { login: newToken() })
+  if (!hasRules) writePrivate(rulesPath(dir), completeRules({ tables: offered }))
+  note(hasRules ? `the site keeps its rules and tables in ${rulesPath(dir)}` : `to change what the site offers, edit ${rulesPath(dir)}`)
+  writeSite(dir, { name, contact, invitation: secret })
+  return dir
+}
+
+async function columnsToOffer(table: string, file: string, note: (text: string) => void): Promise<string[]> {
+  const read = await readTable(file)
+  if (!read.isNamed) throw new DataError(`site join: ${file} has no header — expected the names of the columns in its first line`)
+  const columns = usualColumns(read, note)
+  note(shownText(`${table} has ${read.rows} rows, and offers the columns ${columns.join(', ')}`))
+  return columns
+}
+
+/** All columns, except those that identify rows or have free text. */
+export function usualColumns(table: Table, note: (text: string) => void): string[] {
+  const kinds = columnKinds(table)
+  const leftOut = kinds.filter(({ kind, name }) => kind === 'id' || kind === 'text' || name.length > 200)
+  if (leftOut.length > 0)
+    note(shownText(`not offered, because they identify rows or have free text: ${leftOut.map(({ name }) => name).join(', ')}`))
+  return kinds.filter((each) => !leftOut.includes(each)).map(({ name }) => name)
+}
+
+/** Waits until the coordinator has admitted the site. @throws if the invitation is refused */
+export async function awaitAdmission(dir: string, signal: AbortSignal, note: (text: string) => void): Promise<void> {
+  let [lastProblem, admit] = ['', (): void => {}]
+  const admitted = new Promise<void>((resolve) => (admit = resolve))
+  await using line = new Line(dir, {
+    onMessage(message) {
+      if (message.type === 'refused') throw new ConfigError(`site join: the coordinator refuses, because ${shownText(message.reason)}`)
+      if (message.type === 'welcome') admit()
+    },
+    onReset() {},
+    onProblem(error) {
+      // The broker runs only while the coordinator uses it.
+      if (error.details['stage'] !== 'address') throw error
+      if (error.message !== lastProblem) note(`${error.message}; the site keeps trying`)
+      lastProblem = error.message
+    },
+  })
+  await Promise.race([admitted, line.ended, aborted(signal)])
+  if (signal.aborted) throw new AbortError('site join: interrupted (repeat the command to continue)')
+  const { invitation: _, ...site } = readSite(dir)
+  writeSite(dir, site)
+}

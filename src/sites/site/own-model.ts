@@ -1,0 +1,75 @@
+/** Builds the preprocessing and the model of a request at a site. */
+import { isAbsolute, join } from 'node:path'
+import { bytesInText } from '../../base/memory/bytes-in-text.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { transformerFrom } from '../../data/preprocessing/column-transformer.ts'
+import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
+import { type AnyEstimator, knownModels } from '../../estimators/table.ts'
+import { loadPretrained } from '../../nn/inference/load-pretrained.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
+import { highestClass } from '../../systems/shared/highest-class.ts'
+import { requireOfferedEstimator } from '../work/offered.ts'
+import { pretrainedHash } from '../work/pretrained.ts'
+import { most, type Network, type RequestFor } from '../work/request.ts'
+import type { Predicting } from '../work/scores.ts'
+import { Refusal, refuseUnless, type Rules } from './rules.ts'
+
+export const tooMuchMemory = 'the request needs more memory than the site has, or than its rules allow'
+
+/** Applies the preprocessing of a request. */
+export function prepared({ preparation }: RequestFor<'train' | 'score'>, { memory }: Rules): (rows: Dataset) => Dataset {
+  const steps = preparation.map((json) => transformerFrom({ ...(json as unknown as TransformerJSON), sparseThreshold: 0 }))
+  const width = Math.max(0, ...steps.map((step) => step.getFeatureNamesOut().length))
+  refuseUnless(width <= most.features, `the preprocessing has more than ${most.features} columns`)
+  return (rows) => {
+    refuseUnless(memory === null || 4 * width * rows.rows <= bytesInText(memory)!, tooMuchMemory)
+    return steps.reduce((before, step) => step.transform(before), rows)
+  }
+}
+
+/** The network of a request. A pretrained model comes from the list in the rules, never from a name in the request. */
+export async function ownNetwork({ model: json, values, pretrained }: Network, dir: string, rules: Rules): Promise<Model | TrainedModel> {
+  const model = modelFromJSON(json as unknown as ModelJSON)
+  const length = model.parameters.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0)
+  refuseUnless(4 * length <= bytesInText(rules.memory ?? '4GB')!, tooMuchMemory)
+  if (!pretrained) return values ? new TrainedModel(model, values) : model
+  for (const name of rules.models) {
+    const own = await loadPretrained(name.startsWith('hf:') || isAbsolute(name) ? name : join(dir, name))
+    if (pretrainedHash(model, own) === pretrained.hash) return new TrainedModel(model, { ...own.values, ...values }, own.table)
+  }
+  throw new Refusal(`it has no equal copy of the model ${shownText(pretrained.name)} (its owner must add it to models in the rules)`)
+}
+
+type Loaded = AnyEstimator & { predictProba?(x: Dataset): Float64Array | Promise<Float64Array>; readonly exactCenters_?: Float64Array }
+
+/** Predicts with an estimator. @param prepare - Converts rows to its input */
+export function estimatorAt(name: string, bytes: Uint8Array, prepare: (rows: Dataset) => Dataset): Predicting {
+  const Kind = knownModels.find((each) => each.name === requireOfferedEstimator(name))!
+  const model = (new Kind() as Loaded).fromBytes(bytes, 'the model')
+  return {
+    clusters: model.exactCenters_ && model.exactCenters_.length / model.nFeaturesIn_,
+    async predict(rows) {
+      const x = prepare(rows)
+      // The link needs its heartbeats between the predictions for many columns.
+      await new Promise(setImmediate)
+      const shares = rows.classes?.length === 2 ? await model.predictProba?.(x) : undefined
+      return { predicted: await model.predict(x), shares: shares?.filter((_, at) => at % 2 === 1) }
+    },
+  }
+}
+
+/** Predicts with a network. */
+export function networkAt(model: TrainedModel, prepare: (rows: Dataset) => Dataset, cores: number): Predicting {
+  return {
+    async predict(rows) {
+      const { values } = await model.predict(prepare(rows), { intraOpThreads: cores })
+      if (!rows.classes) return { predicted: values }
+      const width = values.length / rows.rows
+      const margin = (row: number): number => (width === 1 ? values[row]! : values[2 * row + 1]! - values[2 * row]!)
+      const shares = width <= 2 ? Float64Array.from({ length: rows.rows }, (_, row) => 1 / (1 + Math.exp(-margin(row)))) : undefined
+      return { predicted: shares?.map(Math.round) ?? highestClass(Float64Array.from(values), width), shares }
+    },
+  }
+}

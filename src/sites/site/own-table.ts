@@ -1,0 +1,154 @@
+/** A table of the owner: what the site tells about it, and its rows in the form that the sites have agreed on. */
+import { statSync } from 'node:fs'
+import { crc32 } from 'node:zlib'
+import { word } from '../../base/rng.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import { upTo } from '../../base/up-to.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { type Column, type Table, tableOf } from '../../data/preprocessing/table.ts'
+import { findReader, readFile } from '../../data/readers/read-file.ts'
+import { agreedDataset } from '../work/agreed-dataset.ts'
+import { type AgreedColumn, type Description, most, type Selection } from '../work/request.ts'
+import { Refusal, refuseUnless, type TableRules } from './rules.ts'
+
+/** As in the readers, a target with at most this many different integers has classes. */
+const mostNumbersAsClasses = 20
+
+/** Reads all columns of a file as features. */
+export async function readTable(file: string, options: object = {}): Promise<Table> {
+  const reader = await findReader(file)
+  const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full' }
+  return tableOf(await readFile(file, { ...full, ...options, target: 'none' } as object))
+}
+
+/** The rows of a request, by their numbers in the file. */
+export interface Selected {
+  readonly train: Int32Array
+  readonly test: Int32Array
+}
+
+export class OwnTable {
+  /** Changes with the file and its rules. */
+  readonly version: string
+  /** Identifies each row by its values. Equal rows have different ids, and a row keeps its id if others are added or removed. */
+  readonly ids: Uint32Array
+  readonly #rules: TableRules
+  readonly #columns: ReadonlyMap<string, Column>
+
+  static versionOf(rules: TableRules): string {
+    const { mtimeMs, size } = statSync(rules.file, { throwIfNoEntry: false }) ?? { mtimeMs: Date.now() }
+    return JSON.stringify([rules, mtimeMs, size])
+  }
+
+  static async open(rules: TableRules): Promise<OwnTable> {
+    const version = OwnTable.versionOf(rules)
+    return new OwnTable(rules, await readTable(rules.file, rules.read), version)
+  }
+
+  private constructor(rules: TableRules, { columns, rows, read }: Table, version: string) {
+    const offered = rules.columns.map((name): [string, Column] => {
+      const at = columns.findIndex((column) => column.name === name)
+      refuseUnless(at >= 0, `its rules offer the column ${name}, but its file has none (its owner must correct columns in the rules)`)
+      return [name, { ...columns[at]!, values: read(at, 0, rows) }]
+    })
+    this.version = version
+    this.#rules = rules
+    this.#columns = new Map(offered)
+    this.ids = rowIds([...this.#columns.values()], rows)
+  }
+
+  /** Names only the categories and classes that `leastCount` rows have. */
+  describe(target: string | undefined, leastCount: number): Description {
+    const columns = [...this.#columns.values()].map(({ name, words, date, values }) => ({
+      name,
+      ...(words && { words: frequent(values, (code) => words[code]!, leastCount, most.categories) }),
+      ...(date && { date }),
+      isEmpty: values.every(Number.isNaN),
+    }))
+    if (target === undefined || !this.#columns.has(target)) return { columns, leastCount }
+    const { words, values } = this.#column(target)
+    const distinct = [...new Set(values)].filter((value) => !Number.isNaN(value))
+    const hasClasses = words !== undefined || (distinct.length <= mostNumbersAsClasses && distinct.every(Number.isInteger))
+    const classes = frequent(values, (value) => words?.[value] ?? String(value), leastCount, most.classes)
+    return { columns, leastCount, ...(hasClasses && { classes }) }
+  }
+
+  /** With differential privacy, nothing may depend on the rows, so the description comes from the rules. */
+  describeByRules(target: string | undefined, leastCount: number): Description {
+    const columns = this.#rules.columns.map((name) => {
+      const range = this.#rules.ranges[name]
+      refuseUnless(range, `its rules have no range for the column ${name} (for differential privacy, its owner must add it to ranges)`)
+      return typeof range[0] === 'number' ? { name, range: range as [number, number] } : { name, words: range as string[] }
+    })
+    const classes = columns.find(({ name }) => name === target)?.words
+    return { columns, leastCount, ...(classes && { classes }) }
+  }
+
+  /** Leaves out the rows whose target is missing or has no agreed class. The coordinator cannot influence which rows are held out. */
+  select({ target, heldOut, columns }: Selection): Selected {
+    for (const { name } of columns) this.#column(name)
+    const targets = target && this.#valuesOf({ name: target.name, words: target.classes })
+    const usable = Int32Array.from(upTo(this.ids.length)).filter((row) => !targets || !Number.isNaN(targets[row]))
+    const isHeldOut = (row: number): boolean => this.ids[row]! % 10 < heldOut
+    return { train: usable.filter((row) => !isHeldOut(row)), test: usable.filter(isHeldOut) }
+  }
+
+  /** A category that was not agreed on becomes a missing value. */
+  rowsOf(selection: Selection, rows: Int32Array): Dataset {
+    const { columns, target } = selection
+    const values = new Float32Array(rows.length * columns.length)
+    for (const [j, column] of columns.entries()) {
+      const own = this.#valuesOf(column)
+      for (let i = 0; i < rows.length; i++) values[i * columns.length + j] = own[rows[i]!]!
+    }
+    const targets = target && this.#valuesOf({ name: target.name, words: target.classes })
+    return agreedDataset(selection, rows.length, values, targets && Float64Array.from(rows, (row) => targets[row]!))
+  }
+
+  textsOf(name: string, rows: Int32Array): string[] {
+    const { words, values } = this.#column(name)
+    refuseUnless(words, `its column ${name} has numbers, but the model reads texts`)
+    return Array.from(rows, (row) => words[values[row]!] ?? '')
+  }
+
+  #column(name: string): Column {
+    const column = this.#columns.get(name)
+    if (column) return column
+    throw new Refusal(`its rules do not offer the column ${shownText(name)}`)
+  }
+
+  #valuesOf({ name, words: agreed }: AgreedColumn): Float64Array {
+    const { words, values } = this.#column(name)
+    // The codes of categories would reveal their order in the file.
+    refuseUnless(agreed || !words, `its column ${name} has text, but the request expects numbers`)
+    if (!agreed) return values
+    const codes = new Map(agreed.map((each, code) => [each, code]))
+    return values.map((value) => codes.get(words ? words[value]! : String(value)) ?? Number.NaN)
+  }
+}
+
+/** The texts of the most frequent values, in sorted order, so that their counts stay secret. */
+function frequent(values: Float64Array, textOf: (value: number) => string, leastCount: number, size: number): string[] {
+  const counts = new Map<number, number>()
+  for (const value of values) if (!Number.isNaN(value)) counts.set(value, (counts.get(value) ?? 0) + 1)
+  const kept = [...counts].filter(([value, count]) => count >= leastCount && textOf(value).length <= 200).sort((a, b) => b[1] - a[1])
+  return kept
+    .slice(0, size)
+    .map(([value]) => textOf(value))
+    .sort()
+}
+
+function rowIds(columns: readonly Column[], rows: number): Uint32Array {
+  const ids = new Uint32Array(rows)
+  const number = new Float32Array(1)
+  const bits = new Uint32Array(number.buffer)
+  for (const { words, values } of columns) {
+    const ofWords = words?.map((text) => crc32(text))
+    for (let row = 0; row < rows; row++) {
+      number[0] = values[row]!
+      ids[row] = word(ids[row]!, 0, Number.isNaN(number[0]) ? 1 : (ofWords?.[values[row]!] ?? bits[0]!), 0)
+    }
+  }
+  const seen = new Map<number, number>()
+  return ids.map((id) => word(id, 1, seen.set(id, (seen.get(id) ?? 0) + 1).get(id)!, 0))
+}

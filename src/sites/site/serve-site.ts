@@ -1,0 +1,164 @@
+/** The program of a site. It dials out to the broker, and carries out one request at a time. */
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { CheckpointError, ConfigError, DivergedError, errorToJSON, MemoryError, ProtocolError, type TuttiError } from '../../base/errors.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import { lockFolder } from '../../engine/records/folder-lock.ts'
+import { asText, fingerprintOf, parseFingerprint } from '../link/identity.ts'
+import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
+import { carryOut, requestText } from './carry-out.ts'
+import { Line } from './line.ts'
+import { tooMuchMemory } from './own-model.ts'
+import { OwnTable } from './own-table.ts'
+import { readRules, Refusal, refuseUnless, type TableRules } from './rules.ts'
+import { SiteAttempt, type Start, type Watcher } from './site-attempt.ts'
+import { readSite, type SiteState, writeSite } from './site-folder.ts'
+import { appendLog } from './site-log.ts'
+import { runsFolder } from './train-at-site.ts'
+
+export interface ServeOptions {
+  /** The fingerprint of the group. It is remembered, so it is needed only at first and after the group has changed. */
+  readonly trust?: string | undefined
+  readonly signal: AbortSignal
+  /** Receives the lines for the owner. */
+  note(text: string): void
+  readonly watch?: Watcher
+}
+
+/** The checkpoints of an unfinished run are removed after this time, in ms. */
+const keptRunMs = 30 * 24 * 3600 * 1000
+
+/** Serves until `signal` is aborted. @throws if the site is not set up, or if the coordinator no longer accepts it */
+export async function serveSite(dir: string, options: ServeOptions): Promise<void> {
+  const before = readSite(dir)
+  if (before.invitation !== undefined) throw new ConfigError('site run: the site has not been admitted yet (repeat tutti site join)')
+  const trusted = options.trust === undefined ? before.trusted : parseFingerprint(options.trust)
+  if (trusted === undefined)
+    throw new ConfigError(
+      'site run: no group is trusted yet — expected --trust FINGERPRINT (ask the coordinator, and compare it with the other owners)',
+    )
+  readRules(dir)
+  using _ = lockFolder(dir)
+  const site = { ...before, trusted }
+  writeSite(dir, site)
+  for (const name of existsSync(runsFolder(dir)) ? readdirSync(runsFolder(dir)) : []) {
+    const path = join(runsFolder(dir), name)
+    if (Date.now() - statSync(path).mtimeMs > keptRunMs) rmSync(path, { recursive: true, force: true })
+  }
+  await using server = new SiteServer(dir, site, options)
+  await Promise.race([server.line.ended, aborted(options.signal)])
+}
+
+export const aborted = (signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', () => resolve())))
+
+class SiteServer implements AsyncDisposable {
+  readonly line: Line
+  readonly #dir: string
+  readonly #site: SiteState
+  readonly #options: ServeOptions
+  #attempt: SiteAttempt | undefined
+  /** Resolves when the last attempt has ended its thread. */
+  #idle: Promise<void> = Promise.resolve()
+  #onFinished: (() => void) | undefined
+  #table: OwnTable | undefined
+  #lastProblem = ''
+
+  constructor(dir: string, site: SiteState, options: ServeOptions) {
+    this.#dir = dir
+    this.#site = site
+    this.#options = options
+    this.line = new Line(dir, {
+      onMessage: (message) => this.#receive(message),
+      onReset: () => this.#attempt?.end(),
+      onProblem: (error) => this.#problem(error),
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#attempt?.end()
+    await Promise.all([this.#idle, this.line[Symbol.asyncDispose]()])
+  }
+
+  #note(text: string): void {
+    this.#options.note(shownText(text))
+    appendLog(this.#dir, { text })
+  }
+
+  #problem(error: TuttiError): void {
+    if (error.details['stage'] === 'login') throw error
+    if (error instanceof ProtocolError) return this.#note(error.message)
+    if (error.message !== this.#lastProblem) this.#options.note(`${error.message}; the site keeps trying`)
+    this.#lastProblem = error.message
+  }
+
+  #receive(message: FromCoordinator): void {
+    if (message.type === 'refused') throw new ConfigError(`site: the coordinator refuses this site, because ${shownText(message.reason)}`)
+    if (message.type === 'welcome') {
+      this.#lastProblem = ''
+      const doubt = `, but its fingerprint is ${message.fingerprint}, not the trusted one. ${compareAdvice}`
+      this.#options.note(
+        shownText(`connected to the group ${this.#site.contact.group}${message.fingerprint === this.#site.trusted ? '' : doubt}`),
+      )
+    } else if (message.type === 'start') this.#begin(message)
+    else if (message.attempt !== this.#attempt?.start.attempt) return
+    else if (message.type !== 'end') this.#attempt.receive(message)
+    else {
+      this.#attempt.end()
+      if (message.isFinished) this.#onFinished?.()
+    }
+  }
+
+  #begin(start: Start): void {
+    this.#attempt?.end()
+    this.#onFinished = undefined
+    const attempt = new SiteAttempt(start, this.line, this.#options.watch)
+    this.#attempt = attempt
+    this.#idle = this.#idle
+      .then(async () => attempt.send({ type: 'done', ...(await this.#carryOut(attempt)) }))
+      .catch((error: unknown) => this.#refuse(attempt, error))
+      .catch((error: unknown) => this.#options.note(errorToJSON(error).message))
+  }
+
+  async #carryOut(attempt: SiteAttempt): ReturnType<typeof carryOut> {
+    attempt.signal.throwIfAborted()
+    const { members, request, step } = attempt.start
+    const { name, contact, trusted } = this.#site
+    this.#note(`request: ${requestText(request)}${step > 0 ? `, from step ${step}` : ''}`)
+    const rank = members.findIndex((each) => each.name === name && each.key === asText(this.line.keys.publicKey))
+    const isTrusted = rank >= 0 && fingerprintOf(contact.coordinator, members) === trusted
+    refuseUnless(isTrusted, 'it trusts another fingerprint (its owner must run tutti site run --trust with the one of tutti group show)')
+    const rules = readRules(this.#dir)
+    refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
+    const offered = Object.keys(rules.tables)
+    refuseUnless(offered.includes(request.table), `it offers no table ${request.table} — expected ${offered.join(', ')}`)
+    const table = await this.#open(rules.tables[request.table]!)
+    const onFinished = (work: () => void): void => {
+      this.#onFinished = work
+    }
+    return await carryOut({ attempt, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
+  }
+
+  async #open(rules: TableRules): Promise<OwnTable> {
+    if (this.#table?.version !== OwnTable.versionOf(rules)) this.#table = await OwnTable.open(rules)
+    return this.#table
+  }
+
+  #refuse(attempt: SiteAttempt, error: unknown): void {
+    if (attempt.signal.aborted) return this.#note('the request has ended early')
+    this.#note(`${error instanceof Refusal ? 'refused, because' : 'failed:'} ${errorToJSON(error).message}`)
+    attempt.send({ type: 'refused', ...publicCause(error) })
+  }
+}
+
+const compareAdvice = 'Compare it with the other owners. If all have the same, start again with --trust and the new one.'
+
+/** The text of most errors may quote a cell or a path, so it stays at the site. */
+function publicCause(error: unknown): Pick<OfType<FromSite, 'refused'>, 'code' | 'reason'> {
+  if (error instanceof Refusal) return { code: 'rules', reason: error.message.slice(0, 1000) }
+  if (error instanceof MemoryError) return { code: 'rules', reason: tooMuchMemory }
+  if (error instanceof CheckpointError) return { code: 'checkpoint', reason: 'it cannot use its checkpoint' }
+  if (error instanceof DivergedError)
+    return { code: 'diverged', reason: 'a number is NaN or too large (lower the learning rate, or scale the columns)' }
+  return { code: 'failure', reason: 'its owner finds the cause with tutti site log' }
+}

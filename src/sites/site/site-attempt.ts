@@ -1,0 +1,74 @@
+/** One attempt at a site: its messages to the coordinator, and the answers that it waits for. */
+import { AbortError, ProtocolError } from '../../base/errors.ts'
+import { encode } from '../link/codec.ts'
+import { asBytes, digestOf } from '../link/identity.ts'
+import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
+import { type Summed, summedTypeOf } from '../work/fixed-point.ts'
+import { agreeOnMasks } from '../work/masks.ts'
+import type { Line } from './line.ts'
+
+export type Start = OfType<FromCoordinator, 'start'>
+type Answer = OfType<FromCoordinator, 'keys' | 'total'>
+type WithoutAttempt<Message> = Message extends { readonly attempt?: unknown } ? Omit<Message, 'attempt'> : never
+
+/** Returns the total of a term over all sites. */
+export type Sum = (term: Summed) => Promise<Summed>
+
+/** For tests: sees each term before it is masked, and each other message. */
+export type Watcher = (leaving: Summed | FromSite) => void
+
+export class SiteAttempt {
+  readonly start: Start
+  /** Aborted when the attempt has ended. Nothing leaves after that. */
+  readonly signal: AbortSignal
+  /** Receives the messages that steer a worker. */
+  onCommand: (message: OfType<FromCoordinator, 'commit' | 'stop'>) => void = () => {}
+  readonly #line: Line
+  readonly #watch: Watcher | undefined
+  readonly #end = new AbortController()
+  readonly #waiting: { resolve(answer: Answer): void; reject(error: unknown): void }[] = []
+
+  constructor(start: Start, line: Line, watch?: Watcher) {
+    this.start = start
+    this.signal = this.#end.signal
+    this.#line = line
+    this.#watch = watch
+  }
+
+  send(message: WithoutAttempt<FromSite>): void {
+    this.signal.throwIfAborted()
+    const whole = { ...message, attempt: this.start.attempt } as FromSite
+    if (whole.type !== 'term') this.#watch?.(whole)
+    this.#line.send(whole)
+  }
+
+  receive(message: OfType<FromCoordinator, 'keys' | 'total' | 'commit' | 'stop'>): void {
+    if (message.type === 'commit' || message.type === 'stop') this.onCommand(message)
+    else this.#waiting.shift()?.resolve(message)
+  }
+
+  end(): void {
+    this.#end.abort(new AbortError('the coordinator has ended the request'))
+    for (const { reject } of this.#waiting.splice(0)) reject(this.signal.reason)
+  }
+
+  /** Agrees on masks with the other sites. They must have got the same message `start`. */
+  async openSums(): Promise<Sum> {
+    const exchange = async (messages: readonly Uint8Array[]) =>
+      (await this.#ask({ type: 'keys', messages: [...messages] as Uint8Array<ArrayBuffer>[] }, 'keys')).messages
+    const mask = await agreeOnMasks(this.#line.keys, this.start.members, asBytes(digestOf(encode(this.start))), exchange)
+    return async (term) => {
+      this.#watch?.(term)
+      const { values } = await this.#ask({ type: 'term', dtype: summedTypeOf(term), words: mask(term) }, 'total')
+      if (values.length === term.length && values.constructor === term.constructor) return values
+      throw new ProtocolError('the coordinator has sent a total that does not fit its term')
+    }
+  }
+
+  async #ask<Type extends Answer['type']>(message: WithoutAttempt<FromSite>, type: Type): Promise<OfType<Answer, Type>> {
+    this.send(message)
+    const answer = await new Promise<Answer>((resolve, reject) => this.#waiting.push({ resolve, reject }))
+    if (answer.type === type) return answer as OfType<Answer, Type>
+    throw new ProtocolError(`the coordinator has sent ${answer.type} instead of ${type}`)
+  }
+}

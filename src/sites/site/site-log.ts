@@ -1,0 +1,85 @@
+/** The log of a site, with one line of JSON for each request and each message. A line is written before its message leaves. */
+import { appendFileSync, createReadStream, existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { objectIn } from '../../base/files/object-in.ts'
+import { writeError } from '../../base/files/replace-file.ts'
+import { counted, formatBytes } from '../../base/text/format.ts'
+import type { FromSite } from '../link/messages.ts'
+
+/** `sent` names the type of a message that has left. The other entries describe what has happened at the site. */
+export interface LogEntry {
+  readonly time: string
+  readonly text: string
+  readonly sent?: FromSite['type']
+  readonly bytes?: number
+  /** The content of a message that is neither masked nor a model. */
+  readonly content?: object
+}
+
+export const logPath = (dir: string): string => join(dir, 'log.jsonl')
+
+/** @throws if the log cannot be written, so that nothing leaves without an entry */
+export function appendLog(dir: string, entry: Omit<LogEntry, 'time'>): void {
+  try {
+    appendFileSync(logPath(dir), `${JSON.stringify({ time: new Date().toISOString(), ...entry })}\n`, { mode: 0o600 })
+  } catch (cause) {
+    throw writeError(logPath(dir), cause)
+  }
+}
+
+/** The entry for a message that is about to leave. It has no secret of the site. */
+export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time'> {
+  const entry = (text: string, content?: object) => ({ text, sent: message.type, bytes, ...(content && { content }) })
+  switch (message.type) {
+    case 'hello':
+      return entry('the name, the version and the time of this site')
+    case 'keys':
+      return entry('public keys for the masks')
+    case 'term':
+      return entry('a masked term of a sum')
+    case 'progress':
+      return entry('the progress, with a score over all sites', message.progress)
+    case 'saved':
+      return entry(`the number of a saved step, ${message.step}`)
+    case 'waiting':
+    case 'refused':
+      return entry(`the notice "${message.reason}"`)
+    case 'done': {
+      const { description, usage, privacy, state } = message
+      if (description?.rows) return entry(`the numbers of training and held-out rows, ${description.rows.join(' and ')}`)
+      if (description) return entry('the names and types of the columns, and their frequent categories', description)
+      if (!usage) return entry('the end of the request')
+      return entry(`the time and memory used${state ? ', and the model that all sites share' : ''}`, { ...usage, privacy })
+    }
+  }
+}
+
+/** Reads the entries in their order. A line that a crash has cut off is skipped. */
+export async function* readLog(dir: string): AsyncGenerator<LogEntry> {
+  if (!existsSync(logPath(dir))) return
+  for await (const line of createInterface({ input: createReadStream(logPath(dir)) })) {
+    const entry = objectIn(line) as LogEntry | undefined
+    if (entry) yield entry
+  }
+}
+
+/** The log as lines for a person. The many messages of one request become a single line. */
+export async function* logLines(dir: string): AsyncGenerator<string> {
+  const line = (time: string, text: string): string => `${time.slice(0, 19).replace('T', ' ')}  ${text}`
+  let run: { time: string; terms: number; others: number; bytes: number } | undefined
+  const ofRun = ({ time, terms, others, bytes }: NonNullable<typeof run>): string =>
+    line(time, `sent ${counted(terms, 'masked term')}, and ${counted(others, 'message')} with keys or progress (${formatBytes(bytes)})`)
+  for await (const { time, text, sent, bytes = 0 } of readLog(dir)) {
+    if (sent !== undefined && ['keys', 'term', 'progress', 'saved'].includes(sent)) {
+      run ??= { time, terms: 0, others: 0, bytes: 0 }
+      run[sent === 'term' ? 'terms' : 'others']++
+      run.bytes += bytes
+      continue
+    }
+    if (run) yield ofRun(run)
+    run = undefined
+    yield line(time, sent ? `sent ${text}` : text)
+  }
+  if (run) yield ofRun(run)
+}

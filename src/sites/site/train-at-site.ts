@@ -1,0 +1,118 @@
+/** Carries out a request to train. Checkpoints stay at the site, because those of some systems hold the model of this site alone. */
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { CheckpointError, DivergedError } from '../../base/errors.ts'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { present } from '../../base/present.ts'
+import { folderOfStep } from '../../engine/checkpoint/checkpoint.ts'
+import type { Job } from '../../engine/job/job.ts'
+import { epsilonOf, noiseFor } from '../../engine/privacy/accountant.ts'
+import type { RowPrivacy } from '../../engine/privacy/private-steps.ts'
+import { learningIn } from '../../engine/roles/local-training.ts'
+import { keepRows } from '../../engine/rows/data-reference.ts'
+import { maskBuffers } from '../../engine/buffers/masks.ts'
+import { countBytes } from '../../base/memory/allocate.ts'
+import { hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { RunEvent } from '../../run/options/events.ts'
+import { encode } from '../link/codec.ts'
+import { asBytes, digestOf } from '../link/identity.ts'
+import type { Done } from '../link/messages.ts'
+import { planRequest } from '../work/plan-request.ts'
+import { asTokens } from '../work/pretrained.ts'
+import type { RequestFor } from '../work/request.ts'
+import type { Task } from './carry-out.ts'
+import { requireBudget, spend } from './ledger.ts'
+import { ownNetwork, prepared } from './own-model.ts'
+import { Refusal, refuseUnless, type Rules } from './rules.ts'
+import { runWorker } from './run-worker.ts'
+
+/** The norm to which the gradient of a row is clipped. */
+const rowClip = 1
+
+export async function trainAtSite(request: RequestFor<'train'>, task: Task, numbers: Int32Array): Promise<Omit<Done, 'type' | 'attempt'>> {
+  const { attempt, dir, rules, table, rank } = task
+  const { members, run = '', step } = attempt.start
+  const given = request.training.job
+  const network = given.kind === 'train' ? await ownNetwork(given.network, dir, rules) : undefined
+  const raw = table.rowsOf(request, numbers)
+  const readsText = network instanceof TrainedModel && network.table.text !== undefined
+  const rows = readsText ? asTokens(raw, table.textsOf(request.columns[0]?.name ?? '', numbers), network) : prepared(request, rules)(raw)
+
+  // A checkpoint of other rows or of another request has another folder, so it is never resumed.
+  const hash = digestOf(encode(request), bytesOf(table.ids))
+  const out = join(runsFolder(dir), asBytes(digestOf(run, hash)).toString('hex', 0, 16))
+  const resume = step > 0 ? folderOfStep(out, step) : undefined
+  if (resume && !hasCheckpoint(resume)) throw new CheckpointError(`it has no checkpoint of step ${step} for these rows`)
+  const settings = { ...present({ memory: rules.memory ?? undefined, resume }), cores: rules.cores }
+  const plan = await planRequest(request, { names: members.map(({ name }) => name), rank, rows, hash, network, settings })
+  const privacy = request.epsilon === undefined ? undefined : privacyFor(plan.job, request.epsilon, rows.rows, rules)
+  const rounds = plan.described.steps
+  if (privacy) requireBudget(dir, rules, { ...privacy, steps: privacy.steps * (rounds - step) })
+  const checkpoint = { ...plan.job.checkpoint, dir: out, everySeconds: request.training.checkpointEverySeconds, isOwn: true } as const
+  const job = {
+    ...plan.job,
+    checkpoint,
+    ...(privacy && plan.job.kind === 'roles' && { input: { ...plan.job.input, rowPrivacy: privacy } }),
+  }
+
+  const stop = new AbortController()
+  attempt.onCommand = (command) => (command.type === 'stop' ? stop.abort() : removeBefore(out, command.step))
+  task.onFinished(() => rmSync(out, { recursive: true, force: true }))
+  using _ = keepRows([plan.data])
+  const { result, usage } = await runWorker({
+    ...{ job, rank, sites: members.length, signal: attempt.signal, stop: stop.signal, sum: await attempt.openSums() },
+    onEvent: (event) => report(event, task),
+    onRound: () => spend(dir, privacy!),
+  })
+  if (result.divergedAt !== undefined) throw new DivergedError('the loss is NaN or infinite (lower the learning rate)')
+  const { steps, interrupted, trainSeconds, computeSeconds, exchangeSeconds, otherSeconds } = result
+  const times = { trainSeconds, computeSeconds, exchangeSeconds, otherSeconds, cpuSeconds: usage.cpuSeconds }
+  const { delta } = rules
+  return {
+    usage: { steps, interrupted, peakRssBytes: usage.peakRssBytes, ...times },
+    // The model follows from the totals, so it reveals no more than they do.
+    state: rank === 0 ? (plan.stateOf(result) as Done['state']) : undefined,
+    privacy: privacy && {
+      delta,
+      noise: privacy.noise,
+      epsilon: epsilonOf(privacy.noise, { ...privacy, steps: privacy.steps * steps, delta }),
+    },
+  }
+}
+
+export const runsFolder = (dir: string): string => join(dir, 'runs')
+
+/** Each site chooses its own noise, so its guarantee does not depend on any other member. */
+function privacyFor(job: Job, epsilon: number, rows: number, { delta }: Rules): RowPrivacy {
+  refuseUnless(job.kind === 'roles', 'the system adds no noise')
+  const { batchSize, model } = learningIn(job.input)
+  refuseUnless(
+    countBytes((allocate) => maskBuffers({ model: model.toJSON() }, 1, allocate)) === 0,
+    'differential privacy needs a model without dropout',
+  )
+  const sampleRate = Math.min(1, batchSize / rows)
+  const steps = Number(job.options['epochs']) * Math.ceil(1 / sampleRate)
+  try {
+    return { noise: noiseFor(epsilon, { sampleRate, steps: steps * job.maxSteps, delta }), sampleRate, steps, clip: rowClip }
+  } catch (error) {
+    throw new Refusal((error as Error).message)
+  }
+}
+
+function report(event: RunEvent, { attempt, rank, note }: Task): void {
+  if (event.type === 'checkpoint') attempt.send({ type: 'saved', step: event.step })
+  else if (event.type === 'unsaved') note(`a checkpoint was not saved: ${event.error.message}`)
+  else if (rank === 0 && (event.type === 'step' || event.type === 'evaluation')) {
+    const { type, step, epoch, samples, time } = event
+    attempt.send({
+      type: 'progress',
+      progress: { type, step, epoch, samples, time, value: event.type === 'step' ? event.loss : event.metric },
+    })
+  }
+}
+
+function removeBefore(dir: string, step: number): void {
+  for (const name of existsSync(dir) ? readdirSync(dir) : [])
+    if (Number(name.slice('step-'.length)) < step) rmSync(join(dir, name), { recursive: true, force: true })
+}

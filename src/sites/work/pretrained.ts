@@ -1,0 +1,28 @@
+/** Pretrained models are large, so a request only names one. Each site has its own copy, which must have the same hash. */
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { makeDataset } from '../../data/make-dataset.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { Model } from '../../nn/model.ts'
+import { paddedRows, tokensOf } from '../../nn/pretrained/text-rows.ts'
+import { stepsOf } from '../../nn/shorten.ts'
+import { textOrder } from '../../run/prepare/tokenise.ts'
+import { digestOf } from '../link/identity.ts'
+
+/** The hash of the tokenizer of `source`, and of its values for the frozen parameters of `model`. */
+export function pretrainedHash(model: Model, source: TrainedModel): string {
+  const frozen = model.parameters.filter(({ update }) => update === 'nothing')
+  const { column: _, ...text } = source.table.text ?? {}
+  return digestOf(JSON.stringify(text), ...frozen.flatMap(({ name }) => [name, bytesOf(source.values[name] ?? new Float32Array(0))]))
+}
+
+/** Replaces the features of some rows by the tokens of their texts. */
+export function asTokens({ name, target, classes }: Dataset, texts: readonly string[], { model, table }: TrainedModel): Dataset {
+  const [steps, text] = [stepsOf(model), table.text!]
+  const features = {
+    dtype: 'int32',
+    shape: [texts.length, steps],
+    values: paddedRows(tokensOf(texts, text, steps), steps, text.padding),
+  } as const
+  return makeDataset({ name, features, target, classes, normalize: { scale: 1, shift: 0 }, order: textOrder(text) })
+}

@@ -1,0 +1,114 @@
+/** The scores of a model on the rows that the sites hold out. Each site computes terms, and the coordinator reads their totals. */
+import { permutation } from '../../base/rng.ts'
+import { upTo } from '../../base/up-to.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { secretRng } from '../../engine/privacy/secret-rng.ts'
+import type { Importance } from '../../estimators/explain/permutation-importance.ts'
+import type { Scores } from '../../estimators/trust/held-out-scores.ts'
+import type { PredictedSample } from '../../estimators/trust/predicted-sample.ts'
+import { evenSample } from '../../estimators/trust/sample.ts'
+import { classTally, valueTally } from '../../estimators/trust/tally.ts'
+import type { Summed } from './fixed-point.ts'
+import type { RequestFor } from './request.ts'
+
+/** A model at a site. It takes rows in their agreed form. */
+export interface Predicting {
+  /** `shares` has the probability of the second of two classes. */
+  predict(rows: Dataset): Promise<{ readonly predicted: ArrayLike<number>; readonly shares?: ArrayLike<number> | undefined }>
+  readonly clusters?: number | undefined
+}
+
+/** The bins of the probabilities, from which the curves are drawn. */
+const bins = 100
+/** The rows of a site on which the columns are ranked. */
+const rankedRows = 2000
+/** With differential privacy, the standard deviation of the noise that a site adds to each cell of its confusion matrix. */
+export const scoreNoise = 10
+
+/** Sends the terms of one site. @param sum - Returns the total of all sites */
+export async function sendScores(request: RequestFor<'score'>, rows: Dataset, model: Predicting, sum: (term: Summed) => Promise<Summed>) {
+  const { target, usual, epsilon } = request
+  const { predicted, shares } = await model.predict(rows)
+  const truth = rows.target?.values ?? []
+  if (!target) {
+    const sizes = new Int32Array(model.clusters ?? 0)
+    for (let row = 0; row < rows.rows; row++) sizes[predicted[row]!]!++
+    return void (await sum(sizes))
+  }
+  if (target.classes) {
+    const { length } = target.classes
+    const [cells, histogram] = [new Float64Array(length ** 2), new Int32Array(2 * bins)]
+    for (let row = 0; row < rows.rows; row++) cells[truth[row]! * length + predicted[row]!]!++
+    const { normal } = secretRng()
+    await sum(epsilon === undefined ? cells : cells.map((count) => count + scoreNoise * normal()))
+    if (epsilon !== undefined) return
+    for (let row = 0; shares && row < rows.rows; row++)
+      histogram[truth[row]! * bins + Math.min(bins - 1, Math.floor(shares[row]! * bins))]!++
+    await sum(histogram)
+  } else {
+    const [count, total] = await sum(
+      Float64Array.of(
+        rows.rows,
+        Float64Array.from(truth).reduce((a, b) => a + b, 0),
+      ),
+    )
+    const tally = valueTally(total! / count!, usual)
+    for (let row = 0; row < rows.rows; row++) tally.add(predicted[row]!, truth[row]!, 1)
+    await sum(tally.sums)
+  }
+  if (request.ranksColumns) await sum(await errorsByColumn(evenSample(rows, rankedRows), rows.rows, model))
+}
+
+/** By how much the errors of all `count` rows would grow if each column were shuffled within this site. */
+async function errorsByColumn(rows: Dataset, count: number, model: Predicting): Promise<Summed> {
+  const { values, shape } = rows.features
+  const [truth, width] = [rows.target!.values, shape[1]!]
+  const errorOf = async (features: typeof values): Promise<number> => {
+    const { predicted } = await model.predict(
+      changeDataset(rows, { features: { dtype: 'float32', shape, values: features as Float32Array<ArrayBuffer> } }),
+    )
+    const errorIn = (row: number): number => (rows.classes ? Number(predicted[row] !== truth[row]) : (predicted[row]! - truth[row]!) ** 2)
+    return upTo(rows.rows).reduce((total, row) => total + errorIn(row), 0)
+  }
+  const before = await errorOf(values)
+  const errors = new Float64Array(width)
+  for (let column = 0; column < width; column++) {
+    const shuffled = values.slice()
+    for (const [row, from] of permutation(1, column, rows.rows).entries()) shuffled[row * width + column] = values[from * width + column]!
+    errors[column] = (((await errorOf(shuffled)) - before) * count) / rows.rows
+  }
+  return errors
+}
+
+/** The scores of all sites together. `sample` has one weighted row for each bin of the probabilities. */
+export interface PooledScores {
+  readonly scores: Scores
+  readonly sample: PredictedSample
+  readonly importances: readonly Importance[]
+}
+
+/** Reads the totals of {@link sendScores}, for a model with a target. */
+export function pooledScores(
+  { target, usual, columns }: RequestFor<'score'>,
+  [first = [], second = [], errors = []]: readonly ArrayLike<number>[],
+): PooledScores {
+  const classes = target?.classes
+  const tally = classes ? classTally(classes, usual) : valueTally(first[1]! / first[0]!, usual)
+  if ('sums' in tally) (tally.sums as Float64Array).set(second)
+  else
+    for (let cell = 0; cell < first.length; cell++)
+      for (let row = Math.round(first[cell]!); row > 0; row--) tally.add(cell % classes!.length, Math.floor(cell / classes!.length), 1)
+  const scores = tally.scores()
+  const filled = upTo(classes ? second.length : 0).filter((at) => second[at]! > 0)
+  const sample = {
+    truth: filled.map((at) => Math.floor(at / bins)),
+    values: Float64Array.from(filled.flatMap((at) => [1 - ((at % bins) + 0.5) / bins, ((at % bins) + 0.5) / bins])),
+    weights: Float64Array.from(filled, (at) => second[at]!),
+    ...{ classes: classes ?? [], areProbabilities: true, areCounts: true },
+  }
+  const unit =
+    scores.task === 'classes' ? 1 / scores.rows : (1 - scores.baseline.r2) / (scores.rows * scores.baseline.rootMeanSquaredError ** 2)
+  const importances = Array.from(errors, (error, at) => ({ column: columns[at]!.name, importance: error * unit }))
+  return { scores, sample, importances: importances.sort((a, b) => b.importance - a.importance) }
+}

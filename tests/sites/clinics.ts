@@ -1,0 +1,81 @@
+/** A group whose sites run in the process of the test, so that the test sees what leaves them. Broker, TLS and keys are real. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll } from 'vitest'
+import { type Group, openGroup } from '../../dist/index.js'
+import { formGroup, type LocalGroup } from '../../dist/sites/local-group.js'
+import { serveSite } from '../../dist/sites/site/serve-site.js'
+import { tempFolder } from '../temp-folder.ts'
+import { clinics, columns, patients, writeTable } from './patients.ts'
+
+export const never = new AbortController().signal
+
+/** Creates the folders of three clinics with these numbers of patients. */
+export function formClinics(root: string, sizes = [400, 300, 200], rules = {}, where?: object): Promise<LocalGroup> {
+  const sites = clinics.map((name, at) => {
+    const file = writeTable(join(root, `site-${at}`), 'patients.csv', patients(at, sizes[at]))
+    return [name, { tables: { patients: { file, columns } }, approve: false, ...rules }] as const
+  })
+  return formGroup(root, new Map(sites), never, where)
+}
+
+/** Changes a JSON file, and returns the means to undo that. */
+export function edit(path: string, change: (content) => void): Disposable {
+  const before = readFileSync(path, 'utf8')
+  const content = JSON.parse(before)
+  change(content)
+  writeFileSync(path, JSON.stringify(content))
+  return { [Symbol.dispose]: () => writeFileSync(path, before) }
+}
+
+export class RunningSites {
+  readonly local: LocalGroup
+  /** By rank: the lines for the owner, and the terms before masking with all other messages. */
+  readonly notes: string[][]
+  readonly left: unknown[][]
+  readonly #running = new Map<number, { stop: AbortController; ended: Promise<void> }>()
+
+  constructor(local: LocalGroup) {
+    this.local = local
+    this.notes = local.sites.map(() => [])
+    this.left = local.sites.map(() => [])
+    for (const rank of local.sites.keys()) this.start(rank)
+  }
+
+  start(rank: number, trust = this.local.fingerprint): void {
+    const stop = new AbortController()
+    const note = (text: string): void => void this.notes[rank].push(text)
+    const watch = (leaving: unknown): void => void this.left[rank].push(structuredClone(leaving))
+    const ended = serveSite(this.local.sites[rank].dir, { trust, signal: stop.signal, note, watch })
+    this.#running.set(rank, { stop, ended: ended.catch((error: Error) => note(`ended: ${error.message}`)) })
+  }
+
+  async stop(rank: number): Promise<void> {
+    this.#running.get(rank)?.stop.abort()
+    await this.#running.get(rank)?.ended
+  }
+
+  rules(rank: number, change: (rules) => void): Disposable {
+    return edit(join(this.local.sites[rank].dir, 'rules.json'), change)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...this.#running.keys()].map((rank) => this.stop(rank)))
+  }
+}
+
+/** Keeps a coordinator and three clinics running during the tests of a file or a suite. */
+export function useClinics(sizes?: number[], rules?: object) {
+  const root = tempFolder('clinics')
+  const now = { root, notes: [] } as unknown as { root: string; notes: string[]; group: Group; sites: RunningSites }
+  beforeAll(async () => {
+    const local = await formClinics(root, sizes, rules)
+    now.group = await openGroup(local.name, { home: local.home, onNote: (text) => now.notes.push(text) })
+    now.sites = new RunningSites(local)
+  })
+  afterAll(async () => {
+    await now.sites[Symbol.asyncDispose]()
+    await now.group.close()
+  })
+  return now
+}
