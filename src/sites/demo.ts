@@ -15,12 +15,13 @@ import type { Column, Table } from '../data/preprocessing/table.ts'
 import type { CreateOptions } from './coordinator/group-folder.ts'
 import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './local-group.ts'
 import { usualColumns } from './site/join-group.ts'
-import { readTable } from './site/own-table.ts'
+import { frequent, readTable } from './site/own-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
 import { most } from './work/request.ts'
 
 const table = 'rows'
 const mostDemoSites = 50
+const { leastRows, leastCount } = completeRules({ tables: {} })
 
 export interface DemoOptions {
   readonly file: string
@@ -83,7 +84,6 @@ function divide(whole: Table, { by, note }: DemoOptions): { columns: Column[]; s
   const divider = all.find(({ name }) => name === by)
   if (!divider)
     throw new ConfigError(shownText(`--by: unknown column '${by}'${didYouMean(by, names) || ` — expected one of ${listed(names)}`}`))
-  const { leastRows } = completeRules({ tables: {} })
   const parts = groupBy(upTo(whole.rows), (row) => divider.values[row])
   const large = parts.filter((rows) => rows.length >= leastRows)
   if (large.length < 2 || large.length > mostDemoSites)
@@ -127,7 +127,8 @@ function tableRules(
   const columns = all.filter(({ name }) => offered.includes(name) || name === target)
   const rangeOf = ({ name, words, values }: Column): [string, string[] | [number, number]] => {
     const distinct = [...new Set(values)].filter(Number.isFinite).sort((a, b) => a - b)
-    if (words || (name === target && distinct.length <= 20)) return [name, (words ?? distinct.map(String)).slice(0, most.categories)]
+    if (words || (name === target && distinct.length <= 20))
+      return [name, frequent(values, (value) => words?.[value] ?? String(value), leastCount, most.categories)]
     const [low = 0] = distinct
     return [name, [low, Math.max(distinct.at(-1) ?? 0, low + 1e-6)]]
   }

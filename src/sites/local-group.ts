@@ -1,6 +1,6 @@
 /** A group whose coordinator and sites are all on this machine. It has a real broker, and each site has its own folder and key. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { RankFailedError } from '../base/errors.ts'
@@ -48,6 +48,8 @@ export async function formGroup(
     await setUpSite(invitations[at]!, { ...site, tables: {}, note: quiet })
     members.push(site)
   }
+  // Every site listens to the signal.
+  setMaxListeners(0, signal)
   const [group] = await Promise.all([
     admitSites(dir, [...sites.keys()], signal, quiet),
     ...members.map((site) => awaitAdmission(site.dir, signal, quiet)),

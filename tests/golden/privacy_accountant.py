@@ -21,6 +21,13 @@ def spent(noise, rate, steps, delta):
     return {"noise": noise, "sampleRate": rate, "steps": steps, "delta": delta, "epsilon": float(accountant.get_epsilon(delta))}
 
 
+def together(runs, delta):
+    accountant = RDPAccountant()
+    accountant.history = list(runs)
+    named = [{"noise": noise, "sampleRate": rate, "steps": steps} for noise, rate, steps in runs]
+    return {"runs": named, "delta": delta, "epsilon": float(accountant.get_epsilon(delta))}
+
+
 def chosen(epsilon, rate, steps, delta):
     noise = get_noise_multiplier(
         target_epsilon=epsilon, target_delta=delta, sample_rate=rate, steps=steps, accountant="rdp", epsilon_tolerance=1e-5
@@ -32,6 +39,7 @@ runs = [(0.01, 10_000, 1e-5), (0.0001, 1, 1e-9), (0.05, 100, 1e-5), (0.5, 6, 1e-
 golden = {
     "opacus": opacus.__version__,
     "spent": [spent(noise, *run) for noise in [0.3, 0.7, 1.1, 4, 30] for run in runs],
+    "together": [together([(0.69, 0.001, 10_000), (10, 1, 1)], 1e-5), together([(1.1, 0.02, 500), (4, 0.1, 30), (0.9, 0.005, 2000)], 1e-6)],
     "chosen": [chosen(*case) for case in [(1, 0.01, 1000, 1e-5), (8, 0.05, 100, 1e-6), (3, 0.5, 6, 1e-5)]],
 }
 pathlib.Path(__file__).with_name("privacy-accountant.json").write_text(json.dumps(golden, indent=2) + "\n")

@@ -48,6 +48,11 @@ describe.each([
 ])('without %s', (_, added) => {
   beforeAll(() => copy(added.map((name) => `node_modules/${name}`)))
 
+  it('a command of sites prints one line on what to install', async () => {
+    const { status, stderr } = await tutti('site', 'log')
+    expect([status, stderr]).toEqual([1, expect.stringMatching(/^tutti: sites: .*\(run npm install --include=optional aedes mqtt .*\)\n$/)])
+  })
+
   it.each([
     ['koffi', ['fit', '--estimator', 'logistic-regression', ...table]],
     ['esbuild', ['exec', 'script.ts']],

@@ -9,6 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Ended, run } from './run.ts'
+import { columns, patients, writeTable } from '../sites/patients.ts'
 import { slow } from '../slow.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -157,6 +158,17 @@ describe.concurrent('a new project with the tarball installed', () => {
     await writeFile(join(project, 'onnx.mjs'), program)
     expect(existsSync(join(project, 'node_modules/onnxruntime-node'))).toBe(false)
     expect(await node('onnx.mjs')).toEqual({ status: 0, stdout: '8.00\n', stderr: '' })
+  })
+
+  it('runs a group of sites', slow, async ({ expect }) => {
+    const rows = [0, 1].flatMap((site) => patients(site, 150).map((row) => [...row, site]))
+    const flags = ['--data', writeTable(project, 'patients.csv', rows, [...columns, 'site']), '--by', 'site', '--target', 'stroke']
+    const { status, stdout, stderr } = await run(
+      bin(),
+      ['group', 'demo', ...flags, '--estimator', 'gaussian-nb', '--out', 'group'],
+      project,
+    )
+    expect([status, stdout], stderr).toEqual([0, expect.stringContaining('rows at 2 sites')])
   })
 
   it('explains what to do if it was bundled', slow, async ({ expect }) => {

@@ -1,6 +1,7 @@
 /** A group whose sites run in the process of the test, so that the test sees what leaves them. Broker, TLS and keys are real. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll } from 'vitest'
 import { type Group, openGroup } from '../../dist/index.js'
 import { formGroup, type LocalGroup } from '../../dist/sites/local-group.js'
@@ -9,6 +10,7 @@ import { tempFolder } from '../temp-folder.ts'
 import { clinics, columns, patients, writeTable } from './patients.ts'
 
 export const never = new AbortController().signal
+export const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 
 /** Creates the folders of three clinics with these numbers of patients. */
 export function formClinics(root: string, sizes = [400, 300, 200], rules = {}, where?: object): Promise<LocalGroup> {

@@ -27,6 +27,7 @@ async function tables(target: string | undefined, more: string[] = []) {
   }
 }
 
+const make = (name: string, options?: object) => new (Reflect.get(tutti, name))(options)
 const texts = ['smoker', 'town']
 const largestGap = (a: ArrayLike<number>, b: ArrayLike<number>): number =>
   Math.max(...Array.from(a, (value, at) => Math.abs(value - b[at])))
@@ -49,7 +50,7 @@ describe('estimators with an exact answer', () => {
     )
     const predictions = []
     for (const rows of [atSites, all]) {
-      const model = await new Pipeline([new StandardScaler(), new tutti[name](options)]).fit(rows, { system })
+      const model = await new Pipeline([new StandardScaler(), make(name, options)]).fit(rows, { system })
       predictions.push(await (target === 'cost' ? model.predict(fresh) : model.predictProba(fresh)))
     }
     expect(largestGap(predictions[0], predictions[1])).toBeLessThan(target === 'town' ? 1e-2 : 1e-4)
@@ -66,7 +67,7 @@ describe('estimators with an exact answer', () => {
     const { atSites, all, fresh } = await tables('cost', texts)
     const scaled = []
     for (const rows of [atSites, all])
-      scaled.push((await new Pipeline([new tutti[name](), new tutti.Ridge()]).fit(rows)).steps_[0].transform(fresh).features.values)
+      scaled.push((await new Pipeline([make(name), new tutti.Ridge()]).fit(rows)).steps_[0].transform(fresh).features.values)
     // An end of the values is known only as far as ten rows agree on it.
     expect(largestGap(scaled[0], scaled[1])).toBeLessThan(name === 'MinMaxScaler' ? 0.25 : 0.05)
   })
@@ -74,17 +75,17 @@ describe('estimators with an exact answer', () => {
 
 describe('estimators that differ in bins or in the order of rows', slow, () => {
   it.each([
-    ['HistGradientBoostingClassifier', { maxIter: 30 }, 'stroke', undefined],
-    ['HistGradientBoostingClassifier', { maxIter: 10, classWeight: 'balanced' }, 'smoker', undefined],
-    ['HistGradientBoostingClassifier', { maxIter: 5 }, 'town', undefined],
-    ['HistGradientBoostingRegressor', { maxIter: 30 }, 'cost', undefined],
+    ['HistGradientBoostingClassifier', { maxIter: 15, learningRate: 0.2, maxLeafNodes: 8 }, 'stroke', undefined],
+    ['HistGradientBoostingClassifier', { maxIter: 5, maxLeafNodes: 4, classWeight: 'balanced' }, 'smoker', undefined],
+    ['HistGradientBoostingClassifier', { maxIter: 3, maxLeafNodes: 4 }, 'town', undefined],
+    ['HistGradientBoostingRegressor', { maxIter: 15, learningRate: 0.2, maxLeafNodes: 8 }, 'cost', undefined],
     ['MultinomialNB', {}, 'stroke', undefined],
     ['LogisticRegression', { maxIter: 20 }, 'stroke', 'fl-fedavg'],
     ['MLPClassifier', { hiddenLayerSizes: [16], maxIter: 60, learningRateInit: 0.02 }, 'stroke', undefined],
     ['MLPRegressor', { hiddenLayerSizes: [16], maxIter: 100, learningRateInit: 0.02 }, 'cost', 'fl-fedprox'],
   ])('%s with %o scores %s as with pooled rows', async (name, options, target, system) => {
     const { atSites, all, fresh } = await tables(target)
-    const pipeline = () => new Pipeline(['auto', new tutti[name](options)])
+    const pipeline = () => new Pipeline(['auto', make(name, options)])
     const own = await pipeline().fit(atSites, { system })
     expect(own.estimator_.lastRun.config).toMatchObject({ fabric: 'sites', workers: 3 })
     expect(await own.score(fresh)).toBeGreaterThan((await (await pipeline().fit(all)).score(fresh)) - 0.02)

@@ -1,13 +1,17 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { epsilonOf, noiseFor, type PrivateSteps } from './accountant.ts'
+import { epsilonOf, epsilonOfAll, noiseFor, type PrivateSteps } from './accountant.ts'
 
 type Case = PrivateSteps & { readonly noise: number; readonly epsilon: number }
 const file = new URL('../../../tests/golden/privacy-accountant.json', import.meta.url)
-const { spent, chosen } = JSON.parse(readFileSync(file, 'utf8')) as Record<'spent' | 'chosen', readonly Case[]>
+const { spent, chosen, together } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, readonly (Case & { runs: Case[] })[]>
 
 it.each(spent)('epsilon equals that of Opacus for noise $noise, rate $sampleRate and $steps steps', ({ noise, epsilon, ...steps }) => {
   expect(epsilonOf(noise, steps) / epsilon).toBeCloseTo(1, 6)
+})
+
+it.each(together)('several runs spend epsilon $epsilon together, as in Opacus', ({ runs, delta, epsilon }) => {
+  expect(epsilonOfAll(runs, delta) / epsilon).toBeCloseTo(1, 6)
 })
 
 it.each(chosen)('the noise for epsilon $epsilon equals that of Opacus, and does not exceed the target', ({ noise, epsilon, ...steps }) => {

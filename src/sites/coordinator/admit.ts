@@ -17,11 +17,11 @@ export async function admitSites(
 ): Promise<GroupState> {
   await using hub = await Hub.open(dir, note)
   const isMember = (name: string): boolean => hub.group.members.some((each) => each.name === name)
+  signal.addEventListener('abort', () => hub.listener.onChange?.(''))
   const until = (holds: () => boolean): Promise<void> =>
     new Promise((resolve, reject) => {
       const check = (): void => (signal.aborted ? reject(new AbortError('group admit: interrupted')) : holds() ? resolve() : undefined)
       hub.listener = { onChange: check }
-      signal.addEventListener('abort', check)
       check()
     })
   for (const name of names) {

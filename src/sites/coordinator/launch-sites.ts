@@ -18,9 +18,9 @@ import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
 import { type RunEvent, tell } from '../../run/options/events.ts'
 import type { RunOptions } from '../../run/options/spec.ts'
 import { decode, encode } from '../link/codec.ts'
-import { digestOf, newToken } from '../link/identity.ts'
+import { newToken } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
-import { type Place, planRequest } from '../work/plan-request.ts'
+import { hashOfRequest, type Place, planRequest } from '../work/plan-request.ts'
 import { type RequestFor, request as anyRequest } from '../work/request.ts'
 import { awaitSites, gather, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
@@ -42,7 +42,7 @@ export async function runAtSites(
   const { spec, patience, ...place } = local
   // A request that the sites would refuse fails here, with the same words.
   const request = decode(anyRequest, encode(given)) as RequestFor<'train'>
-  const hash = digestOf(encode(request))
+  const hash = hashOfRequest(request)
   const { system, ...planned } = await planRequest(request, { ...place, names: siteNames(hub), rank: undefined, hash })
   // The memory and the traffic of this machine say nothing about the sites.
   const described = { ...planned.described, memoryBytes: 0, bytesPerStep: 0, expectedSeconds: 0 }

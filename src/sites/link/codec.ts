@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { ProtocolError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { formatBytes } from '../../base/text/format.ts'
-import { brief } from '../../base/text/fault-text.ts'
+import { shownText } from '../../base/text/fault-text.ts'
 
 export const limits = { messageBytes: 2 ** 28, jsonBytes: 2 ** 23, depth: 32 } as const
 
@@ -70,9 +70,9 @@ export function decode<Schema extends v.GenericSchema>(schema: Schema, bytes: Bu
 
 /** Describes why a value does not fit its schema, in one line. */
 export function issueText(issue: v.BaseIssue<unknown>): string {
-  const field = brief(v.getDotPath(issue) ?? 'the content')
+  const field = shownText((v.getDotPath(issue) ?? 'the content').slice(0, 100))
   if (issue.expected === 'never') return `${field} is not allowed`
-  return issue.expected === null ? `${field} is not valid` : `${field} is not valid (expected ${brief(issue.expected)})`
+  return issue.expected === null ? `${field} is not valid` : `${field} is not valid (expected ${issue.expected.slice(0, 100)})`
 }
 
 function parsed(text: string): unknown {

@@ -128,7 +128,7 @@ export class OwnTable {
 }
 
 /** The texts of the most frequent values, in sorted order, so that their counts stay secret. */
-function frequent(values: Float64Array, textOf: (value: number) => string, leastCount: number, size: number): string[] {
+export function frequent(values: Float64Array, textOf: (value: number) => string, leastCount: number, size: number): string[] {
   const counts = new Map<number, number>()
   for (const value of values) if (!Number.isNaN(value)) counts.set(value, (counts.get(value) ?? 0) + 1)
   const kept = [...counts].filter(([value, count]) => count >= leastCount && textOf(value).length <= 200).sort((a, b) => b[1] - a[1])

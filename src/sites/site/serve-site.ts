@@ -131,7 +131,7 @@ class SiteServer implements AsyncDisposable {
     const rules = readRules(this.#dir)
     refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
     const offered = Object.keys(rules.tables)
-    refuseUnless(offered.includes(request.table), `it offers no table ${request.table} — expected ${offered.join(', ')}`)
+    refuseUnless(offered.includes(request.table), `it offers no table ${request.table} — expected ${offered.join(', ') || 'none'}`)
     const table = await this.#open(rules.tables[request.table]!)
     const onFinished = (work: () => void): void => {
       this.#onFinished = work

@@ -1,7 +1,7 @@
 /** Carries out a request to train. Checkpoints stay at the site, because those of some systems hold the model of this site alone. */
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { CheckpointError, DivergedError } from '../../base/errors.ts'
+import { CheckpointError, DataError, DivergedError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { present } from '../../base/present.ts'
 import { folderOfStep } from '../../engine/checkpoint/checkpoint.ts'
@@ -15,10 +15,9 @@ import { countBytes } from '../../base/memory/allocate.ts'
 import { hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { RunEvent } from '../../run/options/events.ts'
-import { encode } from '../link/codec.ts'
 import { asBytes, digestOf } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
-import { planRequest } from '../work/plan-request.ts'
+import { hashOfRequest, planRequest } from '../work/plan-request.ts'
 import { asTokens } from '../work/pretrained.ts'
 import type { RequestFor } from '../work/request.ts'
 import type { Task } from './carry-out.ts'
@@ -40,12 +39,16 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const rows = readsText ? asTokens(raw, table.textsOf(request.columns[0]?.name ?? '', numbers), network) : prepared(request, rules)(raw)
 
   // A checkpoint of other rows or of another request has another folder, so it is never resumed.
-  const hash = digestOf(encode(request), bytesOf(table.ids))
+  const hash = digestOf(hashOfRequest(request), bytesOf(table.ids))
   const out = join(runsFolder(dir), asBytes(digestOf(run, hash)).toString('hex', 0, 16))
   const resume = step > 0 ? folderOfStep(out, step) : undefined
   if (resume && !hasCheckpoint(resume)) throw new CheckpointError(`it has no checkpoint of step ${step} for these rows`)
   const settings = { ...present({ memory: rules.memory ?? undefined, resume }), cores: rules.cores }
-  const plan = await planRequest(request, { names: members.map(({ name }) => name), rank, rows, hash, network, settings })
+  const place = { names: members.map(({ name }) => name), rank, rows, hash, network, settings }
+  const plan = await planRequest(request, place).catch((error: unknown) => {
+    const hasGaps = error instanceof DataError && rows.features.values.some(Number.isNaN)
+    throw hasGaps ? new Refusal('its rows have missing values or rare categories (use a Pipeline that begins with auto)') : error
+  })
   const privacy = request.epsilon === undefined ? undefined : privacyFor(plan.job, request.epsilon, rows.rows, rules)
   const rounds = plan.described.steps
   if (privacy) requireBudget(dir, rules, { ...privacy, steps: privacy.steps * (rounds - step) })

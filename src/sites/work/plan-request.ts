@@ -18,6 +18,8 @@ import { withOwners } from '../../run/owners.ts'
 import { describeTraining } from '../../run/train.ts'
 import { describeTrainingByRoles } from '../../run/train-by-roles.ts'
 import { assembleModel } from '../../run/train-result.ts'
+import { encode } from '../link/codec.ts'
+import { digestOf } from '../link/identity.ts'
 import { requireOffered } from './offered.ts'
 import type { RequestFor, Training } from './request.ts'
 
@@ -41,6 +43,10 @@ export interface RequestPlan extends JobPlan {
   /** The learned arrays in the result of rank 0. */
   stateOf(result: RankResult): State
 }
+
+/** The hash of all that decides the result, so a resumed run may have another interval of checkpoints. */
+export const hashOfRequest = (request: RequestFor<'train'>): string =>
+  digestOf(encode({ ...request, training: { ...request.training, checkpointEverySeconds: 0 } }))
 
 /** @throws {ConfigError} if the request is not offered, or its options are invalid */
 export async function planRequest(request: RequestFor<'train'>, place: Place): Promise<RequestPlan> {

@@ -40,12 +40,14 @@ export async function run({ group, trust }: Flags, context: CommandContext): Pro
   using stop = context.interrupts().listen()
   // A site of `tutti group demo` ends with its parent.
   const orphaned = new AbortController()
-  process.once('disconnect', () => orphaned.abort()).channel?.unref()
-  await serveSite(findSite(group), {
-    trust,
-    signal: AbortSignal.any([stop.signal, orphaned.signal]),
-    note: (text) => context.output.note(text),
-  })
+  const end = (): void => orphaned.abort()
+  process.once('disconnect', end)
+  try {
+    const signal = AbortSignal.any([stop.signal, orphaned.signal])
+    await serveSite(findSite(group), { trust, signal, note: (text) => context.output.note(text) })
+  } finally {
+    process.off('disconnect', end)
+  }
 }
 
 export function approve(id: string | undefined, { group, refuse = false }: Flags, { output }: CommandContext): void {

@@ -1,0 +1,48 @@
+/** Sites train the adapters of a pretrained model that each of them has. */
+import { beforeAll, describe, expect, it } from 'vitest'
+import { loadPretrained, optim, train } from '../../dist/index.js'
+import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
+import { slow } from '../slow.ts'
+import { useClinics } from './clinics.ts'
+import { writeTable } from './patients.ts'
+
+describe('adapters between sites', slow, () => {
+  const now = useClinics()
+  const texts = reviews(600)
+  beforeAll(() => {
+    for (const rank of [0, 1, 2]) {
+      const rows = texts.slice(200 * rank, 200 * (rank + 1)).map(({ text, label }) => [text, label])
+      const notes = { file: writeTable(now.root, `notes-${rank}.csv`, rows, ['text', 'label']), columns: ['text', 'label'] }
+      now.sites.rules(rank, (rules) => Object.assign(rules, { tables: { notes }, models: [tinyEncoder()] }))
+    }
+  })
+
+  async function trained(system: string, steps: number) {
+    const model = (await loadPretrained(tinyEncoder())).replaceHead(2).adapt({ rank: 4 })
+    const data = await now.group.table('notes', { target: 'label' })
+    return {
+      data,
+      run: await train({ model, data, system, optimizer: optim.adam({ learningRate: 0.02 }), globalBatchSize: 30, until: { steps } }),
+    }
+  }
+
+  it.each([
+    ['local', 120],
+    ['fl-secagg', 20],
+  ])('%s learns, and sums only the trained parameters', async (system, steps) => {
+    now.sites.left[0].length = 0
+    const { data, run } = await trained(system, steps)
+    expect(await data.score(run.model)).toBeGreaterThan(0.9)
+    expect((await run.model.predictRows(['good film good', 'bad film bad'])).map(({ prediction }) => prediction)).toEqual(['good', 'bad'])
+    const learned = run.model.model.parameters.filter(({ update }) => update !== 'nothing').map(({ name }) => run.model.values[name].length)
+    const longest = Math.max(...now.sites.left[0].map((each) => (ArrayBuffer.isView(each) ? each.length : 0)))
+    // Each parameter may be padded.
+    expect(longest).toBeLessThanOrEqual(learned.reduce((sum, length) => sum + length + 16, 16))
+    expect(JSON.stringify(now.sites.left[0].filter(({ type }) => type))).not.toMatch(/film|story/)
+  })
+
+  it('names a site that has another model', async () => {
+    using _ = now.sites.rules(2, (rules) => Object.assign(rules, { models: [tinyEncoder('distilbert')] }))
+    await expect(trained('local', 1)).rejects.toThrow('site south refuses: it has no equal copy of the model bert')
+  })
+})

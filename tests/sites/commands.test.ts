@@ -1,0 +1,87 @@
+/** The commands of a coordinator, without a group of real owners. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { tutti } from '../cli/run-command.ts'
+import { startCommand } from '../cli/start-command.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { formClinics, RunningSites } from './clinics.ts'
+import { clinics, columns, patients, rareTown, writeTable } from './patients.ts'
+
+const root = tempFolder('group')
+const rows = clinics.flatMap((name, at) => patients(at, 300).map((row) => [...row, name]))
+const table = ['--data', writeTable(root, 'all.csv', rows, [...columns, 'clinic'])]
+
+function useHome(home: string): void {
+  vi.stubEnv('TUTTI_HOME', home)
+  onTestFinished(() => void vi.unstubAllEnvs())
+}
+
+describe('tutti group demo', slow, () => {
+  it.each([
+    ['hist-gradient-boosting', 'stroke', ['--set', 'max-iter=5', '--set', 'max-leaf-nodes=4'], 'Predicting stroke'],
+    ['logistic-regression', 'stroke', ['--epsilon', '8'], 'Predicting stroke'],
+    ['ridge', 'cost', ['--no-refit'], 'Predicting cost'],
+    ['k-means', 'stroke', [], 'Model of'],
+  ])('writes a run folder of %s that tutti predict reads', async (estimator, target, more, title) => {
+    const out = join(root, estimator)
+    const flags = ['--by', 'clinic', '--target', target, '--estimator', estimator, '--out', out, '--json', ...more]
+    const { exitCode, stdout, stderr } = await tutti('group', 'demo', ...table, ...flags)
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('started 3 sites: east (300 rows), north (300 rows), south (300 rows)')])
+    expect(JSON.parse(stdout)).toMatchObject({ estimator, dir: out })
+    const report = readFileSync(join(out, 'report.html'), 'utf8')
+    for (const text of [title, 'The rows stayed at the sites east, north and south.']) expect(report).toContain(text)
+    for (const name of readdirSync(out)) expect(readFileSync(join(out, name), 'latin1')).not.toContain(rareTown)
+    const predicted = await tutti('predict', out, table[1])
+    expect([predicted.exitCode, predicted.stdout.trim().split('\n').length]).toEqual([0, rows.length])
+  })
+})
+
+it('tutti fit --group is interrupted, and resumed to the same model', slow, async () => {
+  const local = await formClinics(join(root, 'resumed'))
+  useHome(local.home)
+  await using sites = new RunningSites(local)
+  const [whole, out] = [join(root, 'whole'), join(root, 'stopped')]
+  const fit = [
+    'fit',
+    '--group',
+    'demo',
+    '--data',
+    'patients',
+    '--target',
+    'stroke',
+    '--estimator',
+    'mlp',
+    '--set',
+    'max-iter=150',
+    '--no-refit',
+  ]
+  const command = startCommand([...fit, '--out', out])
+  await vi.waitFor(() => expect(sites.left[0].some(({ type }) => type === 'progress')).toBe(true), { timeout: 60_000, interval: 5 })
+  await command.says('150 steps')
+  command.child.kill('SIGINT')
+  expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])
+  expect([(await tutti('fit', '--resume', out)).exitCode, (await tutti(...fit, '--out', whole)).exitCode]).toEqual([0, 0])
+  expect(sites.notes[0].join('\n')).toMatch(/train fl-secagg on patients to predict stroke, from step \d+/)
+  expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
+})
+
+it.each([
+  [['group', 'demo', ...table, '--by', 'clinik', '--target', 'stroke', '--estimator', 'mlp'], /--by: unknown column 'clinik'.*clinic/],
+  [['group', 'demo', ...table, '--by', 'age', '--target', 'stroke', '--estimator', 'mlp'], /age has 0 values with at least 100 rows/],
+  [['group', 'demo', ...table, '--by', 'clinic', '--target', 'stroke', '--estimator', 'svm'], /SVC needs all rows in one place/],
+  [['group', 'demo', ...table, '--by', 'clinic', '--target', 'stroke'], /sites fit one estimator/],
+  [['group', 'create', '../up', '--address', 'hub.example.org:443'], /invalid name/],
+  [['group', 'create', 'clinics', '--address', 'https://hub.example.org'], /invalid address/],
+  [['group', 'admit', 'north'], /has no group \(start with tutti group create/],
+  [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=b.csv'], /the invitation is damaged/],
+  [['site', 'run'], /has no site \(start with tutti site join/],
+  [['fit', '--group', 'clinics', '--data', 'patients', '--workers', '2'], /--workers: it does not apply with --group/],
+  [['fit', ...table, '--epsilon', '1'], /--epsilon: privacy for rows needs sites/],
+])('%j fails with one line', async (args, message) => {
+  useHome(join(root, 'empty'))
+  const { exitCode, stderr } = await tutti(...args)
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/^tutti: .*\n$/)])
+  expect(stderr).toMatch(message)
+})
