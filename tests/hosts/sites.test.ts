@@ -59,16 +59,17 @@ it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, als
   const sites = clinics.map((_, at) => start(at + 1, 'site', 'run', '--trust', fingerprint))
 
   const options = ['--target', 'stroke', '--estimator', 'hist-gradient-boosting', '--set', 'max-iter=40', '--set', 'max-leaf-nodes=4']
-  const fit = (out: string) => start(0, 'fit', '--group', 'clinics', '--data', 'patients', ...options, '--no-refit', '--json', '--out', out)
-  const first = fit('unbroken')
+  const fitted = (out: string) =>
+    start(0, 'fit', '--group', 'clinics', '--data', 'patients', ...options, '--no-refit', '--json', '--out', out)
+  const first = fitted('unbroken')
   for (const [at, site] of sites.entries()) {
     await site.says(/tutti site approve \w+\n/)
     await outputOf(start(at + 1, 'site', 'approve', /tutti site approve (\w+)/.exec(site.stderr())[1]))
   }
   expect(JSON.parse(await outputOf(first))).toMatchObject({ verdict: { headline: expect.stringContaining('clearly better') } })
 
-  const second = fit('cut')
-  await sites[1].says(/(request: train[^]*){2}/)
+  const second = fitted('cut')
+  await sites[1].says(/(request: train.*){2}/s)
   hosts.cut(2)
   // The packets of the site are sent again and again.
   await vi.waitFor(() => expect(socketsOf(2, '-Htni')).toMatch(/backoff:[2-9]/), { timeout: 60_000 })

@@ -38,7 +38,7 @@ describe('between sites', slow, () => {
 
   const table = (target: string | undefined, test = 0) =>
     now.group.table('marked', { target, test, ignore: ['class', 'amount'].filter((name) => name !== target) })
-  const fit = (name: string, target: string | undefined, options?: object) => async (system: string) => {
+  const fitted = (name: string, target: string | undefined, options?: object) => async (system: string) => {
     const data = await table(target)
     const estimator = new (Reflect.get(tutti, name))(options)
     if (name === 'PCA') return void (await estimator.fit(data, { system }))
@@ -51,14 +51,14 @@ describe('between sites', slow, () => {
     const optimizer = tutti.optim.sgd({ learningRate: 0.01 })
     await tutti.train({ data: await table('class'), prepare: 'auto', model, optimizer, system, until: { epochs: 2 } })
   }
-  const logistic = fit('LogisticRegression', 'class', { maxIter: 20, tol: 0.05 })
+  const logistic = fitted('LogisticRegression', 'class', { maxIter: 20, tol: 0.05 })
   const runs = {
-    'lin-ols': fit('Ridge', 'amount'),
+    'lin-ols': fitted('Ridge', 'amount'),
     ...{ 'lin-lbfgs': logistic, 'lin-newton': logistic, 'lin-newton-cg': logistic },
-    'nb-sums': fit('GaussianNB', 'class'),
-    'pca-dist': fit('PCA', undefined, { nComponents: 2 }),
-    'km-private': fit('KMeans', undefined, { nClusters: 3, maxIter: 3 }),
-    'gbt-hist': fit('HistGradientBoostingClassifier', 'class', { maxIter: 2, maxLeafNodes: 4 }),
+    'nb-sums': fitted('GaussianNB', 'class'),
+    'pca-dist': fitted('PCA', undefined, { nComponents: 2 }),
+    'km-private': fitted('KMeans', undefined, { nClusters: 3, maxIter: 3 }),
+    'gbt-hist': fitted('HistGradientBoostingClassifier', 'class', { maxIter: 2, maxLeafNodes: 4 }),
     ...{ bsp: network, local: network, diloco: network, 'fl-secagg': network, 'fl-fedavg': network, 'fl-fedprox': network },
   }
 

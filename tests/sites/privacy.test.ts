@@ -15,8 +15,7 @@ const ranges = {
 describe('with differential privacy', slow, () => {
   const now = useClinics([1500, 1500, 1500], { epsilon: 5 })
   const table = (epsilon: number) => now.group.table('patients', { target: 'stroke', ignore: ['cost'], epsilon })
-  const fit = async (epsilon: number, how = {}) =>
-    new Pipeline(['auto', new LogisticRegression({ maxIter: 5 })]).fit(await table(epsilon), how)
+  const fitted = async (epsilon: number) => new Pipeline(['auto', new LogisticRegression({ maxIter: 5 })]).fit(await table(epsilon))
   const ledger = () => JSON.parse(readFileSync(join(now.sites.local.sites[0].dir, 'ledger.json'), 'utf8'))
 
   it('needs the ranges of the columns from the owners', async () => {
@@ -26,7 +25,7 @@ describe('with differential privacy', slow, () => {
 
   it('learns, and its noise does not come from the seed', async () => {
     const fresh = await data.readFile(writeTable(now.root, 'fresh.csv', patients(4, 1000)), { target: 'stroke', ignore: ['cost'] })
-    const [first, second] = [await fit(2), await fit(2)]
+    const [first, second] = [await fitted(2), await fitted(2)]
     expect(await first.score(fresh)).toBeGreaterThan(0.72)
     expect(first.estimator_.coef_).not.toEqual(second.estimator_.coef_)
     const { privacy } = first.estimator_.lastRun.summary
@@ -38,7 +37,7 @@ describe('with differential privacy', slow, () => {
 
   it('sends no statistic of the rows without noise', async () => {
     now.sites.left[0].length = 0
-    await fit(0.5)
+    await fitted(0.5)
     const terms = now.sites.left[0].filter((each) => ArrayBuffer.isView(each) && each.length > 6)
     expect(terms).toHaveLength(5)
     await expect(new Ridge().fit(await table(1))).rejects.toThrow(/Ridge adds no noise/)
@@ -47,9 +46,11 @@ describe('with differential privacy', slow, () => {
   it('spends budget on the steps that a restart repeats', async () => {
     const stepsAt = (before: number) => ledger().slice(before)[0]
     const { length } = ledger()
-    let restarted: Promise<void> | undefined
+    let hasStruck = false
     function onEvent({ type, step }): void {
-      if (type === 'step' && step >= 2) restarted ??= now.sites.stop(1).then(() => now.sites.start(1))
+      if (type !== 'step' || step < 2 || hasStruck) return
+      hasStruck = true
+      void now.sites.stop(1).then(() => now.sites.start(1))
     }
     await new Pipeline(['auto', new LogisticRegression({ maxIter: 20 })]).fit(await table(0.7), { onEvent })
     expect(stepsAt(length).steps).toBeGreaterThan(20 * Math.ceil(1 / stepsAt(length).sampleRate))
@@ -59,7 +60,7 @@ describe('with differential privacy', slow, () => {
     await now.sites.stop(0)
     now.sites.start(0)
     const before = ledger()
-    await expect(fit(4.5)).rejects.toThrow(
+    await expect(fitted(4.5)).rejects.toThrow(
       /refuses: its privacy budget is 5, and the request would raise the spent epsilon from [23]\.\d+ to/,
     )
     expect(ledger()).toEqual(before)

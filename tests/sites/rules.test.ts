@@ -11,7 +11,7 @@ import { columns, patients, rareTown, writeTable } from './patients.ts'
 describe('the rules of an owner', slow, () => {
   const now = useClinics()
   const table = (options = {}) => now.group.table('patients', { target: 'cost', ...options })
-  const fit = async (how = {}, estimator = new Ridge()) => new Pipeline(['auto', estimator]).fit(await table(), how)
+  const fitted = async (how = {}, estimator = new Ridge()) => new Pipeline(['auto', estimator]).fit(await table(), how)
   const offer = (rank: number, rows: unknown[][], header = columns) =>
     now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { file: writeTable(now.root, 'other.csv', rows, header) }))
 
@@ -38,7 +38,7 @@ describe('the rules of an owner', slow, () => {
     [{ leastCont: 5 }, /^site east has failed: its owner finds the cause with tutti site log$/],
   ])('refuses with the rule %o', async (change, message) => {
     using _ = now.sites.rules(1, (rules) => Object.assign(rules, change))
-    await expect(fit()).rejects.toThrow(message)
+    await expect(fitted()).rejects.toThrow(message)
   })
 
   it('names a site that lacks a column, or has another type in it', async () => {
@@ -55,10 +55,10 @@ describe('the rules of an owner', slow, () => {
   })
 
   it('matches columns by their names', async () => {
-    const before = (await fit()).estimator_.coef_
+    const before = (await fitted()).estimator_.coef_
     const reversed = patients(1, 300).map((row) => row.toReversed())
     using _ = offer(1, reversed, columns.toReversed())
-    expect((await fit()).estimator_.coef_).toEqual(before)
+    expect((await fitted()).estimator_.coef_).toEqual(before)
   })
 
   it('keeps the path and the cause of a failure at the site', async () => {
@@ -68,10 +68,14 @@ describe('the rules of an owner', slow, () => {
   })
 
   it.each([
-    ['a system that sends rows', () => fit({ system: 'km-lloyd' }, new KMeans()), /km-lloyd may reveal rows/],
-    ['a loss that sends residuals', () => fit({}, new HistGradientBoostingRegressor({ loss: 'absolute_error' })), /cannot use this loss/],
-    ['small leaves', () => fit({}, new HistGradientBoostingRegressor({ minSamplesLeaf: 2 })), /at least 10 in a leaf or cluster, got 2/],
-    ['an option for local workers', () => fit({ workers: 2 }), /the option workers does not apply/],
+    ['a system that sends rows', () => fitted({ system: 'km-lloyd' }, new KMeans()), /km-lloyd may reveal rows/],
+    [
+      'a loss that sends residuals',
+      () => fitted({}, new HistGradientBoostingRegressor({ loss: 'absolute_error' })),
+      /cannot use this loss/,
+    ],
+    ['small leaves', () => fitted({}, new HistGradientBoostingRegressor({ minSamplesLeaf: 2 })), /at least 10 in a leaf or cluster, got 2/],
+    ['an option for local workers', () => fitted({ workers: 2 }), /the option workers does not apply/],
     ['a step that keeps rows', async () => new Pipeline([new KNNImputer(), new Ridge()]).fit(await table()), /KNNImputer cannot be a step/],
     ['an unknown column', () => table({ target: 'cots' }), /no site offers the column 'cots'.*cost/],
   ])('refuses %s', async (_, run, message) => {
@@ -80,15 +84,15 @@ describe('the rules of an owner', slow, () => {
 
   it('asks the owner once for each new kind of job', async () => {
     using _ = now.sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
-    const refused = expect(fit()).rejects.toThrow('site east refuses: its owner has not approved the request')
+    const refused = expect(fitted()).rejects.toThrow('site east refuses: its owner has not approved the request')
     const request = await waitingRequest()
     expect(request).toMatch(/train lin-lbfgs on patients to predict cost, from the columns age, weight/)
     await asOwner('approve', request.slice(0, 6), '--refuse')
     await refused
-    const approved = fit()
+    const approved = fitted()
     await asOwner('approve', (await waitingRequest()).slice(0, 6))
     await approved
-    expect(await (await table()).score(await fit({}, new Ridge({ alpha: 2 })))).toBeGreaterThan(0.8)
+    expect(await (await table()).score(await fitted({}, new Ridge({ alpha: 2 })))).toBeGreaterThan(0.8)
     expect(now.notes).toContain(`waiting for east: its owner must approve the request ${request.slice(0, 6)}`)
   })
 
@@ -107,7 +111,7 @@ describe('the rules of an owner', slow, () => {
     const log = join(now.sites.local.sites[1].dir, 'log.jsonl')
     const before = statSync(log).size
     now.sites.left[1].length = 0
-    await fit()
+    await fitted()
     const entries = readFileSync(log).subarray(before).toString().trim().split('\n')
     const sent = entries.flatMap((line) => JSON.parse(line).sent ?? [])
     expect(sent).toEqual(now.sites.left[1].map((each) => (ArrayBuffer.isView(each) ? 'term' : each.type)))
