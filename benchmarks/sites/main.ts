@@ -114,8 +114,8 @@ async function* againstFlower({ dir, log, quick, rounds = 3 }: BenchContext, fol
       log(`sites: rounds of ${name}`)
       measured[at]!.push(await measureRounds(command, { ...job, rounds: length }))
     }
-  function row(title: string, unit: string, at: number, valueOf: (round: Round) => number): BenchRow {
-    const [ours, peers] = [measured[0]!.map(valueOf), measured[at]?.map(valueOf)]
+  function row(title: string, unit: string, at: number, figureOf: (round: Round) => number): BenchRow {
+    const [ours, peers] = [measured[0]!.map(figureOf), measured[at]?.map(figureOf)]
     if (!peers) return { case: title, unit, ours: median(ours), ...alone, note: 'flwr is not installed: pip install flwr==1.42.0' }
     const ratios = peers.map((peer, round) => (unit === '% correct' ? ours[round]! / peer : peer / ours[round]!))
     const peerName = sides[at]!.name

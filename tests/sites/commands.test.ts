@@ -1,5 +1,5 @@
 /** The commands of a coordinator, without a group of real owners. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
@@ -67,6 +67,30 @@ it('tutti fit --group is interrupted, and resumed to the same model', slow, asyn
   expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
 })
 
+it('tutti run --group trains and scores a network, and is resumed after an interrupt', slow, async () => {
+  const local = await formClinics(join(root, 'network'))
+  useHome(local.home)
+  await using _ = new RunningSites(local)
+  const out = join(root, 'diloco')
+  const flags = ['--data', 'patients', '--target', 'stroke', '--ignore', 'cost', '--system', 'diloco', '--set', 'inner-steps=5']
+  const command = startCommand(['run', '--group', 'demo', ...flags, '--steps', '1500', '--checkpoint-every-seconds', '0.2', '--out', out])
+  await vi.waitFor(() => expect(existsSync(join(out, 'checkpoint/latest.json'))).toBe(true), { timeout: 60_000, interval: 5 })
+  command.child.kill('SIGINT')
+  expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`resume with: tutti run --resume ${out}`)])
+  const { stdout, stderr } = await tutti('run', '--resume', out, '--json')
+  expect(JSON.parse(stdout), stderr).toMatchObject({
+    system: 'diloco',
+    fabric: 'sites',
+    steps: 1500,
+    score: { name: 'accuracy', on: 'test' },
+  })
+  const scored = await tutti('evaluate', out, table[1], '--out', join(root, 'scored'), '--json')
+  expect(JSON.parse(scored.stdout), scored.stderr).toMatchObject({
+    target: 'stroke',
+    verdict: { headline: expect.stringContaining('clearly') },
+  })
+})
+
 it.each([
   [['group', 'demo', ...table, '--by', 'clinik', '--target', 'stroke', '--estimator', 'mlp'], /--by: unknown column 'clinik'.*clinic/],
   [['group', 'demo', ...table, '--by', 'age', '--target', 'stroke', '--estimator', 'mlp'], /age has 0 values with at least 100 rows/],
@@ -74,6 +98,8 @@ it.each([
   [['group', 'demo', ...table, '--by', 'clinic', '--target', 'stroke'], /sites fit one estimator/],
   [['group', 'create', '../up', '--address', 'hub.example.org:443'], /invalid name/],
   [['group', 'create', 'clinics', '--address', 'https://hub.example.org'], /invalid address/],
+  [['group', 'create', 'clinics', '--address', '0.0.0.0:8080'], /sites cannot dial 0.0.0.0/],
+  [['run', '--group', 'clinics', '--data', 'patients', '--fabric', 'mpi'], /--fabric: it does not apply with --group/],
   [['group', 'admit', 'north'], /has no group \(start with tutti group create/],
   [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=b.csv'], /the invitation is damaged/],
   [['site', 'run'], /has no site \(start with tutti site join/],

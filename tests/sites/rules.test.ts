@@ -1,7 +1,7 @@
 /** The owner of a site is in control. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { HistGradientBoostingClassifier, HistGradientBoostingRegressor, KMeans, KNNImputer, Pipeline, Ridge } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
@@ -13,7 +13,7 @@ describe('the rules of an owner', slow, () => {
   const table = (options = {}) => now.group.table('patients', { target: 'cost', ...options })
   const fitted = async (how = {}, estimator = new Ridge()) => new Pipeline(['auto', estimator]).fit(await table(), how)
   const offer = (rank: number, rows: unknown[][], header = columns) =>
-    now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { file: writeTable(now.root, 'other.csv', rows, header) }))
+    now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { file: writeTable(now.root, `other-${rank}.csv`, rows, header) }))
 
   /** Runs a command as the owner of the second site. */
   async function asOwner(...args: string[]): Promise<string> {
@@ -59,6 +59,31 @@ describe('the rules of an owner', slow, () => {
     const reversed = patients(1, 300).map((row) => row.toReversed())
     using _ = offer(1, reversed, columns.toReversed())
     expect((await fitted()).estimator_.coef_).toEqual(before)
+  })
+
+  it('matches categories and classes in upper and lower case, and notes other words', async () => {
+    const changed = (change: (word: string) => string) =>
+      patients(1, 300).map((row) => row.map((cell) => (cell.length ? change(cell) : cell)))
+    {
+      using _ = offer(
+        1,
+        changed((word) => word.toUpperCase()),
+      )
+      expect(await table({ target: 'stroke', test: 0 })).toMatchObject({ rows: 900, classes: ['no', 'yes'] })
+    }
+    using _ = offer(
+      1,
+      changed((word) => ({ smokes: 'y', never: 'n' })[word] ?? word),
+    )
+    await table()
+    expect(now.notes.at(-1)).toMatch(/^site east has n, y in the column smoker, but no other site has any of them/)
+  })
+
+  it('scores a target of large values', async () => {
+    const large = (rank: number) => patients(rank, 300).map((row) => row.with(7, 1e10 * row[7]))
+    const offers = [0, 1, 2].map((rank) => offer(rank, large(rank)))
+    onTestFinished(() => offers.forEach((each) => void each[Symbol.dispose]()))
+    expect(await (await table()).score(await fitted())).toBeGreaterThan(0.8)
   })
 
   it('keeps the path and the cause of a failure at the site', async () => {

@@ -51,6 +51,12 @@ export function binOf({ words, edges = [] }: Pick<ColumnProfile, 'words' | 'edge
   return 1 + bin
 }
 
+/** A profile without columns. It reads no value. */
+export function namesOf(data: Dataset): Profile {
+  const table = { name: data.name, rows: data.rows, target: data.targetName }
+  return { version: 1, rows: 0, width: widthOf(data), isNamed: tableOf(data).isNamed, table, columns: [] }
+}
+
 /** Summarises the columns of a table. It leaves out ids, unique texts and points in time, because new rows are expected to have new ones. */
 export function profileOf(data: Dataset): Profile {
   const { columns } = sampleColumns(data)
@@ -59,11 +65,8 @@ export function profileOf(data: Dataset): Profile {
     words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
   const compared = columns.filter((column) => (column.date ?? 'time') === 'time' && timeDirection(column) === 0 && !isUnique(column))
   return {
-    version: 1,
+    ...namesOf(data),
     rows: columns[0]?.values.length ?? 0,
-    width: widthOf(data),
-    isNamed: tableOf(data).isNamed,
-    table: { name: data.name, rows: data.rows, target: data.targetName },
     columns: compared.map((column) => (column.words ? ofWords(column, column.words) : ofNumbers(column, ranges[column.at]))),
   }
 }

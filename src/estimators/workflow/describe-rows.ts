@@ -5,14 +5,14 @@ import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { ownersOf } from '../../run/owners.ts'
 import { saveBackground } from '../explain/background.ts'
-import { profileOf, saveProfile } from '../trust/profile.ts'
+import { namesOf, profileOf, saveProfile } from '../trust/profile.ts'
 
 /** Saves the facts about the training rows that explanations and warnings compare new rows with. @param note - Receives failed writes */
 export function describeRows(dir: string, rows: Dataset, note: (text: string) => void, weight?: string): void {
-  // The rows of a group stay at their sites.
-  if (ownersOf(rows)) return
-  const profile = { ...profileOf(rows), weight }
-  for (const error of [writeFailure(() => saveProfile(dir, profile)), writeFailure(() => saveBackground(dir, rows))])
+  // The rows of a group stay at their sites, so only the names of their table and target are kept.
+  const hasOwners = ownersOf(rows) !== undefined
+  const profile = { ...(hasOwners ? namesOf(rows) : profileOf(rows)), weight }
+  for (const error of [writeFailure(() => saveProfile(dir, profile)), !hasOwners && writeFailure(() => saveBackground(dir, rows))])
     if (error) note(error.message)
 }
 

@@ -1,5 +1,6 @@
 /** Finds the columns and classes that all sites have, from their descriptions. */
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
@@ -69,12 +70,31 @@ export function agreeOn(sites: ReadonlyMap<string, Description>, { target, task,
   return { columns, ranges, target: target === undefined ? undefined : targetOf(agreed(target), [...sites.values()], task) }
 }
 
+/** A line for each column whose categories at one site occur at no other, as with m and f against male and female. */
+export function doubtsAbout(sites: ReadonlyMap<string, Description>, used: readonly string[]): string[] {
+  const all = [...sites].flatMap(([site, { columns }]) =>
+    columns.flatMap(({ name, words }) => (words?.length ? { site, name, words } : [])),
+  )
+  return groupBy(all, ({ name }) => name).flatMap((named) => {
+    const counts = new Map<string, number>()
+    for (const word of named.flatMap(({ words }) => words.map(lowerCase))) counts.set(word, (counts.get(word) ?? 0) + 1)
+    const odd = named.findLast(({ words }) => words.every((word) => counts.get(lowerCase(word)) === 1))
+    if (!odd || named.length < 2 || !used.includes(odd.name)) return []
+    const problem = `site ${odd.site} has ${listed(odd.words)} in the column ${odd.name}, but no other site has any of them`
+    return shownText(`${problem} (if the owners mean the same, they must use the same words)`)
+  })
+}
+
 const typeOf = ({ words, date }: Described): string => (words ? 'text' : date ? 'dates' : 'numbers')
 
-/** The words that most sites have named, in sorted order. */
+const lowerCase = (word: string): string => word.toLowerCase()
+
+/** The words that most sites have named, in sorted order. Sites may differ in upper and lower case, unless one of them has both forms. */
 function commonWords(lists: readonly (readonly string[])[], size: number): string[] {
+  const isCaseUsed = lists.some((words) => new Set(words.map(lowerCase)).size < words.length)
   const counts = new Map<string, number>()
-  for (const word of lists.flat().sort()) counts.set(word, (counts.get(word) ?? 0) + 1)
+  for (const forms of groupBy(lists.flat(), isCaseUsed ? String : lowerCase).sort(([a], [b]) => (a < b ? -1 : 1)))
+    counts.set(forms[0], forms.length)
   return [...counts.keys()]
     .sort((a, b) => counts.get(b)! - counts.get(a)!)
     .slice(0, size)

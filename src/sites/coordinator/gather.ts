@@ -22,7 +22,7 @@ export interface Patience {
   /** The longest wait for a site that is not connected, in ms. */
   readonly timeoutMs: number
   /** Receives a line if a site is missing, or if its owner must approve. */
-  onWaiting(text: string): void
+  onNote(text: string): void
 }
 
 export interface GatherOptions extends Patience {
@@ -41,7 +41,7 @@ const quietMs = 3000
 export const siteNames = (hub: Hub): string[] => hub.group.members.map(({ name }) => name)
 
 /** Resolves when all sites are connected. @throws {ConfigError} if one has another version or a wrong clock */
-export async function awaitSites(hub: Hub, { signal, timeoutMs, onWaiting }: Patience): Promise<void> {
+export async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patience): Promise<void> {
   const missing = (): string[] => siteNames(hub).filter((name) => !hub.stateOf(name).isThere)
   const timers: NodeJS.Timeout[] = []
   const ended = new AbortController()
@@ -59,7 +59,7 @@ export async function awaitSites(hub: Hub, { signal, timeoutMs, onWaiting }: Pat
         ),
       )
     timers.push(
-      setTimeout(() => onWaiting(`waiting for ${joinWords(missing())} to connect`), quietMs),
+      setTimeout(() => onNote(`waiting for ${joinWords(missing())} to connect`), quietMs),
       setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1)),
     )
     hub.listener = { onChange: check }
@@ -104,7 +104,7 @@ export async function gather(hub: Hub, request: Request, options: GatherOptions)
   function receive(name: string, message: Exclude<FromSite, { type: 'hello' }>, bytes: number): Done[] | undefined {
     if ((message.attempt ?? attempt) !== attempt) return undefined
     if (message.type === 'refused') throw errorOf(name, message)
-    if (message.type === 'waiting') options.onWaiting(shownText(`waiting for ${name}: ${message.reason}`))
+    if (message.type === 'waiting') options.onNote(shownText(`waiting for ${name}: ${message.reason}`))
     else if (message.type === 'progress') {
       hasProgress = true
       if (name === names[0]) options.onProgress?.(message.progress)

@@ -73,9 +73,11 @@ export async function createGroup(name: string, { address, listen, broker, certi
   const parsed = URL.canParse(url) ? new URL(url) : undefined
   if (!parsed?.hostname || !/^(wss|mqtts):\/\//.test(url) || (address !== undefined && /[/@]/.test(address)))
     throw new ConfigError(
-      `group create: invalid address — expected ${broker ? 'wss://HOST:PORT or mqtts://HOST:PORT' : 'HOST:PORT, such as hub.example.org:443'}`,
+      `group create: invalid address — expected ${broker ? 'wss://HOST:PORT or mqtts://HOST:PORT' : 'HOST:PORT, such as hub.example.org:443 or [2001:db8::1]:443'}`,
     )
   const { host, port } = addressOf(parsed)
+  if (host === '0.0.0.0' || host === '::')
+    throw new ConfigError(`group create: sites cannot dial ${host} — expected the name or address at which they reach this machine`)
   const own =
     broker === undefined
       ? { listen: listen ?? (isLoopback(host) ? `${parsed.hostname}:${port}` : String(port)), ...(await newCertificate(host)) }

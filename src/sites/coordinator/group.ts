@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { mainScore } from '../../estimators/trust/held-out-scores.ts'
 import { requireName } from '../link/identity.ts'
 import type { Description } from '../work/request.ts'
-import { agreeOn, type TableOptions } from './agree.ts'
+import { agreeOn, doubtsAbout, type TableOptions } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
 import { Hub } from './hub.ts'
@@ -18,7 +18,7 @@ export interface GroupOptions {
   readonly home?: string | undefined
   /** The longest wait for a site that is not connected, in ms (default: 600000). */
   readonly timeoutMs?: number | undefined
-  /** Receives a line for each wait and each refused message (default: a warning). */
+  /** Receives a line for each wait, each refused message and each doubt about a column (default: a warning). */
   readonly onNote?: ((text: string) => void) | undefined
   /** Ends all waits for the sites. */
   readonly signal?: AbortSignal | undefined
@@ -48,7 +48,7 @@ export class Group implements AsyncDisposable {
   static async open(name: string, options: GroupOptions = {}): Promise<Group> {
     requireOptions('openGroup', options, { home: kinds.text, timeoutMs: kinds.positive, onNote: true, signal: kinds.signal })
     const { home, timeoutMs = 600_000, signal, onNote = (text) => process.emitWarning(text, 'TuttiWarning') } = options
-    return new Group(await Hub.open(findGroup(name, home), onNote), { signal, timeoutMs, onWaiting: onNote })
+    return new Group(await Hub.open(findGroup(name, home), onNote), { signal, timeoutMs, onNote })
   }
 
   private constructor(hub: Hub, patience: Patience) {
@@ -86,6 +86,7 @@ export class Group implements AsyncDisposable {
     if (results.some(({ description }) => !description)) throw new ProtocolError('sites: a site has not described its table')
     const described = new Map(sites.map((site, rank): [string, Description] => [site, results[rank]!.description!]))
     const { ranges, columns, ...agreed } = agreeOn(described, options)
+    for (const doubt of doubtsAbout(described, [...columns.map((column) => column.name), target ?? ''])) this.#patience.onNote(doubt)
     const leastCount = Math.max(...[...described.values()].map((each) => each.leastCount))
     return await SiteTable.open(
       this.#hub,

@@ -57,7 +57,7 @@ export async function runAtSites(
   const waiting: Patience = {
     signal: options.signal ?? patience.signal,
     timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
-    onWaiting: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onWaiting(message)),
+    onNote: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onNote(message)),
   }
   const launch = (attempt: LaunchOptions<Job>) => launcher.launch(attempt, waiting)
   const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))

@@ -11,6 +11,7 @@ import type { FitRun, FitSpec } from '../../run/fit.ts'
 import type { RunOptions, TrainSpec } from '../../run/options/spec.ts'
 import { type Delegate, withOwners } from '../../run/owners.ts'
 import type { TrainRun } from '../../run/train-result.ts'
+import { findSystem } from '../../systems/index.ts'
 import { encode } from '../link/codec.ts'
 import { digestOf } from '../link/identity.ts'
 import { agreedDataset } from '../work/agreed-dataset.ts'
@@ -130,6 +131,8 @@ export class SiteTable implements EstimatorDelegate {
     if (isPrivate && !/^(MLP|Logistic)/.test(name))
       throw new ConfigError(`sites: ${name} adds no noise for differential privacy — expected logistic-regression or mlp`)
     recordSpec(how)
+    if (how.system !== undefined && findSystem(how.system).kind === 'deep')
+      throw new ConfigError(`sites: ${findSystem(how.system).id} trains networks, not estimators (use tutti run --group, or train)`)
     const prepared = await this.prepare(steps, last.takes, how.signal)
     const system = how.system ?? (isPrivate ? 'fl-secagg' : offeredEstimators[name])
     const delegate = { fit: (spec: FitSpec, options: RunOptions) => this.#fit(prepared, spec, options), train: this.train }

@@ -9,6 +9,7 @@ import { checkTrainSpec } from '../../run/options/check-train-spec.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
 import { inUnitsOf, preprocess } from '../../run/prepare/preprocess.ts'
 import { type TrainRun, trainRunOf } from '../../run/train-result.ts'
+import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import { asTokens, pretrainedHash } from '../work/pretrained.ts'
 import type { AgreedColumn, Network, Training } from '../work/request.ts'
@@ -16,17 +17,20 @@ import { runAtSites } from './launch-sites.ts'
 import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 
+export const defaultNetworkSystem = ({ selection }: SiteTable): string => (selection.epsilon === undefined ? 'local' : 'fl-secagg')
+
+/** The smallest global batch that the sites accept. A federated system takes that number as the batch of each site, and sums whole rounds. */
+export const leastBatch = ({ selection, sizes }: SiteTable, { kind }: AnySystem): number =>
+  kind === 'deep' ? selection.leastCount * sizes.length : 0
+
 export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
   checkTrainSpec(spec)
   const record = recordSpec(spec)
   const { optimizer, schedule, loss, metric, until, gradClipNorm, gradClipValue } = spec
   if (until.metric !== undefined) throw new ConfigError('sites: until.metric does not apply to the rows of a group (use epochs or steps)')
-  const isPrivate = table.selection.epsilon !== undefined
-  const system = spec.system === undefined || spec.system === automatic ? (isPrivate ? 'fl-secagg' : 'local') : spec.system
+  const system = spec.system === undefined || spec.system === automatic ? defaultNetworkSystem(table) : spec.system
   const common = commonTraining(spec, system, table)
   const { network, steps, rows, known, columns } = await modelAndRows(table, spec, options)
-  // A federated system takes this number as the batch of each site.
-  const leastBatch = findSystem(system).kind === 'deep' ? table.selection.leastCount * table.sizes.length : 0
   const settings = {
     optimizer,
     schedule,
@@ -34,7 +38,7 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
     metric,
     gradClipNorm,
     gradClipValue,
-    globalBatchSize: spec.globalBatchSize ?? Math.max(64, leastBatch),
+    globalBatchSize: spec.globalBatchSize ?? Math.max(64, leastBatch(table, findSystem(system))),
   }
   const job = { kind: 'train', network: networkOf(network), until, ...present(settings) } as unknown as Training['job']
   const request = { ...table.trainingRequest(steps, { ...common, job }), ...(columns && { columns }) }

@@ -1,7 +1,7 @@
 /** Sets up a site, and asks the coordinator to admit it. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { AbortError, ConfigError, DataError } from '../../base/errors.ts'
+import { AbortError, ConfigError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import type { Table } from '../../data/preprocessing/table.ts'
@@ -44,7 +44,6 @@ export async function setUpSite(invitation: string, { name, tables, home, note }
 
 async function columnsToOffer(table: string, file: string, note: (text: string) => void): Promise<string[]> {
   const read = await readTable(file)
-  if (!read.isNamed) throw new DataError(`site join: ${file} has no header — expected the names of the columns in its first line`)
   const columns = usualColumns(read, note)
   note(shownText(`${table} has ${read.rows} rows, and offers the columns ${columns.join(', ')}`))
   return columns

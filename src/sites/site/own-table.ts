@@ -1,6 +1,7 @@
 /** A table of the owner: what the site tells about it, and its rows in the form that the sites have agreed on. */
 import { statSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
+import { DataError } from '../../base/errors.ts'
 import { word } from '../../base/rng.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { upTo } from '../../base/up-to.ts'
@@ -14,11 +15,13 @@ import { Refusal, refuseUnless, type TableRules } from './rules.ts'
 /** As in the readers, a target with at most this many different integers has classes. */
 const mostNumbersAsClasses = 20
 
-/** Reads all columns of a file as features. */
+/** Reads all columns of a file as features. @throws {DataError} if they have no names, by which sites could match them */
 export async function readTable(file: string, options: object = {}): Promise<Table> {
   const reader = await findReader(file)
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full' }
-  return tableOf(await readFile(file, { ...full, ...options, target: 'none' } as object))
+  const table = tableOf(await readFile(file, { ...full, ...options, target: 'none' } as object))
+  if (table.isNamed) return table
+  throw new DataError(shownText(`sites: ${file} has no header — expected the names of the columns in its first line`))
 }
 
 /** The rows of a request, by their numbers in the file. */
@@ -122,8 +125,12 @@ export class OwnTable {
     // The codes of categories would reveal their order in the file.
     refuseUnless(agreed || !words, `its column ${name} has text, but the request expects numbers`)
     if (!agreed) return values
-    const codes = new Map(agreed.map((each, code) => [each, code]))
-    return values.map((value) => codes.get(words ? words[value]! : String(value)) ?? Number.NaN)
+    const codes = new Map([
+      ...agreed.map((each, code) => [each.toLowerCase(), code] as const),
+      ...agreed.map((each, code) => [each, code] as const),
+    ])
+    const codeOf = (text = ''): number => codes.get(text) ?? codes.get(text.toLowerCase()) ?? Number.NaN
+    return values.map((value) => codeOf(words ? words[value] : String(value)))
   }
 }
 

@@ -156,6 +156,9 @@ const compareAdvice = 'Compare it with the other owners. If all have the same, s
 /** The text of most errors may quote a cell or a path, so it stays at the site. */
 function publicCause(error: unknown): Pick<OfType<FromSite, 'refused'>, 'code' | 'reason'> {
   if (error instanceof Refusal) return { code: 'rules', reason: error.message.slice(0, 1000) }
+  // These are the errors of the link and of the masks, which never see a row.
+  if (error instanceof ProtocolError && error.message.startsWith('site'))
+    return { code: 'failure', reason: error.message.replace('sites: ', '') }
   if (error instanceof MemoryError) return { code: 'rules', reason: tooMuchMemory }
   if (error instanceof CheckpointError) return { code: 'checkpoint', reason: 'it cannot use its checkpoint' }
   if (error instanceof DivergedError)

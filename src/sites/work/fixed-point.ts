@@ -1,6 +1,6 @@
 /**
  * Terms as wide integers in two's complement, lowest word first. Masks then cancel exactly, and a total does not depend on the order of
- * its terms. An int32 takes one word, a float32 two (steps of 2⁻³⁶), and a float64 six (steps of 2⁻⁸⁰).
+ * its terms. An int32 takes one word, a float32 two (steps of 2⁻³⁶), and a float64 eight (steps of 2⁻⁸⁰).
  */
 import { DivergedError } from '../../base/errors.ts'
 
@@ -10,7 +10,7 @@ export type SummedType = keyof typeof forms
 const forms = {
   int32: { Type: Int32Array, words: 1, unit: 1 },
   float32: { Type: Float32Array, words: 2, unit: 2 ** 36 },
-  float64: { Type: Float64Array, words: 6, unit: 2 ** 80 },
+  float64: { Type: Float64Array, words: 8, unit: 2 ** 80 },
 } as const
 
 const base = 2 ** 32

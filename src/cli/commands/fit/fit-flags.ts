@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
+import type { GroupFlags } from '../../options/group-flags.ts'
 import { resolve } from 'node:path'
 import { readingOptions, runOptions } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
 
 /** The parsed flags of `tutti fit`. */
-export interface FitFlags extends Readonly<Record<string, unknown>> {
+export interface FitFlags extends GroupFlags, Readonly<Record<string, unknown>> {
   /** One id, or several with commas. */
   readonly estimator?: string
   readonly minutes?: number
@@ -16,8 +17,6 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly embed?: string
   readonly embedColumns?: readonly string[]
   readonly data: string
-  readonly group?: string
-  readonly epsilon?: number
   /** The fraction of the rows to hold out. It agrees with `split`. */
   readonly test: number
   readonly split?: string

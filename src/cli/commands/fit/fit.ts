@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { CheckpointError, ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
+import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
@@ -75,9 +76,7 @@ export const addFit: AddCommand = (program, context) => {
     )
     .option('--positive <class>', 'the one of two classes that f1 and average-precision score (default: the rarer one)')
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
-    .optionsGroup('Rows that stay with their owners:')
-    .option('--group <name>', 'fit one estimator at the sites of this group; --data is then the name of their table')
-    .addOption(epsilonFlag())
+  addGroupFlags(command)
     .optionsGroup('Record and output:')
     .option('--resume <dir>', 'resume the fit in this folder, with its original options')
     .addOption(resumeOrStartFlag())
@@ -96,8 +95,7 @@ export const addFit: AddCommand = (program, context) => {
       if (given.resumeOrStart && (await (await import('./run-fit.ts')).showFinishedFit(given, context.output))) return
       const isAtSites = (given.group ?? (given.resume && (readFitState(given.resume)?.flags as FitFlags | undefined)?.group)) !== undefined
       if (isAtSites) return await fitGroup(flagsOf(given, command), command, context)
-      if (given.epsilon !== undefined)
-        throw new ConfigError('--epsilon: privacy for rows needs sites — expected --group, too (or try tutti group demo)')
+      refuseEpsilon(given)
       if (['time', 'horizon', 'by', 'duplicates'].some((name) => name in parsed))
         return (await import('../forecast/fit-series.ts')).fitSeries(command, context)
       const flags = flagsOf(given, command)
@@ -112,11 +110,6 @@ export const addFit: AddCommand = (program, context) => {
     })
 }
 
-const epsilonFlag = (): Option =>
-  new Option('--epsilon <n>', 'with sites: train with differential privacy for each row, and spend this much of their budgets').argParser(
-    argument((text) => parseNumber(text, { min: 0.001, max: 1000 })),
-  )
-
 /** The flags of `tutti fit` that apply to the rows of a group. */
 const atSites = [
   ...['data', 'group', 'epsilon', 'estimator', 'set', 'system', 'systemSet', 'test', 'refit', 'target', 'task', 'ignore', 'seed'],
@@ -124,11 +117,10 @@ const atSites = [
 ]
 
 async function fitGroup(flags: FitFlags, command: Command, context: CommandContext): Promise<void> {
-  const foreign = Object.keys(command.opts()).find((name) => command.getOptionValueSource(name) === 'cli' && !atSites.includes(name))
-  if (foreign)
-    throw new ConfigError(
-      `${flagOf(foreign)}: it does not apply with --group, because the owners decide how their tables are read and used (leave it out)`,
-    )
+  refuseAtSites(
+    Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli'),
+    atSites,
+  )
   requireSitePackages()
   await (await import('./fit-group.ts')).fitAtSites(flags, context)
 }

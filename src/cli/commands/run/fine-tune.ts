@@ -62,7 +62,7 @@ export async function loadFineTuning(
   return { ...made, model: pinnedName(settings.model!, given) }
 }
 
-async function openTrained({ model: name = '', maxTokens, imageSize }: RunSettings, output: Output): Promise<TrainedModel> {
+export async function openTrained({ model: name = '', maxTokens, imageSize }: RunSettings, output: Output): Promise<TrainedModel> {
   if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize }), output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
   const trained = loadModel(findModelFile('run', name))
@@ -114,6 +114,6 @@ async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string 
   return new TrainedModel(given.model, given.values, { ...given.table, text: { ...text, column } })
 }
 
-function pinnedName(name: string, { origin }: TrainedModel): string {
+export function pinnedName(name: string, { origin }: TrainedModel): string {
   return name.startsWith('hf:') && origin?.commit !== undefined ? `${name.replace(/@.*/, '')}@${origin.commit}` : name
 }

@@ -14,6 +14,9 @@ import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
 import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
+import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { present } from '../../../base/present.ts'
+import { addGroupFlags, type GroupFlags, refuseEpsilon } from '../../options/group-flags.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
@@ -59,6 +62,7 @@ Examples:
   tutti run --system km-lloyd --workload kmeans/mnist --fabric threads --workers 2 --json
   tutti run --data people.csv --target income
   tutti run --model hf:sentence-transformers/all-MiniLM-L6-v2 --data reviews.csv --target label --workers 2
+  tutti run --group clinics --data patients --target stroke --system diloco
   tutti run --environment cart-pole --system rl-ppo --workers 2 --until return=475
   tutti run --resume runs/2026-01-31T10-00-00-bsp-lenet-5-mnist
 
@@ -82,7 +86,7 @@ export const addRun: AddCommand = (program, context) => {
     .command('run')
     .summary('train a workload with one system')
     .description('Trains a workload with one system. Writes the metrics, the traffic, a timeline and the model to a run folder.')
-  addOptions(command, runOptions)
+  addGroupFlags(addOptions(command, runOptions))
     .optionsGroup('Record and output:')
     .option('--config <file>', 'read options from a JSON file or a module; flags override them')
     .option('--resume <dir>', 'resume the run in this folder, with its original options')
@@ -101,7 +105,7 @@ export const addRun: AddCommand = (program, context) => {
     })
 }
 
-interface RunFlags extends Readonly<Record<string, unknown>> {
+interface RunFlags extends GroupFlags, Readonly<Record<string, unknown>> {
   readonly config?: string
   readonly resume?: string
   readonly resumeOrStart?: boolean
@@ -117,7 +121,8 @@ function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
   return { ...flags, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 
-async function run(flags: RunFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
+async function run(flags: RunFlags, context: CommandContext): Promise<void> {
+  const { output, interrupts, endWith } = context
   using stop = interrupts()
   const api = await apiLayer()
   const settings = await gatherSettings(flags)
@@ -125,6 +130,13 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     output.note(`the run in ${flags.out} has finished: nothing was left to do`)
     return printRun(readRun(flags.out!), flags.out!, output)
   }
+  if (settings.group !== undefined) {
+    requireSitePackages()
+    const { record, dir } = await (await import('./run-group.ts')).runAtSites(settings, flags, output, stop)
+    printRun(record, dir, output)
+    return noteInterrupt(record, dir, context)
+  }
+  refuseEpsilon(settings)
   const isFineTuning = settings.data !== undefined && isTrained(settings.model)
   if (!isFineTuning) refuseFineTuning(settings)
   const isAutomatic = settings.system === automatic
@@ -209,14 +221,18 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     output.note(`free some disk space, then complete the record with: tutti run --resume ${dir}`)
     endWith(exitCodes.failed)
   }
-  if (record.summary.status === 'interrupted') {
-    output.note(`interrupted at step ${record.summary.steps}; resume with: tutti run --resume ${dir}`)
-    endWith(exitCodes.interrupted)
-  } else if (flags.resume !== undefined && !hasStepped) {
+  noteInterrupt(record, dir, context)
+  if (record.summary.status !== 'interrupted' && flags.resume !== undefined && !hasStepped) {
     output.note(
       `the run had ended after ${record.summary.steps} steps: nothing was left to do (to continue it, raise --steps, or the --until or --patience that stopped it)`,
     )
   }
+}
+
+function noteInterrupt({ summary }: RunRecord, dir: string, { output, endWith }: CommandContext): void {
+  if (summary.status !== 'interrupted') return
+  output.note(`interrupted at step ${summary.steps}; resume with: tutti run --resume ${dir}`)
+  endWith(exitCodes.interrupted)
 }
 
 function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, output: Output): void {
@@ -280,12 +296,12 @@ export async function loadAgain(settings: RunSettings, system: AnySystem, output
 const namedSystem = async ({ system = automatic }: RunSettings) => (system === automatic ? undefined : await systemNamed(system))
 
 /** Flags override the configuration file, which overrides the settings of a resumed run. */
-async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
+async function gatherSettings(flags: RunFlags): Promise<RunSettings & GroupFlags> {
   const from = flags.resume ?? flags.standby
   const resumed = from === undefined ? {} : recallSettings(from)
   const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), runOptions, flags.config)
   const given = [fromFile, settingsOf(flags, runOptions)]
-  const merged = given.reduce<RunSettings>(settingsOver, resumed)
+  const merged = { ...given.reduce<RunSettings>(settingsOver, resumed), ...present({ group: flags.group, epsilon: flags.epsilon }) }
   // A repeated command keeps the system that its first start has chosen.
   const settings = flags.resumeOrStart && merged.system === automatic ? { ...merged, system: resumed.system ?? automatic } : merged
   for (const option of ['environment', 'workload'] as const) requireNamedModule(option, settings, given)
@@ -300,7 +316,9 @@ async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
     throw new ConfigError(
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
-  return data === undefined ? settings : { model: defaultModelFor(await namedSystem(settings), settings.optimizer), ...settings }
+  return data === undefined || settings.group !== undefined
+    ? settings
+    : { model: defaultModelFor(await namedSystem(settings), settings.optimizer), ...settings }
 }
 
 const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model'].includes(name)), ...readingOptions]

@@ -25,7 +25,7 @@ function textOf(settings: RunSettings): string {
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
-    ...(data === undefined ? {} : { data: resolve(data) }),
+    ...(data === undefined || 'group' in settings ? {} : { data: resolve(data) }),
     ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
     ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
   }

@@ -1,0 +1,91 @@
+/** `tutti run --group` trains a network at the sites of a group. */
+import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import type { RunRecord } from '../../../engine/records/record.ts'
+import { fineTuningWorkload } from '../../../experiments/workloads/fine-tuning.ts'
+import { ownDefaults, plainModel } from '../../../experiments/workloads/own-defaults.ts'
+import { tableWorkload } from '../../../experiments/workloads/table-workload.ts'
+import type { OwnWorkload } from '../../../experiments/workloads/workload.ts'
+import { defaultRunFolder } from '../../../run/launch/run-config.ts'
+import type { RunEvent } from '../../../run/options/events.ts'
+import { automatic } from '../../../run/options/spec.ts'
+import { Group } from '../../../sites/coordinator/group.ts'
+import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/group-network.ts'
+import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
+import { offeredSystem } from '../../../sites/work/offered.ts'
+import type { AnySystem } from '../../../systems/define.ts'
+import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
+import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
+import type { RunSettings } from '../../options/run-options.ts'
+import { workloadOptions } from '../../options/workload-options.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import type { Output } from '../../terminal/output.ts'
+import { isTrained, openTrained, pinnedName, refuseFineTuning } from './fine-tune.ts'
+import { modelOf, ownWorkloadId } from './model-flag.ts'
+import { RunDisplay } from './run-display.ts'
+import { rememberSettings } from './saved-settings.ts'
+
+/** The settings that apply to the rows of a group. */
+const atSites = [
+  ...['group', 'epsilon', 'data', 'target', 'task', 'ignore', 'system', 'set', 'seed', 'model', 'adapt', 'freeze', 'maxTokens'],
+  ...['epochs', 'steps', 'globalBatchSize', 'optimizer', 'learningRate', 'momentum', 'weightDecay', 'schedule', 'warmup'],
+  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy'],
+]
+
+interface FolderFlags {
+  readonly out?: string
+  readonly resume?: string
+  readonly force?: boolean
+}
+
+export async function runAtSites(
+  given: RunSettings & GroupFlags,
+  flags: FolderFlags,
+  output: Output,
+  stop: ReturnType<CommandContext['interrupts']>,
+): Promise<{ readonly record: RunRecord; readonly dir: string }> {
+  refuseAtSites(Object.keys(present(given)), atSites)
+  const settings = { model: plainModel, ...given }
+  const { data, target, task, ignore, epsilon, timeoutMs } = settings
+  if (data === undefined || target === undefined)
+    throw new ConfigError('--group: expected --data with the name of a table, and --target with the column to predict')
+  stop.listen()
+  const onNote = (text: string): void => output.note(text)
+  await using group = await Group.open(settings.group!, { timeoutMs, signal: stop.signal, onNote })
+  const table = await group.siteTable(data, { target: String(target), task, ignore: ignore?.flat().map(String), epsilon })
+  const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
+  const { workload, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
+  const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
+  forgetUnbegunRun(dir)
+  if (flags.force !== true && dir !== flags.resume) requireFreeRunFolder(dir)
+  using display = new RunDisplay(output, { title: (sites) => `${system.id} ×${sites}`, metricName: 'loss' })
+  function onEvent(event: RunEvent): void {
+    if (event.type === 'preflight') rememberSettings(dir, { ...settings, model })
+    if (event.type === 'step') stop.listen('a checkpoint at the next common step')
+    display.onEvent(event)
+  }
+  const folder = { out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
+  const options = { ...workloadOptions(settings, workload), system, ...folder }
+  return { record: await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, onNote), dir }
+}
+
+/** `model` replaces `--model` in the saved settings. */
+async function workloadOf(
+  settings: RunSettings & { readonly model: string },
+  rows: Dataset,
+  system: AnySystem,
+  output: Output,
+): Promise<{ readonly workload: OwnWorkload; readonly model: string }> {
+  const { model, seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
+  const id = ownWorkloadId(settings)
+  if (isTrained(model)) {
+    const trained = await openTrained(settings, output)
+    const options = { ...present({ seed, adapt, freeze }), system, until: present({ steps, epochs }), train: present({ globalBatchSize }) }
+    return { ...fineTuningWorkload(rows, trained, id, options), model: pinnedName(model, trained) }
+  }
+  refuseFineTuning(settings)
+  if (model === ownDefaults.network.name)
+    throw new ConfigError(`--model: ${model} needs all rows in one place — expected hidden layer sizes, such as ${plainModel}`)
+  return { ...tableWorkload(rows, { id, model: await modelOf(model), seed, system }), model }
+}

@@ -1,0 +1,35 @@
+/** The flags with which `tutti fit` and `tutti run` use the rows of a group. */
+import type { Command } from 'commander'
+import { ConfigError } from '../../base/errors.ts'
+import { flagOf } from '../terminal/output.ts'
+import { argument, parseNumber } from '../terminal/parse.ts'
+
+export interface GroupFlags {
+  readonly group?: string
+  readonly epsilon?: number
+}
+
+export function addGroupFlags(command: Command): Command {
+  return command
+    .optionsGroup('Rows that stay with their owners:')
+    .option('--group <name>', 'train at the sites of this group; --data is then the name of their table')
+    .option(
+      '--epsilon <n>',
+      'with sites: train with differential privacy for each row, and spend this much of their budgets',
+      argument((text) => parseNumber(text, { min: 0.001, max: 1000 })),
+    )
+}
+
+/** @throws {ConfigError} if `--epsilon` is given without sites */
+export function refuseEpsilon({ epsilon }: GroupFlags): void {
+  if (epsilon !== undefined)
+    throw new ConfigError('--epsilon: privacy for rows needs sites — expected --group, too (or try tutti group demo)')
+}
+
+/** @throws {ConfigError} for the first of the given flags that does not apply */
+export function refuseAtSites(given: readonly string[], applying: readonly string[]): void {
+  const foreign = given.find((name) => !applying.includes(name))
+  if (foreign === undefined) return
+  const why = 'the sites are the workers, and their owners decide how their tables are read'
+  throw new ConfigError(`${flagOf(foreign)}: it does not apply with --group, because ${why} (leave it out)`)
+}

@@ -1,0 +1,47 @@
+/** The workflow of `tutti run --group`: train a network with the defaults of any other table, and score it at the sites. */
+import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import type { RunRecord, Score } from '../../engine/records/record.ts'
+import { mainScore } from '../../estimators/trust/held-out-scores.ts'
+import { describeRows } from '../../estimators/workflow/describe-rows.ts'
+import { rewritten, trainSpec } from '../../experiments/workloads/run.ts'
+import type { OwnWorkload, WorkloadOptions } from '../../experiments/workloads/workload.ts'
+import type { RunOptions } from '../../run/options/spec.ts'
+import { findSystem } from '../../systems/index.ts'
+import { scoreModel } from './score-model.ts'
+import type { SiteTable } from './site-table.ts'
+import { defaultNetworkSystem, leastBatch } from './train-network.ts'
+
+/** Rows from which a workload can take its head and its defaults. They count as divided already. */
+export async function rowsForWorkload(table: SiteTable): Promise<Dataset> {
+  return changeDataset((await table.prepare([], 'scaled')).rows, { test: table.dataset('test') })
+}
+
+/** A federated system makes this many rounds, unless the user sets their number. */
+const rounds = 10
+
+/** @param note - Receives a line if the model cannot be scored, or a file cannot be written */
+export async function runGroupNetwork(
+  table: SiteTable,
+  workload: OwnWorkload,
+  options: WorkloadOptions & { readonly out: string },
+  run: RunOptions,
+  note: (text: string) => void,
+): Promise<RunRecord> {
+  const system = findSystem(options.system ?? defaultNetworkSystem(table))
+  const globalBatchSize = Math.max(workload.recipe.globalBatchSize ?? 0, leastBatch(table, system))
+  const epochs = system.kind === 'roles' ? Math.min(rounds, workload.epochs) : workload.epochs
+  const data = table.dataset()
+  const fitting = { ...workload, epochs, recipe: { ...workload.recipe, globalBatchSize } }
+  const { evaluateEvery: _, ...spec } = trainSpec(fitting, { ...options, system }, data)
+  const { model, ...record } = await table.train(spec, { ...run, workload: workload.id })
+  describeRows(options.out, data, note)
+  if (record.summary.status !== 'done') return record
+  if (table.selection.epsilon !== undefined && !data.classes) {
+    note('with differential privacy, the sites score only classes')
+    return record
+  }
+  const { scores } = await scoreModel(table, model, false, run.signal)
+  const score: Score = { name: data.classes ? 'accuracy' : 'r2', better: 'higher', on: 'test', value: mainScore(scores), rows: scores.rows }
+  return rewritten({ ...record, summary: { ...record.summary, score } }, options.out)
+}
