@@ -6,7 +6,7 @@ import * as tutti from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 import { freePort } from '../../dist/sites/local-group.js'
 import { startRelay } from '../../tests/sites/relay.ts'
-import { accuracyOf, startGroup } from './group.mjs'
+import { accuracyOf, startGroup } from './group.ts'
 import { measureRounds, type Round } from './rounds.ts'
 import { divide, target, writeCsv, writePrepared } from './rows.ts'
 
@@ -40,7 +40,7 @@ async function groupOf(folder: string, parts: readonly tutti.Dataset[]) {
   return { relay, table: group.table, [Symbol.asyncDispose]: () => group[Symbol.asyncDispose]().finally(() => relay[Symbol.dispose]()) }
 }
 
-type Learn = (rows: tutti.Dataset, isPooled: boolean) => Promise<unknown>
+type Learn = (rows: tutti.Dataset, isPooled: boolean) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
 
 const pipeline =
   (estimator: tutti.Pipeline['estimator_']): Learn =>
@@ -62,8 +62,8 @@ async function scoreRow(title: string, learn: Learn, table: tutti.Dataset, folde
   const [pooled, test] = await Promise.all(
     [all, all.test!].map((rows, at) => tutti.data.readFile(writeCsv(join(folder, `pooled-${at}.csv`), rows), { target })),
   )
-  const ours = 100 * (await accuracyOf(await learn(table, false), test))
-  const peer = 100 * (await accuracyOf(await learn(pooled!, true), test))
+  const ours = 100 * (await accuracyOf(await learn(table, false), test!))
+  const peer = 100 * (await accuracyOf(await learn(pooled!, true), test!))
   return { case: title, unit: '% correct', ours, peer, peerName: 'pooled rows', ratio: ours / peer, spread: 0 }
 }
 
@@ -104,7 +104,7 @@ async function* againstFlower({ dir, log, quick, rounds = 3 }: BenchContext, fol
   const flower = (mode: string) => [python, join(dir, 'peers/flower.py'), mode]
   // A secure round of Flower takes many seconds.
   const sides = [
-    { name: 'tutti', command: [process.execPath, join(dir, 'train.mjs')], length: 42 },
+    { name: 'tutti', command: [process.execPath, '--import', 'tsx', join(dir, 'train.mjs')], length: 42 },
     { name: 'Flower with SecAgg+', command: flower('secure'), length: quick ? 3 : 5 },
     { name: 'Flower without secure aggregation', command: flower('plain'), length: 42 },
   ].slice(0, version ? 3 : 1)

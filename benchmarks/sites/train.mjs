@@ -1,6 +1,6 @@
 // The side of tutti. Like peers/flower.py, it prints a line after each round, and the caller ends it.
 import { data, nn, optim, train } from 'tutti'
-import { accuracyOf, startGroup } from './group.mjs'
+import { accuracyOf, startGroup } from './group.ts'
 
 const job = JSON.parse(process.argv[2])
 const { table } = await startGroup(job)

@@ -47,6 +47,7 @@ export const results = {
   scaling: read('scaling', 'epyc-avx2'),
   scalingOnMpi: read('scaling', 'mpi-skylake'),
   size: newestOf('size', 'v0.4-epyc-avx2', 'epyc-avx2'),
+  sites: read('sites', 'epyc-avx2'),
   start: read('start', 'epyc-avx512'),
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),

@@ -100,6 +100,19 @@ export function faults() {
   ]
 }
 
+export function sites() {
+  const rows = results.sites
+  const scores = rows
+    .filter((row) => row.unit === '% correct')
+    .map((row) => [row.case, row.ours.toFixed(2), `${row.peerName}: ${row.peer.toFixed(2)}`])
+  return [
+    sourceOf(rows).caption,
+    table(['Case', 'tutti, % correct', 'Baseline'], scores),
+    `At a round trip of 30 ms, 100 boosted trees take ${number(only(rows, /round trip/).ours)} s. A round of federated averaging between three sites costs:`,
+    comparison(select(rows, /^a round/)),
+  ]
+}
+
 export function busy() {
   const [one, mpi] = [/one worker/, /MPI/].map((pattern) => range(select(results.busy, pattern)))
   return [

@@ -15,6 +15,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti compare$/, 'the preset takes minutes'],
   [/^tutti suite /, 'tests/suite runs the preset smoke'],
   [/ --environment gym:/, 'needs Python; tests/systems/reinforcement/gymnasium.test.ts runs such commands'],
+  [/^tutti (site |group (?!demo --data examples)|.*--group )/, 'needs owners; tests/sites and tests/hosts/sites.test.ts run such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],
 ]

@@ -1,9 +1,11 @@
 /** Small models and datasets under the names that the examples of the manual use. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import * as estimators from '../../dist/estimators/index.js'
 import * as tutti from '../../dist/index.js'
 import * as systems from '../../dist/systems/index.js'
+import { formClinics, RunningSites } from '../sites/clinics.ts'
 
 const { data, HistGradientBoostingClassifier, nn, optim, Pipeline } = tutti
 
@@ -22,6 +24,7 @@ export async function giveNames(): Promise<void> {
     ...systems,
     ...tutti,
     execFileSync,
+    runningClinics: async () => new RunningSites(await formClinics(resolve('clinics'))),
     mkdirSync,
     writeFileSync,
     signal: new AbortController().signal,

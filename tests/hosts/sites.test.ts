@@ -64,7 +64,7 @@ it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, als
   const first = fitted('unbroken')
   for (const [at, site] of sites.entries()) {
     await site.says(/tutti site approve \w+\n/)
-    await outputOf(start(at + 1, 'site', 'approve', /tutti site approve (\w+)/.exec(site.stderr())[1]))
+    await outputOf(start(at + 1, 'site', 'approve', /tutti site approve (\w+)/.exec(site.stderr())![1]))
   }
   expect(JSON.parse(await outputOf(first))).toMatchObject({ verdict: { headline: expect.stringContaining('clearly better') } })
 

@@ -35,10 +35,10 @@ describe('adapters between sites', slow, () => {
     expect(await data.score(run.model)).toBeGreaterThan(0.9)
     expect((await run.model.predictRows(['good film good', 'bad film bad'])).map(({ prediction }) => prediction)).toEqual(['good', 'bad'])
     const learned = run.model.model.parameters.filter(({ update }) => update !== 'nothing').map(({ name }) => run.model.values[name].length)
-    const longest = Math.max(...now.sites.left[0].map((each) => (ArrayBuffer.isView(each) ? each.length : 0)))
+    const longest = Math.max(...now.sites.termsFrom(0))
     // Each parameter may be padded.
     expect(longest).toBeLessThanOrEqual(learned.reduce((sum, length) => sum + length + 16, 16))
-    expect(JSON.stringify(now.sites.left[0].filter(({ type }) => type))).not.toMatch(/film|story/)
+    expect(JSON.stringify(now.sites.left[0].filter((each) => 'type' in each))).not.toMatch(/film|story/)
   })
 
   it('names a site that has another model', async () => {

@@ -8,7 +8,7 @@ import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { connectAsync } from 'mqtt'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { HistGradientBoostingClassifier, openGroup, Pipeline } from '../../dist/index.js'
+import { type Group, HistGradientBoostingClassifier, type RunEvent, openGroup, Pipeline } from '../../dist/index.js'
 import { freePort } from '../../dist/sites/local-group.js'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -17,10 +17,10 @@ import { formClinics, RunningSites } from './clinics.ts'
 const root = tempFolder('brokers')
 const mosquitto = '/usr/sbin/mosquitto'
 
-async function treesOf(group, how = {}) {
+async function treesOf(group: Group, how = {}) {
   const model = new Pipeline(['auto', new HistGradientBoostingClassifier({ maxIter: 8, maxLeafNodes: 4 })])
   const { estimator_ } = await model.fit(await group.table('patients', { target: 'stroke' }), how)
-  return { bytes: Buffer.from(estimator_.toBytes()).toString('base64'), restarts: estimator_.lastRun.summary.restarts ?? [] }
+  return { bytes: Buffer.from(estimator_.toBytes()).toString('base64'), restarts: estimator_.run_.summary.restarts ?? [] }
 }
 
 describe.skipIf(!existsSync(mosquitto))('with Mosquitto', slow, () => {
@@ -38,7 +38,7 @@ describe.skipIf(!existsSync(mosquitto))('with Mosquitto', slow, () => {
 
   /** Returns the URLs of a listener for each protocol. */
   async function configure(): Promise<{ mqtts: string; wss: string }> {
-    const subject = ['-subj', '/CN=broker', '-keyout', key, '-out', certificate]
+    const subject = ['-subj', '/CN=broker', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', certificate]
     execFileSync('openssl', ['req', '-x509', '-nodes', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', ...subject], {
       stdio: 'pipe',
     })
@@ -58,7 +58,7 @@ describe.skipIf(!existsSync(mosquitto))('with Mosquitto', slow, () => {
     await using group = await openGroup(local.name, { home: local.home, onNote() {} })
     await using _ = new RunningSites(local)
     const unbroken = await treesOf(group)
-    const onEvent = (event) => event.type === 'checkpoint' && event.step >= 2 && first.kill('SIGKILL')
+    const onEvent = (event: RunEvent) => event.type === 'checkpoint' && event.step >= 2 && first.kill('SIGKILL')
     const [broken] = await Promise.all([
       treesOf(group, { out: join(root, 'run'), checkpointEverySeconds: 0, onEvent }),
       once(first, 'close').then(startMosquitto),
@@ -84,13 +84,13 @@ describe.skipIf(!existsSync(mosquitto))('with Mosquitto', slow, () => {
     await using group = await openGroup(local.name, { home: local.home, onNote: (text) => notes.push(text) })
     await using sites = new RunningSites(local)
     const unbroken = await treesOf(group)
-    const other = await connectAsync(broker, { ca: readFileSync(certificate), checkServerIdentity: () => undefined, reconnectPeriod: 0 })
+    const other = await connectAsync(broker, { ca: readFileSync(certificate), reconnectPeriod: 0 })
     onTestFinished(() => void other.end(true))
     const seen: Buffer[] = []
     other.on('message', (topic, packet) => {
       if (seen.push(packet) > 40) return
       other.publish(topic, packet)
-      other.publish(topic, Buffer.from(packet.with(-1, packet.at(-1) ^ 1)))
+      other.publish(topic, Buffer.from(packet.with(-1, packet.at(-1)! ^ 1)))
     })
     await other.subscribeAsync('#')
     expect(await treesOf(group)).toEqual(unbroken)

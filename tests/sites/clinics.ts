@@ -21,8 +21,14 @@ export function formClinics(root: string, sizes = [400, 300, 200], rules = {}, w
   return formGroup(root, new Map(sites), never, where)
 }
 
+/** The content of a JSON file. */
+type Content = ReturnType<typeof JSON.parse>
+
+/** A term before it is masked, or any other message. */
+type Leaving = Int32Array | Float32Array | Float64Array | { readonly type: string }
+
 /** Changes a JSON file, and returns the means to undo that. */
-export function edit(path: string, change: (content) => void): Disposable {
+export function edit(path: string, change: (content: Content) => void): Disposable {
   const before = readFileSync(path, 'utf8')
   const content = JSON.parse(before)
   change(content)
@@ -34,7 +40,7 @@ export class RunningSites {
   readonly local: LocalGroup
   /** By rank: the lines for the owner, and the terms before masking with all other messages. */
   readonly notes: string[][]
-  readonly left: unknown[][]
+  readonly left: Leaving[][]
   readonly #running = new Map<number, { stop: AbortController; ended: Promise<void> }>()
 
   constructor(local: LocalGroup) {
@@ -47,7 +53,7 @@ export class RunningSites {
   start(rank: number, trust = this.local.fingerprint): void {
     const stop = new AbortController()
     const note = (text: string): void => void this.notes[rank].push(text)
-    const watch = (leaving: unknown): void => void this.left[rank].push(structuredClone(leaving))
+    const watch = (leaving: Leaving): void => void this.left[rank].push(structuredClone(leaving))
     const ended = serveSite(this.local.sites[rank].dir, { trust, signal: stop.signal, note, watch })
     this.#running.set(rank, { stop, ended: ended.catch((error: Error) => note(`ended: ${error.message}`)) })
   }
@@ -57,7 +63,17 @@ export class RunningSites {
     await this.#running.get(rank)?.ended
   }
 
-  rules(rank: number, change: (rules) => void): Disposable {
+  /** The types of the messages that have left a site. */
+  typesFrom(rank: number): string[] {
+    return this.left[rank].map((each) => ('type' in each ? each.type : 'term'))
+  }
+
+  /** The lengths of its terms. */
+  termsFrom(rank: number): number[] {
+    return this.left[rank].flatMap((each) => ('type' in each ? [] : each.length))
+  }
+
+  rules(rank: number, change: (rules: Content) => void): Disposable {
     return edit(join(this.local.sites[rank].dir, 'rules.json'), change)
   }
 

@@ -58,7 +58,7 @@ it('tutti fit --group is interrupted, and resumed to the same model', slow, asyn
     '--no-refit',
   ]
   const command = startCommand([...fit, '--out', out])
-  await vi.waitFor(() => expect(sites.left[0].some(({ type }) => type === 'progress')).toBe(true), { timeout: 60_000, interval: 5 })
+  await vi.waitFor(() => expect(sites.typesFrom(0)).toContain('progress'), { timeout: 60_000, interval: 5 })
   await command.says('150 steps')
   command.child.kill('SIGINT')
   expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])

@@ -14,6 +14,7 @@ import { columns, patients } from './patients.ts'
 import { type Relay, startRelay } from './relay.ts'
 
 const fresh = patients(3, 50).map((row) => Object.fromEntries(columns.map((name, at) => [name, row[at]])))
+type How = Pick<tutti.FitOptions, 'out' | 'resume' | 'timeoutMs' | 'onEvent'> & { readonly checkpointEverySeconds?: number }
 const trees = { maxIter: 12, maxLeafNodes: 4 }
 
 describe('a run between sites', slow, () => {
@@ -34,17 +35,20 @@ describe('a run between sites', slow, () => {
     await group.close()
   })
 
-  const estimator = (make: () => tutti.Estimator, system?: string) => async (how: object) => {
-    const model = await new tutti.Pipeline(['auto', make()]).fit(await group.table('patients', { target: 'stroke' }), { system, ...how })
-    return { predictions: await model.predictRows(fresh), restarts: model.estimator_.lastRun.summary.restarts }
+  const estimator = (make: () => tutti.Pipeline['estimator_'], system?: string) => async (how: How) => {
+    const model = await new tutti.Pipeline(['auto', make()]).fit(await group.table('patients', { target: 'stroke' }), {
+      ...(system && { system }),
+      ...how,
+    })
+    return { predictions: await model.predictRows(fresh), restarts: model.estimator_.run_.summary.restarts }
   }
   const network =
-    (system: string, systemOptions?: object) =>
-    async ({ onEvent, ...how }) => {
+    (system: string, systemOptions = {}) =>
+    async ({ onEvent = () => {}, ...how }: How) => {
       const model = (width: number, outputs: number) => tutti.nn.mlp([width, 8, outputs])
       const spec = {
         model,
-        prepare: 'auto',
+        prepare: 'auto' as const,
         optimizer: tutti.optim.adam({ learningRate: 0.01 }),
         until: { steps: 40 },
         system,
@@ -83,7 +87,7 @@ describe('a run between sites', slow, () => {
     }
     const { predictions, restarts } = await run({ ...saving(), onEvent })
     expect(restarts).toMatchObject([{ kind: 'lost', cause: expect.stringMatching(/^site \w+ lost$/) }])
-    expect(restarts[0].repeatedSteps).toBeLessThan(restarts[0].step)
+    expect(restarts![0].repeatedSteps).toBeLessThan(restarts![0].step)
     expect(predictions).toEqual(unbroken.predictions)
   })
 

@@ -65,7 +65,7 @@ describe('between sites', slow, () => {
   async function rowsFoundIn(run: () => Promise<void>, own = rows): Promise<number[]> {
     for (const left of now.sites.left) left.length = 0
     await run()
-    expect(now.sites.left[0].filter((each) => ArrayBuffer.isView(each)).length).toBeGreaterThan(3)
+    expect(now.sites.termsFrom(0).length).toBeGreaterThan(3)
     return now.sites.left.map((left, rank) => countRowsIn(left, own[rank]))
   }
 

@@ -5,7 +5,7 @@ import { slow, slowExcept } from '../slow.ts'
 import { useClinics } from './clinics.ts'
 import { patients, rareTown, writeTable } from './patients.ts'
 
-const { data, Pipeline, StandardScaler, train } = tutti
+const { data, MinMaxScaler, Pipeline, RobustScaler, StandardScaler, train } = tutti
 const sizes = [900, 600, 400]
 const now = useClinics(sizes)
 const files = { all: '', fresh: '' }
@@ -27,7 +27,8 @@ async function tables(target: string | undefined, more: string[] = []) {
   }
 }
 
-const make = (name: string, options?: object) => new (Reflect.get(tutti, name))(options)
+/** All estimators have the methods that a test calls on them. */
+const make = (name: string, options?: object): tutti.MLPClassifier => new (Reflect.get(tutti, name))(options)
 const texts = ['smoker', 'town']
 const largestGap = (a: ArrayLike<number>, b: ArrayLike<number>): number =>
   Math.max(...Array.from(a, (value, at) => Math.abs(value - b[at])))
@@ -50,8 +51,8 @@ describe('estimators with an exact answer', () => {
     )
     const predictions = []
     for (const rows of [atSites, all]) {
-      const model = await new Pipeline([new StandardScaler(), make(name, options)]).fit(rows, { system })
-      predictions.push(await (target === 'cost' ? model.predict(fresh) : model.predictProba(fresh)))
+      const model = await new Pipeline([new StandardScaler(), make(name, options)]).fit(rows, system ? { system } : {})
+      predictions.push(target === 'cost' ? model.predict(fresh) : model.predictProba(fresh))
     }
     expect(largestGap(predictions[0], predictions[1])).toBeLessThan(target === 'town' ? 1e-2 : 1e-4)
   })
@@ -63,11 +64,15 @@ describe('estimators with an exact answer', () => {
     expect(largestGap(own.mean_, pooled.mean_)).toBeLessThan(1e-5)
   })
 
-  it.each(['MinMaxScaler', 'RobustScaler'])('fits %s from pooled counts', slow, async (name) => {
+  it.each(['MinMaxScaler', 'RobustScaler'] as const)('fits %s from pooled counts', slow, async (name) => {
     const { atSites, all, fresh } = await tables('cost', texts)
     const scaled = []
     for (const rows of [atSites, all])
-      scaled.push((await new Pipeline([make(name), new tutti.Ridge()]).fit(rows)).steps_[0].transform(fresh).features.values)
+      scaled.push(
+        (
+          (await new Pipeline([new { MinMaxScaler, RobustScaler }[name](), new tutti.Ridge()]).fit(rows)).steps_[0] as tutti.RobustScaler
+        ).transform(fresh).features.values,
+      )
     // An end of the values is known only as far as ten rows agree on it.
     expect(largestGap(scaled[0], scaled[1])).toBeLessThan(name === 'MinMaxScaler' ? 0.25 : 0.05)
   })
@@ -86,11 +91,11 @@ describe('estimators that differ in bins or in the order of rows', slow, () => {
   ])('%s with %o scores %s as with pooled rows', async (name, options, target, system) => {
     const { atSites, all, fresh } = await tables(target)
     const pipeline = () => new Pipeline(['auto', make(name, options)])
-    const own = await pipeline().fit(atSites, { system })
-    expect(own.estimator_.lastRun.config).toMatchObject({ fabric: 'sites', workers: 3 })
-    expect(await own.score(fresh)).toBeGreaterThan((await (await pipeline().fit(all)).score(fresh)) - 0.02)
+    const own = await pipeline().fit(atSites, system ? { system } : {})
+    expect(own.estimator_.run_.config).toMatchObject({ fabric: 'sites', workers: 3 })
+    expect(own.score(fresh)).toBeGreaterThan((await pipeline().fit(all)).score(fresh) - 0.02)
     // The sites score the model on their own rows.
-    expect(await atSites.score(own)).toBeCloseTo(await own.score(all), 2)
+    expect(await atSites.score(own)).toBeCloseTo(own.score(all), 2)
   })
 
   it('finds clusters as tight as those of pooled rows', async () => {
@@ -102,14 +107,14 @@ describe('estimators that differ in bins or in the order of rows', slow, () => {
 
 async function accuracyOf(model: tutti.TrainedModel, rows: tutti.Dataset): Promise<number> {
   const predicted = await model.predictRows(rows)
-  return predicted.filter(({ prediction }, row) => prediction === rows.classes[rows.target.values[row]]).length / rows.rows
+  return predicted.filter(({ prediction }, row) => prediction === rows.classes![rows.target!.values[row]]).length / rows.rows
 }
 
 describe('networks', slow, () => {
   it.each(['bsp', 'local', 'diloco', 'fl-secagg'])('%s scores as one worker with pooled rows', async (system) => {
     const { atSites, all, fresh } = await tables('stroke')
     const model = (columns: number, outputs: number) => tutti.nn.mlp([columns, 16, outputs])
-    const spec = { model, prepare: 'auto', optimizer: tutti.optim.adam({ learningRate: 0.01 }), until: { epochs: 20 } }
+    const spec = { model, prepare: 'auto' as const, optimizer: tutti.optim.adam({ learningRate: 0.01 }), until: { epochs: 20 } }
     const own = await train({ ...spec, data: atSites, system })
     const pooled = await train({ ...spec, data: all, system: 'solo', globalBatchSize: 64 })
     expect(own.config).toMatchObject({ fabric: 'sites', system })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { data, LogisticRegression, Pipeline, Ridge } from '../../dist/index.js'
+import { data, LogisticRegression, Pipeline, Ridge, type RunEvent } from '../../dist/index.js'
 import { slow } from '../slow.ts'
 import { useClinics } from './clinics.ts'
 import { patients, writeTable } from './patients.ts'
@@ -26,9 +26,9 @@ describe('with differential privacy', slow, () => {
   it('learns, and its noise does not come from the seed', async () => {
     const fresh = await data.readFile(writeTable(now.root, 'fresh.csv', patients(4, 1000)), { target: 'stroke', ignore: ['cost'] })
     const [first, second] = [await fitted(2), await fitted(2)]
-    expect(await first.score(fresh)).toBeGreaterThan(0.72)
+    expect(first.score(fresh)).toBeGreaterThan(0.72)
     expect(first.estimator_.coef_).not.toEqual(second.estimator_.coef_)
-    const { privacy } = first.estimator_.lastRun.summary
+    const { privacy } = first.estimator_.run_.summary
     expect(privacy).toMatchObject({ epsilon: expect.closeTo(2, 1), delta: 1e-5, unit: 'row', isSeeded: false })
     const [{ sampleRate, steps }] = ledger()
     expect(steps).toBe(2 * 5 * Math.ceil(1 / sampleRate))
@@ -38,7 +38,7 @@ describe('with differential privacy', slow, () => {
   it('sends no statistic of the rows without noise', async () => {
     now.sites.left[0].length = 0
     await fitted(0.5)
-    const terms = now.sites.left[0].filter((each) => ArrayBuffer.isView(each) && each.length > 6)
+    const terms = now.sites.termsFrom(0).filter((length) => length > 6)
     expect(terms).toHaveLength(5)
     await expect(new Ridge().fit(await table(1))).rejects.toThrow(/Ridge adds no noise/)
   })
@@ -47,8 +47,8 @@ describe('with differential privacy', slow, () => {
     const stepsAt = (before: number) => ledger().slice(before)[0]
     const { length } = ledger()
     let hasStruck = false
-    function onEvent({ type, step }): void {
-      if (type !== 'step' || step < 2 || hasStruck) return
+    function onEvent(event: RunEvent): void {
+      if (event.type !== 'step' || event.step < 2 || hasStruck) return
       hasStruck = true
       void now.sites.stop(1).then(() => now.sites.start(1))
     }

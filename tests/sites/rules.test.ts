@@ -11,7 +11,8 @@ import { columns, patients, rareTown, writeTable } from './patients.ts'
 describe('the rules of an owner', slow, () => {
   const now = useClinics()
   const table = (options = {}) => now.group.table('patients', { target: 'cost', ...options })
-  const fitted = async (how = {}, estimator = new Ridge()) => new Pipeline(['auto', estimator]).fit(await table(), how)
+  const fitted = async (how = {}, estimator: Pipeline['estimator_'] = new Ridge()) =>
+    new Pipeline(['auto', estimator]).fit(await table(), how)
   const offer = (rank: number, rows: unknown[][], header = columns) =>
     now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { file: writeTable(now.root, `other-${rank}.csv`, rows, header) }))
 
@@ -24,7 +25,7 @@ describe('the rules of an owner', slow, () => {
   }
 
   async function waitingRequest(): Promise<string> {
-    return await vi.waitFor(async () => /^[\da-f]{6} .*/.exec(await asOwner('approve'))[0], { timeout: 60_000 })
+    return await vi.waitFor(async () => /^[\da-f]{6} .*/.exec(await asOwner('approve'))![0], { timeout: 60_000 })
   }
 
   it.each([
@@ -55,15 +56,15 @@ describe('the rules of an owner', slow, () => {
   })
 
   it('matches columns by their names', async () => {
-    const before = (await fitted()).estimator_.coef_
+    const before = ((await fitted()).estimator_ as Ridge).coef_
     const reversed = patients(1, 300).map((row) => row.toReversed())
     using _ = offer(1, reversed, columns.toReversed())
-    expect((await fitted()).estimator_.coef_).toEqual(before)
+    expect(((await fitted()).estimator_ as Ridge).coef_).toEqual(before)
   })
 
   it('matches categories and classes in upper and lower case, and notes other words', async () => {
     const changed = (change: (word: string) => string) =>
-      patients(1, 300).map((row) => row.map((cell) => (cell.length ? change(cell) : cell)))
+      patients(1, 300).map((row) => row.map((cell) => (typeof cell === 'string' ? change(cell) : cell)))
     {
       using _ = offer(
         1,
@@ -139,7 +140,7 @@ describe('the rules of an owner', slow, () => {
     await fitted()
     const entries = readFileSync(log).subarray(before).toString().trim().split('\n')
     const sent = entries.flatMap((line) => JSON.parse(line).sent ?? [])
-    expect(sent).toEqual(now.sites.left[1].map((each) => (ArrayBuffer.isView(each) ? 'term' : each.type)))
+    expect(sent).toEqual(now.sites.typesFrom(1))
     expect(await asOwner('log')).toMatch(/request: train lin-lbfgs on patients to predict cost\n.* sent \d+ masked terms?, /)
   })
 
@@ -147,7 +148,8 @@ describe('the rules of an owner', slow, () => {
     const { local } = now.sites
     const out = join(now.root, 'run')
     const model = new Pipeline(['auto', new HistGradientBoostingClassifier({ maxIter: 2 })])
-    await (await model.fit(await table({ target: 'stroke' }), { out })).save(join(out, 'model.safetensors'))
+    await model.fit(await table({ target: 'stroke' }), { out })
+    model.save(join(out, 'model.safetensors'))
     const filesIn = (dir: string) => readdirSync(dir, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())
     const contentOf = (dir: string, except = '') =>
       filesIn(dir).flatMap(({ parentPath, name }) => (name === except ? [] : [readFileSync(join(parentPath, name), 'latin1')]))

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it, vi } from 'vitest'
 import { openGroup } from '../../dist/index.js'
 import { Hub } from '../../dist/sites/coordinator/hub.js'
-import { startSites } from '../../dist/sites/local-group.js'
+import { type LocalGroup, startSites } from '../../dist/sites/local-group.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -17,7 +17,7 @@ describe('a group', slow, () => {
   const root = tempFolder('strangers')
   let groups = 0
   const form = () => formClinics(join(root, String(groups++)))
-  const open = ({ name, home }) => openGroup(name, { home, onNote() {} })
+  const open = ({ name, home }: LocalGroup) => openGroup(name, { home, onNote() {} })
   async function commandIn(home: string, ...args: string[]) {
     vi.stubEnv('TUTTI_HOME', home)
     return await tutti(...args).finally(vi.unstubAllEnvs)
@@ -72,7 +72,7 @@ describe('a group', slow, () => {
     await using hub = await Hub.open(local.dir, () => {})
     await using _sites = new RunningSites(local)
     await vi.waitFor(() => expect(hub.stateOf('north').isThere).toBe(true), patiently)
-    const members = hub.group.members.map(({ name, key }) => ({ name, key }))
+    const { members } = hub
     const selection = { table: 'patients', columns: [{ name: 'age' }], heldOut: 0, leastCount: 10 }
     const training = {
       system: 'km-lloyd',
@@ -97,7 +97,7 @@ describe('a group', slow, () => {
       [{ task: 'count', ...selection, leastCount: 1 }, /^it describes no fewer than 10 rows at once$/],
       [{ task: 'count', ...selection, columns: [{ name: 'name' }] }, /^its rules do not offer the column name$/],
       [{ task: 'count', ...selection, columns: Array(10_001).fill({ name: 'age' }) }, /request.columns is not valid \(expected <=10000\)$/],
-    ]) {
+    ] as [never, RegExp][]) {
       const answer = new Promise((resolve) => {
         hub.listener = { onMessage: (_, message) => resolve(message) }
       })

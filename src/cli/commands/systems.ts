@@ -59,6 +59,7 @@ function formatSystem(system: AnySystem, recovery: string): string {
     ['workloads', 'workloads', workloadsOf(system)],
     ['rung', 'vs one worker', rungs[system.rung] ?? `equal, up to a relative error of ${system.rung}`],
     ...(system.repeats ? [['repeats', 'repeatable', system.repeats] as const] : []),
+    ...(system.reveals === 'sums' ? [['reveals', 'at sites', 'reveals only sums, so owners can run it'] as const] : []),
     ['maxStaleness', 'staleness', system.maxStaleness],
     ['evaluates', 'scored', system.evaluates],
     ['bytesPerStep', 'bytes per step', system.bytesPerStep],

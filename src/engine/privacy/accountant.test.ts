@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { epsilonOf, epsilonOfAll, noiseFor, type PrivateSteps } from './accountant.ts'
 
-type Case = PrivateSteps & { readonly noise: number; readonly epsilon: number }
+type Case = PrivateSteps & { readonly noise: number; readonly epsilon: number; readonly runs: Case[] }
 const file = new URL('../../../tests/golden/privacy-accountant.json', import.meta.url)
-const { spent, chosen, together } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, readonly (Case & { runs: Case[] })[]>
+const { spent, chosen, together } = JSON.parse(readFileSync(file, 'utf8')) as Record<'spent' | 'chosen' | 'together', readonly Case[]>
 
 it.each(spent)('epsilon equals that of Opacus for noise $noise, rate $sampleRate and $steps steps', ({ noise, epsilon, ...steps }) => {
   expect(epsilonOf(noise, steps) / epsilon).toBeCloseTo(1, 6)

@@ -145,7 +145,7 @@ export async function gather(hub: Hub, request: Request, options: GatherOptions)
       // Before the first step, there is nothing to save.
       const stop = (): void => (hasProgress ? hub.send(names, { type: 'stop', attempt }) : reject(new AbortError('interrupted')))
       signal?.addEventListener('abort', stop, { signal: ended.signal })
-      hub.send(names, { type: 'start', attempt, members: hub.group.members.map(({ name, key }) => ({ name, key })), request, run, step })
+      hub.send(names, { type: 'start', attempt, members: hub.members, request, run, step })
     })
     isFinished = !results.some(({ usage }) => usage?.interrupted)
     return results

@@ -9,6 +9,7 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import { brief } from '../../base/text/fault-text.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { isLocked, lockFolder } from '../../engine/records/folder-lock.ts'
+import { calendarMs, dayMs } from '../link/calendar.ts'
 import { addressOf, certificateHash } from '../link/dial.ts'
 import { asText, contact, digestOf, fingerprintOf, invitationText, member, newToken, requireName, token } from '../link/identity.ts'
 import { homeFolder, makePrivateFolder, readChecked, writePrivate, writeSecrets } from '../link/private-files.ts'
@@ -31,7 +32,7 @@ export const readGroup = (dir: string): GroupState => readChecked(state, pathOf(
 export const writeGroup = (dir: string, content: GroupState): void => writePrivate(pathOf(dir), content)
 
 export const groupFingerprint = ({ contact, members }: GroupState): string => fingerprintOf(contact.coordinator, members)
-export const openInvitations = ({ invitations }: GroupState) => invitations.filter(({ expires }) => Date.parse(expires) > Date.now())
+export const openInvitations = ({ invitations }: GroupState) => invitations.filter(({ expires }) => Date.parse(expires) > calendarMs())
 
 /** @param name - May be left out if there is only one group @throws {ConfigError} if there is no such group */
 export function findGroup(name: string | undefined, home?: string): string {
@@ -114,7 +115,7 @@ async function newCertificate(host: string): Promise<{ readonly certificate: str
   const { generate } = await import('selfsigned')
   const altNames = [isIP(host) ? ({ type: 7, ip: host } as const) : ({ type: 2, value: host } as const)]
   const made = await generate([{ name: 'commonName', value: 'tutti group' }], {
-    ...{ keyType: 'ec', algorithm: 'sha256', notAfterDate: new Date(Date.now() + 30 * 365 * 24 * 3600 * 1000) },
+    ...{ keyType: 'ec', algorithm: 'sha256', notAfterDate: new Date(calendarMs() + 30 * 365 * dayMs) },
     extensions: [{ name: 'subjectAltName', altNames }],
   })
   return { certificate: made.cert, key: made.private }
@@ -125,7 +126,7 @@ export function invite(dir: string, count: number): string[] {
   using _ = holdGroup(dir)
   const group = readGroup(dir)
   const secrets = Array.from({ length: count }, newToken)
-  const expires = new Date(Date.now() + invitationDays * 24 * 3600 * 1000).toISOString()
+  const expires = new Date(calendarMs() + invitationDays * dayMs).toISOString()
   writeGroup(dir, { ...group, invitations: [...openInvitations(group), ...secrets.map((secret) => ({ hash: digestOf(secret), expires }))] })
   return secrets.map((secret) => invitationText({ ...group.contact, secret }))
 }

@@ -4,16 +4,17 @@ import { packageVersion } from '../../base/files/versions.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatSeconds } from '../../base/text/format.ts'
 import type { KeyPair } from '../../engine/privacy/ciphers.ts'
+import { calendarMs } from '../link/calendar.ts'
 import { type Broker, startBroker } from '../link/broker.ts'
 import { decode, encode, limits } from '../link/codec.ts'
 import { Connection } from '../link/connection.ts'
 import { dial, logIn } from '../link/dial.ts'
 import { answerOffer } from '../link/handshake.ts'
-import { asBytes, asText, digestOf, idOf, mostSites, topicsOf } from '../link/identity.ts'
+import { asBytes, asText, digestOf, idOf, type Member, mostSites, topicsOf } from '../link/identity.ts'
 import { type FromCoordinator, type FromSite, fromSite, type OfType } from '../link/messages.ts'
 import { readSecrets } from '../link/private-files.ts'
 import { echoBytes, heartbeatMs, packetKinds, resetPacket, Session, sessionContext } from '../link/session.ts'
-import { type GroupState, groupFingerprint, holdGroup, listenAddress, openInvitations, readGroup, writeGroup } from './group-folder.ts'
+import { type GroupState, holdGroup, listenAddress, openInvitations, readGroup, writeGroup } from './group-folder.ts'
 
 /** The clock of a site may differ by this much, in ms. Otherwise its log could not be compared with the record of a run. */
 const mostClockMs = 10 * 60 * 1000
@@ -69,6 +70,11 @@ export class Hub implements AsyncDisposable {
 
   get group(): GroupState {
     return this.#group
+  }
+
+  /** The public part of each member, by rank. */
+  get members(): Member[] {
+    return this.#group.members.map(({ name, key }) => ({ name, key }))
   }
 
   /** Whether a member is connected, and if so, any reason why it cannot take part. */
@@ -230,7 +236,7 @@ export class Hub implements AsyncDisposable {
     this.#peers.set(id, { session, hello, problem: problemOf(hello) })
     if (member) {
       session!.mostBytes = limits.messageBytes
-      session!.send(encode({ type: 'welcome', fingerprint: groupFingerprint(this.#group) }))
+      session!.send(encode({ type: 'welcome', members: this.members }))
     }
     this.listener.onChange?.(member?.name ?? '')
   }
@@ -250,7 +256,7 @@ const idOfKey = (key: string): string => ids.get(key) ?? ids.set(key, idOf(asByt
 function problemOf({ version, time }: Hello): string | undefined {
   const own = packageVersion()
   if (version !== own) return `has tutti ${shownText(version)} — expected ${own}, as the coordinator has (install the same version on both)`
-  const aheadMs = time - Date.now()
+  const aheadMs = time - calendarMs()
   if (Math.abs(aheadMs) <= mostClockMs) return undefined
   return `has a clock that is ${formatSeconds(Math.abs(aheadMs) / 1000)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the coordinator's (set the time on both machines)`
 }

@@ -1,5 +1,5 @@
 /**
- * Rows that are nobody's, but whose columns each have the pooled statistics of the sites. Preprocessing and the checks of an estimator
+ * Made-up rows, whose columns each have the pooled statistics of the sites. Preprocessing and the checks of an estimator
  * read them unchanged. They are never trained on.
  */
 import { ConfigError } from '../../base/errors.ts'

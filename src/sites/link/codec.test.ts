@@ -29,7 +29,7 @@ function survives(bytes: Buffer): void {
       decode(schema, bytes)
     } catch (error) {
       expect(error).toBeInstanceOf(ProtocolError)
-      expect(error.message).toMatch(/^sites: a message is refused, because \P{Cc}{1,900}$/u)
+      expect((error as Error).message).toMatch(/^sites: a message is refused, because \P{Cc}{1,900}$/u)
     }
 }
 

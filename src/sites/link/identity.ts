@@ -33,10 +33,10 @@ export const idOf = (key: Uint8Array): string => Buffer.from(hashOf(key)).toStri
 /** These 32 characters are easy to tell apart. */
 const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
 
-/** The hash of all names and keys, in 160 bits. Owners compare it, so that the coordinator cannot add a site that they do not know. */
+/** The number of sites, and 160 bits of the hash of all names and keys. Owners compare it, so the coordinator cannot add a site unnoticed. */
 export function fingerprintOf(coordinator: string, members: readonly Member[]): string {
   const hash = hashOf(coordinator, ...members.flatMap((each) => [each.name, each.key]))
-  return grouped(Array.from(hash, (byte) => alphabet[byte % 32]).join(''))
+  return `${members.length}-${grouped(Array.from(hash, (byte) => alphabet[byte % 32]).join(''))}`
 }
 
 const grouped = (text: string): string => text.replaceAll(/(.{4})(?=.)/g, '$1-')
@@ -44,8 +44,11 @@ const grouped = (text: string): string => text.replaceAll(/(.{4})(?=.)/g, '$1-')
 /** Reads a fingerprint as people type it. @throws {ConfigError} if it has the wrong length */
 export function parseFingerprint(text: string): string {
   const plain = text.toUpperCase().replaceAll(/[\s-]/g, '').replaceAll('O', '0').replaceAll(/[IL]/g, '1')
-  if (plain.length === 32 && [...plain].every((each) => alphabet.includes(each))) return grouped(plain)
-  throw new ConfigError(`--trust: not a fingerprint — expected 8 groups of 4 letters and digits, got '${brief(text)}'`)
+  const [, sites, hash] = new RegExp(`^(\\d{1,3})([${alphabet}]{32})$`).exec(plain) ?? []
+  if (hash) return `${sites}-${grouped(hash)}`
+  throw new ConfigError(
+    `--trust: not a fingerprint — expected the number of sites, and 8 groups of 4 letters and digits, got '${brief(text)}'`,
+  )
 }
 
 /** How a site finds and recognises its coordinator. */

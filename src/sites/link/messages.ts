@@ -33,7 +33,7 @@ const progress = v.strictObject({
 })
 
 export const fromSite = v.variant('type', [
-  // Later versions must keep this message, so that they can tell each other their versions.
+  // Later versions must keep this message, so that a site of any version can report that version.
   v.object({
     type: v.literal('hello'),
     name,
@@ -59,7 +59,7 @@ export const fromSite = v.variant('type', [
 ])
 
 export const fromCoordinator = v.variant('type', [
-  v.object({ type: v.literal('welcome'), fingerprint: text(40) }),
+  v.object({ type: v.literal('welcome'), members: list(member, mostSites) }),
   v.object({ type: v.literal('refused'), reason: line }),
   /** `run` names the checkpoints of a training, and `step` the one to begin with. */
   message('start', { attempt, members: list(member, mostSites), request, run: v.optional(token), step: count }),

@@ -8,12 +8,12 @@ const [site, coordinator] = [new KeyPair(), new KeyPair()]
 
 function connected() {
   const offer = offerKeys(site, coordinator.publicKey, sessionContext)
-  const answer = answerOffer(coordinator, offer.message, sessionContext)
+  const answer = answerOffer(coordinator, offer.message, sessionContext)!
   const sent: Buffer[] = []
-  const sender = new Session(offer.finish(answer.message), (packet) => sent.push(packet))
-  const packetsOf = (message: Uint8Array): Buffer[] => {
+  const sender = new Session(offer.finish(answer.message)!, (packet) => sent.push(packet))
+  const packetsOf = (message: Uint8Array): [Buffer, ...Buffer[]] => {
     sender.send(message)
-    return sent.splice(0)
+    return sent.splice(0) as [Buffer]
   }
   return { packetsOf, receiver: new Session(answer.keys, () => {}) }
 }
@@ -32,9 +32,9 @@ describe('a session', () => {
     const { packetsOf, receiver } = connected()
     const [packet] = packetsOf(Buffer.from('term'))
     for (let at = 9; at < packet.length; at++)
-      expect(receiver.receive(Buffer.from(packet.with(at, packet[at] ^ 1))).refusal.message).toMatch(/it was changed on its way$/)
+      expect(receiver.receive(Buffer.from(packet.with(at, packet[at]! ^ 1))).refusal?.message).toMatch(/it was changed on its way$/)
     expect(receiver.receive(packet)).toEqual({ message: Buffer.from('term') })
-    expect(receiver.receive(packet).refusal.message).toMatch(/it has arrived before$/)
+    expect(receiver.receive(packet).refusal?.message).toMatch(/it has arrived before$/)
   })
 
   it('refuses a packet of an earlier session', () => {

@@ -2,6 +2,7 @@
 import { ProtocolError, type TuttiError } from '../../base/errors.ts'
 import { packageVersion } from '../../base/files/versions.ts'
 import type { KeyPair } from '../../engine/privacy/ciphers.ts'
+import { calendarMs } from '../link/calendar.ts'
 import { decode, encode, limits } from '../link/codec.ts'
 import { Connection } from '../link/connection.ts'
 import { dial } from '../link/dial.ts'
@@ -123,7 +124,7 @@ export class Line implements AsyncDisposable {
     this.#session.mostBytes = limits.messageBytes
     const { name, invitation } = this.#site
     const join = invitation === undefined ? undefined : { secret: invitation, login: digestOf(this.#login) }
-    this.send({ type: 'hello', name, version: packageVersion(), time: Date.now(), join })
+    this.send({ type: 'hello', name, version: packageVersion(), time: calendarMs(), join })
   }
 
   #guarded(work: () => void): void {

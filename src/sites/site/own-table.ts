@@ -39,8 +39,9 @@ export class OwnTable {
   readonly #columns: ReadonlyMap<string, Column>
 
   static versionOf(rules: TableRules): string {
-    const { mtimeMs, size } = statSync(rules.file, { throwIfNoEntry: false }) ?? { mtimeMs: Date.now() }
-    return JSON.stringify([rules, mtimeMs, size])
+    // A pattern of several files has no such facts, so it is read again for each request.
+    const found = statSync(rules.file, { throwIfNoEntry: false })
+    return JSON.stringify([rules, found?.isFile() ? [found.mtimeMs, found.size] : performance.now()])
   }
 
   static async open(rules: TableRules): Promise<OwnTable> {

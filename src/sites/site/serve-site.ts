@@ -3,8 +3,10 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { CheckpointError, ConfigError, DivergedError, errorToJSON, MemoryError, ProtocolError, type TuttiError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
+import { joinWords } from '../../base/text/format.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
-import { asText, fingerprintOf, parseFingerprint } from '../link/identity.ts'
+import { calendarMs, dayMs } from '../link/calendar.ts'
+import { asText, fingerprintOf, type Member, parseFingerprint } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
 import { carryOut, requestText } from './carry-out.ts'
 import { Line } from './line.ts'
@@ -26,7 +28,7 @@ export interface ServeOptions {
 }
 
 /** The checkpoints of an unfinished run are removed after this time, in ms. */
-const keptRunMs = 30 * 24 * 3600 * 1000
+const keptRunMs = 30 * dayMs
 
 /** Serves until `signal` is aborted. @throws if the site is not set up, or if the coordinator no longer accepts it */
 export async function serveSite(dir: string, options: ServeOptions): Promise<void> {
@@ -43,7 +45,7 @@ export async function serveSite(dir: string, options: ServeOptions): Promise<voi
   writeSite(dir, site)
   for (const name of existsSync(runsFolder(dir)) ? readdirSync(runsFolder(dir)) : []) {
     const path = join(runsFolder(dir), name)
-    if (Date.now() - statSync(path).mtimeMs > keptRunMs) rmSync(path, { recursive: true, force: true })
+    if (calendarMs() - statSync(path).mtimeMs > keptRunMs) rmSync(path, { recursive: true, force: true })
   }
   await using server = new SiteServer(dir, site, options)
   await Promise.race([server.line.ended, aborted(options.signal)])
@@ -94,19 +96,22 @@ class SiteServer implements AsyncDisposable {
 
   #receive(message: FromCoordinator): void {
     if (message.type === 'refused') throw new ConfigError(`site: the coordinator refuses this site, because ${shownText(message.reason)}`)
-    if (message.type === 'welcome') {
-      this.#lastProblem = ''
-      const doubt = `, but its fingerprint is ${message.fingerprint}, not the trusted one. ${compareAdvice}`
-      this.#options.note(
-        shownText(`connected to the group ${this.#site.contact.group}${message.fingerprint === this.#site.trusted ? '' : doubt}`),
-      )
-    } else if (message.type === 'start') this.#begin(message)
+    if (message.type === 'welcome') this.#welcome(message.members)
+    else if (message.type === 'start') this.#begin(message)
     else if (message.attempt !== this.#attempt?.start.attempt) return
     else if (message.type !== 'end') this.#attempt.receive(message)
     else {
       this.#attempt.end()
       if (message.isFinished) this.#onFinished?.()
     }
+  }
+
+  #welcome(members: readonly Member[]): void {
+    const { contact, trusted } = this.#site
+    const fingerprint = fingerprintOf(contact.coordinator, members)
+    const doubt = fingerprint === trusted ? '' : `. Their fingerprint is ${fingerprint}, not the trusted one. ${compareAdvice}`
+    this.#lastProblem = ''
+    this.#options.note(`connected to the group ${contact.group}, with the sites ${joinWords(members.map(({ name }) => name))}${doubt}`)
   }
 
   #begin(start: Start): void {

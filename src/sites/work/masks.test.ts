@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText } from '../link/identity.ts'
 import { addWords, fromWords, summedTypeOf, toWords } from './fixed-point.ts'
-import { agreeOnMasks } from './masks.ts'
+import { agreeOnMasks, type Masking } from './masks.ts'
 
 const keys = [new KeyPair(), new KeyPair(), new KeyPair()]
 const members = keys.map(({ publicKey }, rank) => ({ name: `site-${rank}`, key: asText(publicKey) }))
@@ -16,14 +16,15 @@ function maskings(own = keys, contexts = ['a', 'a', 'a']) {
       if (waiting.push({ rank, messages, resolve }) < keys.length) return
       const all = waiting.sort((a, b) => a.rank - b.rank)
       waiting = []
-      for (const to of all) to.resolve(all.map((from) => from.messages[to.rank]))
+      for (const to of all) to.resolve(all.map((from) => from.messages[to.rank]!))
     })
-  return Promise.all(own.map((pair, rank) => agreeOnMasks(pair, members, Buffer.from(contexts[rank]), exchangeOf(rank))))
+  const agreed = Promise.all(own.map((pair, rank) => agreeOnMasks(pair, members, Buffer.from(contexts[rank]!), exchangeOf(rank))))
+  return agreed as Promise<[Masking, Masking, Masking]>
 }
 
 function totalOf([first, ...others]: Uint32Array[], like: Parameters<typeof toWords>[0]) {
-  for (const words of others) addWords(first, words, summedTypeOf(like), 1)
-  return fromWords(first, summedTypeOf(like))
+  for (const words of others) addWords(first!, words, summedTypeOf(like), 1)
+  return fromWords(first!, summedTypeOf(like))
 }
 
 describe('masked sums', () => {
@@ -37,13 +38,13 @@ describe('masked sums', () => {
     fc.assert(
       fc.property(values, (given) => {
         const terms = given.map((value) => Type.of(value, -value))
-        const total = totalOf(
-          terms.map((term, rank) => masks[rank](term)),
-          terms[0],
+        const [total = 0, opposite = 0] = totalOf(
+          terms.map((term, rank) => masks[rank]!(term)),
+          terms[0]!,
         )
-        const [sum, size] = [Number, Math.abs].map((of) => terms.reduce((all, [value]) => all + of(value), 0))
-        expect(Math.abs(total[0] - sum)).toBeLessThanOrEqual(step + share * size)
-        expect(total[0] + total[1]).toBe(0)
+        const [sum = 0, size = 0] = [Number, Math.abs].map((of) => terms.reduce((all, [value = 0]) => all + of(value), 0))
+        expect(Math.abs(total - sum)).toBeLessThanOrEqual(step + share * size)
+        expect(total + opposite).toBe(0)
       }),
       { seed: 1 },
     )
@@ -52,7 +53,7 @@ describe('masked sums', () => {
   it('look random unless all terms are added, and never repeat', async () => {
     const zeros = new Int32Array(4096)
     const [masks, later] = [await maskings(), await maskings()]
-    const sent = [masks[0](zeros), masks[1](zeros), masks[0](zeros), later[0](zeros)]
+    const sent = [masks[0](zeros), masks[1](zeros), masks[0](zeros), later[0](zeros)] as const
     const ofTwo = new Uint32Array(totalOf([sent[0].slice(), sent[1]], zeros))
     const words = [...sent, ofTwo].flatMap((each) => [...each])
     expect(new Set(words).size).toBeGreaterThan(0.999 * words.length)
@@ -64,7 +65,7 @@ describe('masked sums', () => {
   })
 
   it('are not agreed on with a coordinator that poses as a site', async () => {
-    const posing = { publicKey: keys[1].publicKey, secret: new KeyPair().secret } as KeyPair
+    const posing = { publicKey: keys[1]!.publicKey, secret: new KeyPair().secret } as KeyPair
     await expect(maskings(keys.with(1, posing))).rejects.toThrow(/has another key/)
   })
 

@@ -43,15 +43,15 @@ export function offeredSystem(id: string): AnySystem {
 }
 
 /** The values that options must have, because others send more than sums, or leave a site out of a sum. */
-function fixedOptions({ id, family }: AnySystem, sites: number): Readonly<Record<string, unknown>> {
+function fixedOptions({ family }: AnySystem, sites: number): Readonly<Record<string, unknown>> {
   if (family === 'federated') return { clients: sites, share: 1, stragglers: 0, dropouts: 0, threshold: 0.67, noise: 0, epsilon: 0 }
-  return id === 'gbt-hist' ? { parallel: 'rows', loss: 'auto' } : { aggregate: 'all-reduce', allReduce: 'auto', threshold: 0 }
+  return family === 'boosting' ? { parallel: 'rows', loss: 'auto' } : { aggregate: 'all-reduce', allReduce: 'auto', threshold: 0 }
 }
 
 /** The defaults that differ between sites. */
 export function defaultOptions(system: AnySystem, sites: number, leastCount: number): Record<string, unknown> {
   if (system.family === 'federated') return { clients: sites, share: 1, epochs: 1 }
-  return system.id === 'km-private' ? { minRows: leastCount } : {}
+  return 'minRows' in system.options ? { minRows: Math.max(leastCount, Number(resolveOptions(system, {})['minRows'])) } : {}
 }
 
 /** Checks a request without looking at any rows, so its errors may leave a site. @throws {ConfigError} */

@@ -1,5 +1,5 @@
 /**
- * What the coordinator may ask of a site. A request has names, numbers and graphs. It has no field for a file, an address or code, and
+ * The requests of a coordinator. A request has names, numbers and graphs. It has no field for a file, an address or code, and
  * unknown fields are refused. Each site builds its own job from it.
  */
 import * as v from 'valibot'

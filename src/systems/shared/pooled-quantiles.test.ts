@@ -8,8 +8,9 @@ function rangesOf(parts: readonly (readonly number[])[], leastCount: number) {
   for (;;) {
     const steps = sites.map((site) => site.next())
     if (steps[0].done) return steps[0].value[0]
-    const total = steps[0].value.map((_, at) => steps.reduce((sum, { value }) => sum + value[at], 0))
-    for (const { value } of steps) value.set(total)
+    const terms = steps.map(({ value }) => value as Int32Array)
+    const total = terms[0].map((_, at) => terms.reduce((sum, term) => sum + term[at], 0))
+    for (const term of terms) term.set(total)
   }
 }
 
