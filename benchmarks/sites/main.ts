@@ -40,7 +40,7 @@ async function groupOf(folder: string, parts: readonly tutti.Dataset[]) {
   return { relay, table: group.table, [Symbol.asyncDispose]: () => group[Symbol.asyncDispose]().finally(() => relay[Symbol.dispose]()) }
 }
 
-type Learn = (rows: tutti.Dataset, isPooled: boolean) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
+type Learn = (rows: tutti.Dataset, isPooled: boolean, seed?: number) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
 
 const pipeline =
   (estimator: tutti.Pipeline['estimator_']): Learn =>
@@ -51,10 +51,11 @@ const boosting = (maxIter: number): Learn => pipeline(new tutti.HistGradientBoos
 
 const network =
   (system: string, epochs: number): Learn =>
-  async (data, isPooled) => {
+  async (data, isPooled, seed = 1) => {
     const model = (width: number, outputs: number) => tutti.nn.mlp([width, 64, outputs])
     const learning = { optimizer: tutti.optim.adam({ learningRate: 0.002 }), schedule: tutti.schedule.cosine(), globalBatchSize: 192 }
-    return (await tutti.train({ data, model, prepare: 'auto', ...learning, until: { epochs }, system: isPooled ? 'solo' : system })).model
+    return (await tutti.train({ data, seed, model, prepare: 'auto', ...learning, until: { epochs }, system: isPooled ? 'solo' : system }))
+      .model
   }
 
 async function scoreRow(title: string, learn: Learn, table: tutti.Dataset, folder: string, all: tutti.Dataset): Promise<BenchRow> {
@@ -62,8 +63,12 @@ async function scoreRow(title: string, learn: Learn, table: tutti.Dataset, folde
   const [pooled, test] = await Promise.all(
     [all, all.test!].map((rows, at) => tutti.data.readFile(writeCsv(join(folder, `pooled-${at}.csv`), rows), { target })),
   )
-  const ours = 100 * (await accuracyOf(await learn(table, false), test!))
-  const peer = 100 * (await accuracyOf(await learn(pooled!, true), test!))
+  let [ours, peer] = [0, 0]
+  const seeds = title.includes('network') ? 5 : 1
+  for (let seed = 1; seed <= seeds; seed++) {
+    ours += (100 * (await accuracyOf(await learn(table, false, seed), test!))) / seeds
+    peer += (100 * (await accuracyOf(await learn(pooled!, true, seed), test!))) / seeds
+  }
   return { case: title, unit: '% correct', ours, peer, peerName: 'pooled rows', ratio: ours / peer, spread: 0 }
 }
 

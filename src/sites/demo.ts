@@ -1,7 +1,7 @@
 /** A whole group on one machine: a real broker, and one process for each site, which reads only its own file. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { beforeExitNow } from '../base/before-exit.ts'
 import { ConfigError } from '../base/errors.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
@@ -19,7 +19,6 @@ import { frequent, readTable } from './site/own-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
 import { most } from './work/request.ts'
 
-const table = 'rows'
 const mostDemoSites = 50
 const { leastRows, leastCount } = completeRules({ tables: {} })
 
@@ -47,6 +46,7 @@ export interface Demo extends LocalGroup, SiteProcesses {
 
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { file, read, signal, note } = options
+  const table = nameFrom(basename(file).replace(/\..*/, ''))
   const whole = await readTable(file, read)
   const { columns, sites } = divide(whole, options)
   const offered = tableRules(columns, usualColumns(whole, note), options)
@@ -95,16 +95,17 @@ function divide(whole: Table, { by, note }: DemoOptions): { columns: Column[]; s
   const leftOut = whole.rows - large.reduce((sum, rows) => sum + rows.length, 0)
   if (leftOut > 0)
     note(shownText(`${formatCount(leftOut)} rows are left out, because a site needs ${leastRows} rows, and their ${by} has fewer`))
-  const texts = large.map(
-    ([row]) =>
-      cellOf(divider, row)
-        .replaceAll(/[^\p{L}\p{N}]+/gu, '-')
-        .replace(/^-|-$/g, '')
-        .slice(0, 32) || 'none',
-  )
+  const texts = large.map(([row]) => nameFrom(cellOf(divider, row)))
   const sites = large.map((rows, at) => ({ name: texts.indexOf(texts[at]!) === at ? texts[at]! : `${texts[at]}.${at + 1}`, rows }))
   return { columns: all.filter((column) => column !== divider), sites: sites.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
+
+/** A valid name of a site or a table. */
+const nameFrom = (text: string): string =>
+  text
+    .replaceAll(/[^\p{L}\p{N}]+/gu, '-')
+    .replace(/^-|-$/g, '')
+    .slice(0, 32) || 'none'
 
 function cellOf({ values, words, date }: Column, row: number): string {
   const value = values[row]!

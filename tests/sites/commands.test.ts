@@ -7,6 +7,7 @@ import { startCommand } from '../cli/start-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { formClinics, RunningSites } from './clinics.ts'
+import { cellsOf, countRowsIn, header, markedRows } from './find-rows.ts'
 import { clinics, columns, patients, rareTown, writeTable } from './patients.ts'
 
 const root = tempFolder('group')
@@ -36,6 +37,33 @@ describe('tutti group demo', slow, () => {
     const predicted = await tutti('predict', out, table[1])
     expect([predicted.exitCode, predicted.stdout.trim().split('\n').length]).toEqual([0, rows.length])
   })
+})
+
+it('the run folder of a group has no row', slow, async () => {
+  const marked = [0, 1].map((site) => markedRows(site, 10))
+  const cells = marked.flatMap((own, site) => own.map((row) => [...cellsOf(row), site]))
+  const [file, out] = [writeTable(root, 'marked.csv', cells, [...header, 'site']), join(root, 'marked')]
+  const flags = [
+    '--data',
+    file,
+    '--target',
+    'class',
+    '--estimator',
+    'hist-gradient-boosting',
+    '--set',
+    'max-iter=2',
+    '--no-refit',
+    '--out',
+    out,
+  ]
+  async function rowsLeftBy(...command: string[]): Promise<number> {
+    expect((await tutti(...command, ...flags, '--force')).exitCode).toBe(0)
+    const files = readdirSync(out, { withFileTypes: true }).flatMap((each) => (each.isFile() ? readFileSync(join(out, each.name)) : []))
+    return countRowsIn([...files, ...files.map(String)], marked.flat())
+  }
+  expect(await rowsLeftBy('group', 'demo', '--by', 'site')).toBe(0)
+  // An ordinary fit keeps rows for explanations.
+  expect(await rowsLeftBy('fit')).toBeGreaterThan(50)
 })
 
 it('tutti fit --group is interrupted, and resumed to the same model', slow, async () => {

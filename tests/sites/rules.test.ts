@@ -133,6 +133,11 @@ describe('the rules of an owner', slow, () => {
     await refused
   })
 
+  it('carries out requests that arrive together one after the other', async () => {
+    const [first, second] = await Promise.all([fitted(), fitted()])
+    expect((first.estimator_ as Ridge).coef_).toEqual((second.estimator_ as Ridge).coef_)
+  })
+
   it('logs every message that leaves', async () => {
     const log = join(now.sites.local.sites[1].dir, 'log.jsonl')
     const before = statSync(log).size

@@ -94,6 +94,7 @@ describe('a group', slow, () => {
       [train({ system: './own.js' }), /may reveal rows/],
       [train({}), /^km-lloyd may reveal rows/],
       [train({ system: 'km-private', systemOptions: { minRows: 1 } }), /would describe too few rows/],
+      [{ task: 'count', ...selection, epsilon: 1, target: { name: 'town', classes: ['Bonn'] } }, /not those that its rules list for town$/],
       [{ task: 'count', ...selection, leastCount: 1 }, /^it describes no fewer than 10 rows at once$/],
       [{ task: 'count', ...selection, columns: [{ name: 'name' }] }, /^its rules do not offer the column name$/],
       [{ task: 'count', ...selection, columns: Array(10_001).fill({ name: 'age' }) }, /request.columns is not valid \(expected <=10000\)$/],

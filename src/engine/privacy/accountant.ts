@@ -26,14 +26,15 @@ const orders = [...Array.from({ length: 99 }, (_, at) => 1 + (at + 1) / 10), ...
 /**
  * The epsilon that the steps spend.
  * @param noise - σ, the standard deviation of the noise as a multiple of the clipping norm
+ * @param besides - Further steps on the same rows, whose cost is included
  * @throws {ConfigError} if an argument is out of range
  */
-export function epsilonOf(noise: number, { sampleRate: q, steps, delta }: PrivateSteps): number {
+export function epsilonOf(noise: number, { sampleRate: q, steps, delta }: PrivateSteps, besides: readonly NoisySteps[] = []): number {
   require(noise >= noiseRange.min && noise <= noiseRange.max, 'noise', `${noiseRange.min} to ${noiseRange.max}`, noise)
   require(q > 0 && q <= 1, 'sample rate', 'a number above 0 and at most 1', q)
   require(delta > 0 && delta < 1, 'delta', 'a number above 0 and below 1', delta)
   require(Number.isInteger(steps) && steps >= 0, 'number of steps', 'an integer of at least 0', steps)
-  return epsilonOfAll([{ noise, sampleRate: q, steps }], delta)
+  return epsilonOfAll([{ noise, sampleRate: q, steps }, ...besides], delta)
 }
 
 /** Steps with the same noise and sample rate. */
@@ -52,13 +53,13 @@ export function epsilonOfAll(runs: readonly NoisySteps[], delta: number): number
  * The lowest noise with which the steps spend at most `epsilon`, to four digits.
  * @throws {ConfigError} if no noise is enough
  */
-export function noiseFor(epsilon: number, steps: PrivateSteps): number {
+export function noiseFor(epsilon: number, steps: PrivateSteps, besides: readonly NoisySteps[] = []): number {
   let [low, high]: [number, number] = [noiseRange.min, noiseRange.max]
-  const least = epsilonOf(high, steps)
+  const least = epsilonOf(high, steps, besides)
   require(epsilon >= least, 'target epsilon', `at least ${Math.ceil(1000 * least) / 1000} with delta ${steps.delta}`, epsilon)
   while (high > 1.0001 * low) {
     const middle = Math.sqrt(low * high)
-    if (epsilonOf(middle, steps) <= epsilon) high = middle
+    if (epsilonOf(middle, steps, besides) <= epsilon) high = middle
     else low = middle
   }
   return high

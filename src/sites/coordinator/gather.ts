@@ -41,7 +41,7 @@ const quietMs = 3000
 export const siteNames = (hub: Hub): string[] => hub.group.members.map(({ name }) => name)
 
 /** Resolves when all sites are connected. @throws {ConfigError} if one has another version or a wrong clock */
-export async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patience): Promise<void> {
+async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patience): Promise<void> {
   const missing = (): string[] => siteNames(hub).filter((name) => !hub.stateOf(name).isThere)
   const timers: NodeJS.Timeout[] = []
   const ended = new AbortController()
@@ -49,6 +49,7 @@ export async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patien
     const check = (): void => {
       const unfit = siteNames(hub).find((name) => hub.stateOf(name).problem)
       if (signal?.aborted) reject(new AbortError('interrupted while waiting for the sites'))
+      else if (hub.isClosed) reject(closed())
       else if (unfit) reject(new ConfigError(`site ${unfit} ${hub.stateOf(unfit).problem}`, { site: unfit }))
       else if (missing().length === 0) resolve()
     }
@@ -75,11 +76,20 @@ export async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patien
 type Turn = OfType<FromSite, 'keys' | 'term' | 'done'>
 
 /**
- * Lets all sites carry out a request. Call {@link awaitSites} first.
+ * Waits for earlier requests and for all sites, and lets them carry out a request.
  * @returns the last message of each site, by rank
  * @throws {PeerLostError} with `lostSites` in its details, if another attempt may succeed
  */
-export async function gather(hub: Hub, request: Request, options: GatherOptions): Promise<Done[]> {
+export function gather(hub: Hub, request: Request, options: GatherOptions): Promise<Done[]> {
+  return hub.inTurn(async () => {
+    await awaitSites(hub, options)
+    return await runAttempt(hub, request, options)
+  })
+}
+
+const closed = (): Error => new AbortError('sites: the group is closed')
+
+async function runAttempt(hub: Hub, request: Request, options: GatherOptions): Promise<Done[]> {
   const { signal, run, step = 0 } = options
   const [names, attempt, ended] = [siteNames(hub), randomBytes(8).toString('hex'), new AbortController()]
   /** The sites take their turns together, so each has at most one message here. */
@@ -139,9 +149,11 @@ export async function gather(hub: Hub, request: Request, options: GatherOptions)
           }
         },
         onChange(name) {
-          if (names.includes(name)) reject(new PeerLostError(`site ${name} was lost`, { lostSites: [name] }))
+          if (hub.isClosed) reject(closed())
+          else if (names.includes(name)) reject(new PeerLostError(`site ${name} was lost`, { lostSites: [name] }))
         },
       }
+      for (const name of names) if (!hub.stateOf(name).isThere) hub.listener.onChange?.(name)
       // Before the first step, there is nothing to save.
       const stop = (): void => (hasProgress ? hub.send(names, { type: 'stop', attempt }) : reject(new AbortError('interrupted')))
       signal?.addEventListener('abort', stop, { signal: ended.signal })
@@ -174,18 +186,20 @@ function errorOf(site: string, { code, reason }: OfType<FromSite, 'refused'>): E
   return new Kind(`site ${site} has failed: ${text}`, details)
 }
 
+/** Whether the rules or the owner of a site have refused a request. */
+export const isRefusal = (error: unknown): error is ConfigError => error instanceof ConfigError && 'site' in error.details
+
 /** A request that is not a training has no checkpoints, so it is repeated from its start at most this often. */
 const mostAttempts = 5
 
 /** Carries out a short request, also if sites are lost meanwhile. @returns the results by rank, and all totals in their order */
 export async function askSites(hub: Hub, request: Request, patience: Patience): Promise<{ results: Done[]; totals: Summed[] }> {
   for (let attempt = 1; ; attempt++) {
-    await awaitSites(hub, patience)
     const totals: Summed[] = []
     try {
       return { results: await gather(hub, request, { ...patience, onTotal: (total) => totals.push(total) }), totals }
     } catch (error) {
-      if (!(error instanceof PeerLostError) || attempt === mostAttempts) throw error
+      if (!(error instanceof PeerLostError && error.details['lostSites']) || attempt === mostAttempts) throw error
     }
   }
 }

@@ -8,6 +8,7 @@ import { rewritten, trainSpec } from '../../experiments/workloads/run.ts'
 import type { OwnWorkload, WorkloadOptions } from '../../experiments/workloads/workload.ts'
 import type { RunOptions } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
+import { isRefusal } from './gather.ts'
 import { scoreModel } from './score-model.ts'
 import type { SiteTable } from './site-table.ts'
 import { defaultNetworkSystem, leastBatch } from './train-network.ts'
@@ -41,7 +42,12 @@ export async function runGroupNetwork(
     note('with differential privacy, the sites score only classes')
     return record
   }
-  const { scores } = await scoreModel(table, model, false, run.signal)
+  const { scores } = await scoreModel(table, model, false, run.signal).catch((error: unknown) => {
+    if (!isRefusal(error)) throw error
+    note(`the model is not scored, because ${error.message}`)
+    return { scores: undefined }
+  })
+  if (!scores) return record
   const score: Score = { name: data.classes ? 'accuracy' : 'r2', better: 'higher', on: 'test', value: mainScore(scores), rows: scores.rows }
   return rewritten({ ...record, summary: { ...record.summary, score } }, options.out)
 }

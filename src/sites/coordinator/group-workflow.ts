@@ -12,6 +12,7 @@ import { FitFolder } from '../../estimators/workflow/fit-folder.ts'
 import type { Judgement } from '../../estimators/workflow/judge.ts'
 import type { Fitted, WorkflowListener, WorkflowOptions } from '../../estimators/workflow/workflow.ts'
 import type { AgreedColumn } from '../work/request.ts'
+import { isRefusal } from './gather.ts'
 import { countClusters, scoreModel } from './score-model.ts'
 import type { SiteTable } from './site-table.ts'
 
@@ -67,7 +68,7 @@ export async function runGroupWorkflow(table: SiteTable, options: WorkflowOption
     task,
     encoder: undefined,
     columns: columns.map(useOf),
-    ...(await judge(table, scored, listener, options.signal)),
+    ...(await judge(table, scored, listener, options.signal).catch(unscored)),
   }
   await folder.describe(judged)
 
@@ -93,6 +94,12 @@ function useOf({ name: column, words, date }: AgreedColumn): ColumnUse {
   return { column, use: words ? 'category' : date ? 'date' : 'number' }
 }
 
+/** The model is complete, so a site that refuses to score it does not end the command. */
+function unscored(error: unknown): Judgement {
+  if (!isRefusal(error)) throw error
+  return { warnings: [], importances: [], verdict: untested(`The ${error.message}.`) }
+}
+
 async function judge(table: SiteTable, model: Pipeline, listener: WorkflowListener, signal: AbortSignal | undefined): Promise<Judgement> {
   const { target, heldOut, epsilon } = table.selection
   const nothing = { warnings: [], importances: [] }
@@ -109,9 +116,5 @@ async function judge(table: SiteTable, model: Pipeline, listener: WorkflowListen
   if (epsilon !== undefined)
     listener.onNote(`the scores have noise from ${counted(table.sizes.length, 'site')}, so their counts are not exact`)
   const verdict = heldOut > 0 ? verdictOf(scores, sample, []) : untested('Score it on new rows with tutti evaluate.')
-  const drivers = importances
-    .filter(({ importance }) => importance >= 0.001)
-    .slice(0, 5)
-    .map(({ column }) => ({ column, effect: undefined }))
-  return { ...nothing, scores, sample, importances, verdict, drivers }
+  return { ...nothing, scores, sample, importances, verdict }
 }

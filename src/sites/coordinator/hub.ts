@@ -38,6 +38,7 @@ export interface HubListener {
 
 export class Hub implements AsyncDisposable {
   listener: HubListener = {}
+  isClosed = false
   readonly #dir: string
   readonly #keys: KeyPair
   readonly #topics: ReturnType<typeof topicsOf>
@@ -48,6 +49,7 @@ export class Hub implements AsyncDisposable {
   #broker: Broker | undefined
   #connection: Connection | undefined
   #timer: NodeJS.Timeout | undefined
+  #lastTurn: Promise<unknown> = Promise.resolve()
 
   /** @param note - Receives a line for each message or key that is refused @throws if the broker cannot be started or reached */
   static async open(dir: string, note: (text: string) => void): Promise<Hub> {
@@ -100,6 +102,13 @@ export class Hub implements AsyncDisposable {
       if (each.hello && (other === id || !this.#memberOf(other))) this.#greet(other, each, each.hello)
   }
 
+  /** Sites carry out one request at a time, so `work` waits for that of earlier calls. */
+  inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastTurn.then(work)
+    this.#lastTurn = result.catch(() => {})
+    return result
+  }
+
   /** A message to a site that is not there is dropped. */
   send(names: readonly string[], message: FromCoordinator): void {
     const bytes = encode(message)
@@ -107,6 +116,8 @@ export class Hub implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.isClosed = true
+    this.listener.onChange?.('')
     clearInterval(this.#timer)
     this.#connection?.publish(this.#topics.all, resetPacket)
     await this.#connection?.[Symbol.asyncDispose]()

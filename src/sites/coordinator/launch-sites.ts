@@ -22,7 +22,7 @@ import { newToken } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
 import { hashOfRequest, type Place, planRequest } from '../work/plan-request.ts'
 import { type RequestFor, request as anyRequest } from '../work/request.ts'
-import { awaitSites, gather, type Patience, siteNames } from './gather.ts'
+import { gather, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
 
 /** The options of a run that apply at the coordinator. */
@@ -95,7 +95,6 @@ class Launcher {
       ...{ lost: [], rankErrors: [] },
     })
     try {
-      await awaitSites(this.#hub, { ...patience, signal })
       const done = await gather(this.#hub, this.#request, {
         ...{ ...patience, signal, run, step },
         onProgress({ type, value, ...moment }) {

@@ -3,13 +3,11 @@ import { errorToJSON } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { counted, joinWords } from '../../base/text/format.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
-import { encode } from '../link/codec.ts'
-import { digestOf } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
-import { requireOffered, requireOfferedEstimator } from '../work/offered.ts'
+import { offeredSystems, requireOffered, requireOfferedEstimator } from '../work/offered.ts'
 import { asTokens } from '../work/pretrained.ts'
-import type { Request, RequestFor, Selection } from '../work/request.ts'
-import { scoreNoise, sendScores } from '../work/scores.ts'
+import type { Network, Request, RequestFor, Selection } from '../work/request.ts'
+import { scoringCost, sendScores } from '../work/scores.ts'
 import { summarise } from '../work/summary.ts'
 import { awaitAnswer, isApproved, type Question, questionOf, shortId, smallestChange, writeQuestion } from './approvals.ts'
 import { requireBudget, spend } from './ledger.ts'
@@ -37,7 +35,7 @@ export function requestText(request: Request): string {
   const { table } = request
   if (request.task === 'describe') return `describe the columns of ${table}`
   const goal = request.target ? ` to predict ${request.target.name}` : ''
-  const privacy = request.epsilon === undefined ? '' : `, with differential privacy`
+  const privacy = request.epsilon === undefined ? '' : `, with differential privacy at epsilon ${request.epsilon}`
   if (request.task === 'train') return `train ${request.training.system} on ${table}${goal}${privacy}`
   if (request.task === 'score') return `score a model on ${table}${goal}${privacy}`
   return request.task === 'count' ? `count the rows of ${table}` : `sum statistics of the columns of ${table}`
@@ -70,7 +68,8 @@ export async function carryOut(task: Task): Promise<Omit<Done, 'type' | 'attempt
     'its table has changed (start again)',
   )
   await ask(task, trainingQuestion(request))
-  if (rules.approve) writeQuestion(task.dir, scoringQuestion(request), 'approved')
+  const { job } = request.training
+  if (rules.approve) writeQuestion(task.dir, scoringQuestion(request, job.kind === 'train' ? job.network.model : undefined), 'approved')
   return await trainAtSite(request, task, train)
 }
 
@@ -90,7 +89,7 @@ async function selectRows(request: Selection, task: Task): Promise<Selected> {
   refuseUnless(train.length + test.length >= leastRows, `it has fewer than ${leastRows} usable rows in ${request.table}`)
   const isEnough = train.length >= leastCount && (request.heldOut === 0 || test.length >= leastCount)
   refuseUnless(isEnough, `it would train on or hold out fewer than ${leastCount} rows (hold out another share)`)
-  // Noise hides small differences, too.
+  // Noise hides small differences in the results, and the owner's rules fix which rows count.
   if (request.epsilon !== undefined) return { train, test }
   const usable = Uint32Array.from([...train, ...test], (row) => table.ids[row]!)
   const change = smallestChange(dir, usable)
@@ -105,29 +104,27 @@ function columnsText({ columns }: Selection): string {
   return `, from the columns ${joinWords(columns.map(({ name }) => name))}`
 }
 
-const usedIn = ({ table, columns, target, epsilon }: Selection) => [
-  table,
-  columns.map(({ name }) => name),
-  target?.name,
-  epsilon !== undefined,
-]
+type Modelling = RequestFor<'train' | 'score'>
+
+/** With differential privacy, even a failure could reveal a row, so any change of the categories or the preprocessing is a new kind. */
+function usedIn({ table, columns, target, epsilon, preparation }: Modelling): unknown {
+  return epsilon === undefined ? [table, columns.map(({ name }) => name), target?.name] : [table, columns, target, epsilon, preparation]
+}
 
 /** A job is of a new kind if it has other columns, another system or another graph. */
 function trainingQuestion(request: RequestFor<'train'>): Question {
   const { system, job } = request.training
   const graph = job.kind === 'train' ? job.network.model : job.input.learning?.model
-  // The constants and sizes of a graph follow the categories and scales of the rows, so they are part of its hash.
-  const hash = graph && digestOf(encode(graph))
-  return questionOf(
-    [usedIn(request), system, hash],
-    `${requestText(request)}${columnsText(request)}${graph ? `, with the network ${graph.name}` : ''}`,
-  )
+  return questionOf([usedIn(request), system, graph], `${requestText(request)}${columnsText(request)}${graphText(graph)}`)
 }
 
-/** The approval of a training covers the scores on the same columns. */
-function scoringQuestion(request: Selection): Question {
-  return questionOf([usedIn(request), 'score'], `score models on ${request.table}${columnsText(request)}`)
+/** The approval of a training covers the scores of its network, or of any estimator, on the same columns. */
+function scoringQuestion(request: Modelling, graph: Graph): Question {
+  return questionOf([usedIn(request), 'score', graph], `score models on ${request.table}${columnsText(request)}${graphText(graph)}`)
 }
+
+type Graph = Network['model'] | undefined
+const graphText = (graph: Graph): string => (graph ? `, with the network ${graph.name}` : '')
 
 async function ask({ attempt, dir, rules, note }: Task, question: Question): Promise<void> {
   if (!rules.approve || isApproved(dir, question)) return
@@ -137,22 +134,30 @@ async function ask({ attempt, dir, rules, note }: Task, question: Question): Pro
   await answered
 }
 
+const allowsNetworks = ({ systems }: Rules): boolean =>
+  offeredSystems().some(
+    ({ id, kind, family }) => (kind === 'deep' || family === 'federated') && (systems === 'any' || systems.includes(id)),
+  )
+
 async function score(request: RequestFor<'score'>, task: Task, numbers: Int32Array): Promise<object> {
   const { attempt, dir, rules, table } = task
   const { model, epsilon, target, columns } = request
   refuseUnless(epsilon === undefined || target?.classes, 'with differential privacy, it scores only classes')
   if ('estimator' in model) openly(() => requireOfferedEstimator(model.estimator))
-  await ask(task, scoringQuestion(request))
-  const cost = { noise: scoreNoise, sampleRate: 1, steps: 1 }
-  if (epsilon !== undefined) requireBudget(dir, rules, cost)
+  else refuseUnless(allowsNetworks(rules), 'its rules allow no system for networks')
+  await ask(task, scoringQuestion(request, 'estimator' in model ? undefined : model.model))
+  const cost = epsilon === undefined ? undefined : scoringCost(epsilon)
+  if (cost) requireBudget(dir, rules, cost)
   const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
   await using network = given instanceof TrainedModel ? given : undefined
   const texts = network?.table.text && table.textsOf(columns[0]?.name ?? '', numbers)
   refuseUnless(!texts || !request.ranksColumns, 'a model of texts has no columns to rank')
   const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)
-  const predicting = 'estimator' in model ? estimatorAt(model.estimator, model.bytes, prepare) : networkAt(network!, prepare, rules.cores)
+  // A graph can mix the rows of a batch, but the noise covers only one prediction for each row.
+  const options = { intraOpThreads: rules.cores, ...(cost && { batchSize: 1 }) }
+  const predicting = 'estimator' in model ? estimatorAt(model.estimator, model.bytes, prepare) : networkAt(network!, prepare, options)
   const sum = await attempt.openSums()
-  if (epsilon !== undefined) spend(dir, cost)
+  if (cost) spend(dir, cost)
   await sendScores(request, table.rowsOf(request, numbers), predicting, sum)
   return {}
 }

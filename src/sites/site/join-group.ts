@@ -6,7 +6,7 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import type { Table } from '../../data/preprocessing/table.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
-import { newToken, parseInvitation, requireName } from '../link/identity.ts'
+import { asText, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
 import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
 import { readTable } from './own-table.ts'
@@ -38,7 +38,7 @@ export async function setUpSite(invitation: string, { name, tables, home, note }
   if (!isKnown) writeSecrets(dir, new KeyPair(), { login: newToken() })
   if (!hasRules) writePrivate(rulesPath(dir), completeRules({ tables: offered }))
   note(hasRules ? `the site keeps its rules and tables in ${rulesPath(dir)}` : `to change what the site offers, edit ${rulesPath(dir)}`)
-  writeSite(dir, { name, contact, invitation: secret })
+  writeSite(dir, { ...(isKnown && readSite(dir)), name, contact, invitation: secret })
   return dir
 }
 
@@ -60,12 +60,12 @@ export function usualColumns(table: Table, note: (text: string) => void): string
 
 /** Waits until the coordinator has admitted the site. @throws if the invitation is refused */
 export async function awaitAdmission(dir: string, signal: AbortSignal, note: (text: string) => void): Promise<void> {
-  let [lastProblem, admit] = ['', (): void => {}]
-  const admitted = new Promise<void>((resolve) => (admit = resolve))
+  let [lastProblem, admit] = ['', (_: readonly Member[]): void => {}]
+  const admitted = new Promise<readonly Member[]>((resolve) => (admit = resolve))
   await using line = new Line(dir, {
     onMessage(message) {
       if (message.type === 'refused') throw new ConfigError(`site join: the coordinator refuses, because ${shownText(message.reason)}`)
-      if (message.type === 'welcome') admit()
+      if (message.type === 'welcome') admit(message.members)
     },
     onReset() {},
     onProblem(error) {
@@ -75,8 +75,10 @@ export async function awaitAdmission(dir: string, signal: AbortSignal, note: (te
       lastProblem = error.message
     },
   })
-  await Promise.race([admitted, line.ended, aborted(signal)])
-  if (signal.aborted) throw new AbortError('site join: interrupted (repeat the command to continue)')
+  const members = await Promise.race([admitted, line.ended, aborted(signal)])
+  if (!members) throw new AbortError('site join: interrupted (repeat the command to continue)')
   const { invitation: _, ...site } = readSite(dir)
-  writeSite(dir, site)
+  const name = members.find(({ key }) => key === asText(line.keys.publicKey))?.name ?? site.name
+  writeSite(dir, { ...site, name })
+  if (name !== site.name) throw new ConfigError(`site join: this site is a member already, with the name ${name} (run tutti site run)`)
 }

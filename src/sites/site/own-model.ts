@@ -3,6 +3,7 @@ import { isAbsolute, join } from 'node:path'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
 import { transformerFrom } from '../../data/preprocessing/column-transformer.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
 import { type AnyEstimator, knownModels } from '../../estimators/table.ts'
@@ -19,14 +20,21 @@ import { Refusal, refuseUnless, type Rules } from './rules.ts'
 export const tooMuchMemory = 'the request needs more memory than the site has, or than its rules allow'
 
 /** Applies the preprocessing of a request. */
-export function prepared({ preparation }: RequestFor<'train' | 'score'>, { memory }: Rules): (rows: Dataset) => Dataset {
+export function prepared({ preparation, epsilon }: RequestFor<'train' | 'score'>, { memory }: Rules): (rows: Dataset) => Dataset {
   const steps = preparation.map((json) => transformerFrom({ ...(json as unknown as TransformerJSON), sparseThreshold: 0 }))
   const width = Math.max(0, ...steps.map((step) => step.getFeatureNamesOut().length))
   refuseUnless(width <= most.features, `the preprocessing has more than ${most.features} columns`)
   return (rows) => {
     refuseUnless(memory === null || 4 * width * rows.rows <= bytesInText(memory)!, tooMuchMemory)
-    return steps.reduce((before, step) => step.transform(before), rows)
+    const result = steps.reduce((before, step) => step.transform(before), rows)
+    return epsilon === undefined ? result : withoutGaps(result)
   }
+}
+
+/** An error about a missing value would tell the coordinator about a row, without any noise. */
+function withoutGaps(rows: Dataset): Dataset {
+  const values = Float32Array.from(rows.features.values, (value) => (Number.isFinite(Math.fround(value)) ? value : 0))
+  return changeDataset(rows, { features: { dtype: 'float32', shape: rows.features.shape, values } })
 }
 
 /** The network of a request. A pretrained model comes from the list in the rules, never from a name in the request. */
@@ -61,10 +69,14 @@ export function estimatorAt(name: string, bytes: Uint8Array, prepare: (rows: Dat
 }
 
 /** Predicts with a network. */
-export function networkAt(model: TrainedModel, prepare: (rows: Dataset) => Dataset, cores: number): Predicting {
+export function networkAt(
+  model: TrainedModel,
+  prepare: (rows: Dataset) => Dataset,
+  options: Parameters<TrainedModel['predict']>[1],
+): Predicting {
   return {
     async predict(rows) {
-      const { values } = await model.predict(prepare(rows), { intraOpThreads: cores })
+      const { values } = await model.predict(prepare(rows), options)
       if (!rows.classes) return { predicted: values }
       const width = values.length / rows.rows
       const margin = (row: number): number => (width === 1 ? values[row]! : values[2 * row + 1]! - values[2 * row]!)

@@ -49,7 +49,8 @@ export class OwnTable {
     return new OwnTable(rules, await readTable(rules.file, rules.read), version)
   }
 
-  private constructor(rules: TableRules, { columns, rows, read }: Table, version: string) {
+  private constructor(rules: TableRules, table: Table, version: string) {
+    const { columns, rows, read } = table
     const offered = rules.columns.map((name): [string, Column] => {
       const at = columns.findIndex((column) => column.name === name)
       refuseUnless(at >= 0, `its rules offer the column ${name}, but its file has none (its owner must correct columns in the rules)`)
@@ -58,7 +59,7 @@ export class OwnTable {
     this.version = version
     this.#rules = rules
     this.#columns = new Map(offered)
-    this.ids = rowIds([...this.#columns.values()], rows)
+    this.ids = rowIds(table)
   }
 
   /** Names only the categories and classes that `leastCount` rows have. */
@@ -89,9 +90,10 @@ export class OwnTable {
   }
 
   /** Leaves out the rows whose target is missing or has no agreed class. The coordinator cannot influence which rows are held out. */
-  select({ target, heldOut, columns }: Selection): Selected {
+  select({ target, heldOut, columns, epsilon }: Selection): Selected {
     for (const { name } of columns) this.#column(name)
-    const targets = target && this.#valuesOf({ name: target.name, words: target.classes })
+    const words = target && (epsilon === undefined ? target.classes : this.#ownClasses(target))
+    const targets = target && this.#valuesOf({ name: target.name, words })
     const usable = Int32Array.from(upTo(this.ids.length)).filter((row) => !targets || !Number.isNaN(targets[row]))
     const isHeldOut = (row: number): boolean => this.ids[row]! % 10 < heldOut
     return { train: usable.filter((row) => !isHeldOut(row)), test: usable.filter(isHeldOut) }
@@ -113,6 +115,16 @@ export class OwnTable {
     const { words, values } = this.#column(name)
     refuseUnless(words, `its column ${name} has numbers, but the model reads texts`)
     return Array.from(rows, (row) => words[values[row]!] ?? '')
+  }
+
+  /** The numbers of rows have no noise, so with differential privacy the owner alone decides which rows count. */
+  #ownClasses({ name, classes }: NonNullable<Selection['target']>): string[] | undefined {
+    const range = this.#rules.ranges[name]
+    const own = range?.every((each) => typeof each === 'string') ? range : undefined
+    const agreed = new Set(classes?.map((each) => each.toLowerCase()))
+    const fits = own ? own.every((each) => agreed.has(each.toLowerCase())) : range && !classes
+    refuseUnless(fits, `the classes of the request are not those that its rules list for ${name}`)
+    return own
   }
 
   #column(name: string): Column {
@@ -146,11 +158,13 @@ export function frequent(values: Float64Array, textOf: (value: number) => string
     .sort()
 }
 
-function rowIds(columns: readonly Column[], rows: number): Uint32Array {
+/** They depend neither on the order of the columns, nor on which of them are offered. */
+function rowIds({ columns, rows, read }: Table): Uint32Array {
   const ids = new Uint32Array(rows)
   const number = new Float32Array(1)
   const bits = new Uint32Array(number.buffer)
-  for (const { words, values } of columns) {
+  for (const [at, { words }] of [...columns.entries()].sort(([, a], [, b]) => (a.name < b.name ? -1 : 1))) {
+    const values = read(at, 0, rows)
     const ofWords = words?.map((text) => crc32(text))
     for (let row = 0; row < rows; row++) {
       number[0] = values[row]!

@@ -33,7 +33,8 @@ const keptRunMs = 30 * dayMs
 /** Serves until `signal` is aborted. @throws if the site is not set up, or if the coordinator no longer accepts it */
 export async function serveSite(dir: string, options: ServeOptions): Promise<void> {
   const before = readSite(dir)
-  if (before.invitation !== undefined) throw new ConfigError('site run: the site has not been admitted yet (repeat tutti site join)')
+  if (before.invitation !== undefined && before.trusted === undefined)
+    throw new ConfigError('site run: the site has not been admitted yet (repeat tutti site join)')
   const trusted = options.trust === undefined ? before.trusted : parseFingerprint(options.trust)
   if (trusted === undefined)
     throw new ConfigError(

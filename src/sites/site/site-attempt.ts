@@ -56,10 +56,11 @@ export class SiteAttempt {
   async openSums(): Promise<Sum> {
     const exchange = async (messages: readonly Uint8Array[]) =>
       (await this.#ask({ type: 'keys', messages: [...messages] as Uint8Array<ArrayBuffer>[] }, 'keys')).messages
-    const mask = await agreeOnMasks(this.#line.keys, this.start.members, asBytes(digestOf(encode(this.start))), exchange)
+    const masks = await agreeOnMasks(this.#line.keys, this.start.members, asBytes(digestOf(encode(this.start))), exchange)
     return async (term) => {
       this.#watch?.(term)
-      const { values } = await this.#ask({ type: 'term', dtype: summedTypeOf(term), words: mask(term) }, 'total')
+      const { values } = await this.#ask({ type: 'term', dtype: summedTypeOf(term), words: masks.mask(term) }, 'total')
+      masks.accept(values)
       if (values.length === term.length && values.constructor === term.constructor) return values
       throw new ProtocolError('the coordinator has sent a total that does not fit its term')
     }

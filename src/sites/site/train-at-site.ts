@@ -20,6 +20,7 @@ import type { Done } from '../link/messages.ts'
 import { hashOfRequest, planRequest } from '../work/plan-request.ts'
 import { asTokens } from '../work/pretrained.ts'
 import type { RequestFor } from '../work/request.ts'
+import { scoringCost } from '../work/scores.ts'
 import type { Task } from './carry-out.ts'
 import { requireBudget, spend } from './ledger.ts'
 import { ownNetwork, prepared } from './own-model.ts'
@@ -79,14 +80,14 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
     privacy: privacy && {
       delta,
       noise: privacy.noise,
-      epsilon: epsilonOf(privacy.noise, { ...privacy, steps: privacy.steps * steps, delta }),
+      epsilon: epsilonOf(privacy.noise, { ...privacy, steps: privacy.steps * steps, delta }, [scoringCost(request.epsilon!)]),
     },
   }
 }
 
 export const runsFolder = (dir: string): string => join(dir, 'runs')
 
-/** Each site chooses its own noise, so its guarantee does not depend on any other member. */
+/** Each site chooses its own noise, so its guarantee does not depend on any other member. `epsilon` includes one scoring. */
 function privacyFor(job: Job, epsilon: number, rows: number, { delta }: Rules): RowPrivacy {
   refuseUnless(job.kind === 'roles', 'the system adds no noise')
   const { batchSize, model } = learningIn(job.input)
@@ -97,7 +98,12 @@ function privacyFor(job: Job, epsilon: number, rows: number, { delta }: Rules): 
   const sampleRate = Math.min(1, batchSize / rows)
   const steps = Number(job.options['epochs']) * Math.ceil(1 / sampleRate)
   try {
-    return { noise: noiseFor(epsilon, { sampleRate, steps: steps * job.maxSteps, delta }), sampleRate, steps, clip: rowClip }
+    return {
+      noise: noiseFor(epsilon, { sampleRate, steps: steps * job.maxSteps, delta }, [scoringCost(epsilon)]),
+      sampleRate,
+      steps,
+      clip: rowClip,
+    }
   } catch (error) {
     throw new Refusal((error as Error).message)
   }

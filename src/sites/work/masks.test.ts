@@ -39,7 +39,7 @@ describe('masked sums', () => {
       fc.property(values, (given) => {
         const terms = given.map((value) => Type.of(value, -value))
         const [total = 0, opposite = 0] = totalOf(
-          terms.map((term, rank) => masks[rank]!(term)),
+          terms.map((term, rank) => masks[rank]!.mask(term)),
           terms[0]!,
         )
         const [sum = 0, size = 0] = [Number, Math.abs].map((of) => terms.reduce((all, [value = 0]) => all + of(value), 0))
@@ -53,11 +53,22 @@ describe('masked sums', () => {
   it('look random unless all terms are added, and never repeat', async () => {
     const zeros = new Int32Array(4096)
     const [masks, later] = [await maskings(), await maskings()]
-    const sent = [masks[0](zeros), masks[1](zeros), masks[0](zeros), later[0](zeros)] as const
+    const sent = [masks[0].mask(zeros), masks[1].mask(zeros), masks[0].mask(zeros), later[0].mask(zeros)] as const
     const ofTwo = new Uint32Array(totalOf([sent[0].slice(), sent[1]], zeros))
     const words = [...sent, ofTwo].flatMap((each) => [...each])
     expect(new Set(words).size).toBeGreaterThan(0.999 * words.length)
     for (let bit = 0; bit < 32; bit++) expect(words.filter((word) => (word >>> bit) & 1).length / words.length).toBeCloseTo(0.5, 1)
+  })
+
+  it.each([
+    [[7, 7, 7], true],
+    [[7, 0, 0], false],
+  ])('after the totals %j, cancel: %s', async (totals, cancel) => {
+    const zeros = new Int32Array(8)
+    const masks = await maskings()
+    for (const [rank, each] of masks.entries()) each.accept(Int32Array.of(totals[rank]!))
+    const terms = masks.map((each) => each.mask(zeros))
+    expect(totalOf(terms, zeros).every((value) => value === 0)).toBe(cancel)
   })
 
   it('are not agreed on with another request', async () => {

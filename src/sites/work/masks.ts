@@ -1,17 +1,22 @@
 /**
  * Each pair of sites agrees on a key that the coordinator cannot know, and expands it to a stream of masks. One adds them to its terms and
  * the other subtracts them, so they cancel only in the total of all sites. Keys are new in each attempt, and a stream never repeats.
+ * A mask also depends on all earlier totals. Otherwise the coordinator could send the other sites a total that makes their next terms 0.
  * @see Bonawitz et al., Practical secure aggregation for privacy-preserving machine learning, ACM CCS 2017, section 4.0.1
  */
 import { createCipheriv } from 'node:crypto'
 import { ProtocolError } from '../../base/errors.ts'
-import { areEqual, type KeyPair } from '../../engine/privacy/ciphers.ts'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { areEqual, hashOf, type KeyPair } from '../../engine/privacy/ciphers.ts'
 import { answerOffer, offerKeys } from '../link/handshake.ts'
 import { asBytes, type Member } from '../link/identity.ts'
 import { addWords, type Summed, summedTypeOf, toWords } from './fixed-point.ts'
 
-/** Returns the masked words of the next term. */
-export type Masking = (values: Summed) => Uint32Array<ArrayBuffer>
+/** Call both in turn, for each sum. */
+export interface Masking {
+  mask(term: Summed): Uint32Array<ArrayBuffer>
+  accept(total: Summed): void
+}
 
 /** Sends one message to each site, and returns the message of each site, by rank. */
 export type Exchange = (messages: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>
@@ -28,20 +33,26 @@ export async function agreeOnMasks(own: KeyPair, members: readonly Member[], con
   const offered = await exchange(offers.map((offer) => offer?.message ?? none))
   const answers = members.map((_, at) => (at < rank ? answerOffer(own, offered[at] ?? none, context) : undefined))
   const answered = await exchange(answers.map((answer) => answer?.message ?? none))
-  const streams = members.flatMap(({ name, key }, at) => {
+  const pairs = members.flatMap(({ name, key }, at) => {
     if (at === rank) return []
     const keys = at > rank ? offers[at]?.finish(answered[at] ?? none) : answers[at]?.keys
     if (!keys || !areEqual(keys.other, asBytes(key))) throw new ProtocolError(`site ${name} has another key, or has got another request`)
-    const cipher = createCipheriv('aes-256-ctr', at > rank ? keys.sending : keys.receiving, new Uint8Array(16))
-    return [{ cipher, sign: at > rank ? 1 : -1 } as const]
+    return [{ key: at > rank ? keys.sending : keys.receiving, sign: at > rank ? 1 : -1 } as const]
   })
-  return (values) => {
-    const words = toWords(values, members.length)
-    const zeros = new Uint8Array(words.byteLength)
-    for (const { cipher, sign } of streams) {
-      const { buffer, byteOffset } = cipher.update(zeros)
-      addWords(words, new Uint32Array(buffer, byteOffset, words.length), summedTypeOf(values), sign)
-    }
-    return words
+  let history = context
+  return {
+    mask(term) {
+      const words = toWords(term, members.length)
+      const zeros = new Uint8Array(words.byteLength)
+      history = hashOf(history)
+      for (const { key, sign } of pairs) {
+        const { buffer, byteOffset } = createCipheriv('aes-256-ctr', key, history.subarray(0, 16)).update(zeros)
+        addWords(words, new Uint32Array(buffer, byteOffset, words.length), summedTypeOf(term), sign)
+      }
+      return words
+    },
+    accept(total) {
+      history = hashOf(history, bytesOf(total))
+    },
   }
 }

@@ -3,6 +3,7 @@ import { permutation } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
+import type { NoisySteps } from '../../engine/privacy/accountant.ts'
 import { secretRng } from '../../engine/privacy/secret-rng.ts'
 import type { Importance } from '../../estimators/explain/permutation-importance.ts'
 import type { Scores } from '../../estimators/trust/held-out-scores.ts'
@@ -23,8 +24,9 @@ export interface Predicting {
 const bins = 100
 /** The rows of a site on which the columns are ranked. */
 const rankedRows = 2000
-/** With differential privacy, the standard deviation of the noise that a site adds to each cell of its confusion matrix. */
-export const scoreNoise = 10
+
+/** The cost of one private scoring. `noise` is the standard deviation that a site adds to each cell of its confusion matrix. */
+export const scoringCost = (epsilon: number): NoisySteps => ({ noise: Math.max(1, Math.min(1000, 30 / epsilon)), sampleRate: 1, steps: 1 })
 
 /** Sends the terms of one site. @param sum - Returns the total of all sites */
 export async function sendScores(request: RequestFor<'score'>, rows: Dataset, model: Predicting, sum: (term: Summed) => Promise<Summed>) {
@@ -41,7 +43,7 @@ export async function sendScores(request: RequestFor<'score'>, rows: Dataset, mo
     const [cells, histogram] = [new Float64Array(length ** 2), new Int32Array(2 * bins)]
     for (let row = 0; row < rows.rows; row++) cells[truth[row]! * length + predicted[row]!]!++
     const { normal } = secretRng()
-    await sum(epsilon === undefined ? cells : cells.map((count) => count + scoreNoise * normal()))
+    await sum(epsilon === undefined ? cells : cells.map((count) => count + scoringCost(epsilon).noise * normal()))
     if (epsilon !== undefined) return
     for (let row = 0; shares && row < rows.rows; row++)
       histogram[truth[row]! * bins + Math.min(bins - 1, Math.floor(shares[row]! * bins))]!++
