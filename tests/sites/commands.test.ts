@@ -91,7 +91,7 @@ it('tutti fit --group is interrupted, and resumed to the same model', slow, asyn
   command.child.kill('SIGINT')
   expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])
   expect([(await tutti('fit', '--resume', out)).exitCode, (await tutti(...fit, '--out', whole)).exitCode]).toEqual([0, 0])
-  expect(sites.notes[0].join('\n')).toMatch(/train fl-secagg on patients to predict stroke, from step \d+/)
+  expect(sites.notes[0].join('\n')).toMatch(/train a network \(fl-secagg\) on patients to predict stroke, from step \d+/)
   expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
 })
 

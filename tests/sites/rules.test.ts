@@ -71,6 +71,7 @@ describe('the rules of an owner', slow, () => {
         changed((word) => word.toUpperCase()),
       )
       expect(await table({ target: 'stroke', test: 0 })).toMatchObject({ rows: 900, classes: ['no', 'yes'] })
+      expect(now.sites.notes[1].at(-1)).toMatch(/^warning: 300 rows have a word such as '(YES|NO)' in the column stroke/)
     }
     using _ = offer(
       1,
@@ -112,13 +113,15 @@ describe('the rules of an owner', slow, () => {
     using _ = now.sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
     const refused = expect(fitted()).rejects.toThrow('site east refuses: its owner has not approved the request')
     const request = await waitingRequest()
-    expect(request).toMatch(/train lin-lbfgs on patients to predict cost, from the columns age, weight/)
+    expect(request).toMatch(/train a linear model \(lin-lbfgs\) on patients to predict cost, from the columns age, weight/)
     await asOwner('approve', request.slice(0, 6), '--refuse')
     await refused
     const approved = fitted()
     await asOwner('approve', (await waitingRequest()).slice(0, 6))
     await approved
     expect(await (await table()).score(await fitted({}, new Ridge({ alpha: 2 })))).toBeGreaterThan(0.8)
+    await asOwner('approve', request.slice(0, 6), '--refuse')
+    expect(await asOwner('show')).toMatch(/^(?!.*train a linear).*approved +\w+ +score models on patients/s)
     expect(now.notes).toContain(`waiting for east: its owner must approve the request ${request.slice(0, 6)}`)
   })
 
@@ -146,7 +149,9 @@ describe('the rules of an owner', slow, () => {
     const entries = readFileSync(log).subarray(before).toString().trim().split('\n')
     const sent = entries.flatMap((line) => JSON.parse(line).sent ?? [])
     expect(sent).toEqual(now.sites.typesFrom(1))
-    expect(await asOwner('log')).toMatch(/request: train lin-lbfgs on patients to predict cost\n.* sent \d+ masked terms?, /)
+    expect(await asOwner('log')).toMatch(
+      /request: train a linear model \(lin-lbfgs\) on patients to predict cost\n.* sent \d+ masked terms?, /,
+    )
   })
 
   it('leaves no row, rare category, path or key with the coordinator or in a log', async () => {

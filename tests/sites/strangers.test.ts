@@ -56,6 +56,7 @@ describe('a group', slow, () => {
     await vi.waitFor(() => expect(hub.applicants).toEqual(['west']), patiently)
     hub.admit('west')
     expect((await first).stdout).toMatch(/^west has joined/)
+    expect((await joinAs('west')).stderr).not.toContain('waiting')
     expect((await joinAs('thief')).stderr).toMatch(/\ntutti: login: .* its invitation is used or has expired .*\n$/)
   })
 

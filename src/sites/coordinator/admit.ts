@@ -43,6 +43,7 @@ export async function admitSites(
     if (hub.applicants.filter((each) => each === name).length > 1)
       throw new ConfigError(`group admit: two sites call themselves ${name} (an invitation may have got into the wrong hands)`)
     hub.admit(name)
+    note(`${name} is admitted`)
   }
   await within(
     farewellMs,

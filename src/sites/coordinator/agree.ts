@@ -42,7 +42,7 @@ export function agreeOn(sites: ReadonlyMap<string, Description>, { target, task,
   const ranges = new Map<string, readonly [number, number]>()
   function agreed(name: string): AgreedColumn {
     const lacking = byName.find(({ columns }) => !columns.has(name))
-    const fix = name === target ? 'its owner must offer it' : 'its owner must offer it, or else ignore the column'
+    const fix = name === target ? 'its owner must offer it' : 'its owner must offer it, or else leave it out with --ignore'
     if (lacking) throw new DataError(shownText(`site ${lacking.site} does not offer the column ${name}, but others do (${fix})`))
     const found = byName.map(({ site, columns }) => ({ site, ...columns.get(name)! })).filter(({ isEmpty }) => !isEmpty)
     const odd = found.find((each) => typeOf(each) !== typeOf(found[0]!))

@@ -67,12 +67,12 @@ export interface CreateOptions {
 export async function createGroup(name: string, { address, listen, broker, certificate, home }: CreateOptions): Promise<string> {
   const dir = join(homeFolder(home), 'groups', requireName('group create', name))
   if (existsSync(pathOf(dir)))
-    throw new ConfigError(`group create: ${name} exists already in ${dir} (choose another name, or use tutti group invite)`)
+    throw new ConfigError(`group create: ${name} exists already in ${dir} (use tutti group invite, or delete that folder to start again)`)
   if ((address === undefined) === (broker === undefined) || (broker === undefined ? certificate : listen) !== undefined)
     throw new ConfigError('group create: expected --address HOST:PORT and perhaps --listen, or else --broker URL and perhaps --certificate')
   const url = broker ?? `wss://${address}`
   const parsed = URL.canParse(url) ? new URL(url) : undefined
-  if (!parsed?.hostname || !/^(wss|mqtts):\/\//.test(url) || (address !== undefined && /[/@]/.test(address)))
+  if (!parsed?.hostname || !/^(wss|mqtts):\/\//.test(url) || (address !== undefined && !/^[^/@]+:\d+$/.test(address)))
     throw new ConfigError(
       `group create: invalid address — expected ${broker ? 'wss://HOST:PORT or mqtts://HOST:PORT' : 'HOST:PORT, such as hub.example.org:443 or [2001:db8::1]:443'}`,
     )

@@ -116,5 +116,6 @@ async function judge(table: SiteTable, model: Pipeline, listener: WorkflowListen
   if (epsilon !== undefined)
     listener.onNote(`the scores have noise from ${counted(table.sizes.length, 'site')}, so their counts are not exact`)
   const verdict = heldOut > 0 ? verdictOf(scores, sample, []) : untested('Score it on new rows with tutti evaluate.')
-  return { ...nothing, scores, sample, importances, verdict }
+  const drivers = importances.filter(({ importance }) => importance >= 0.001).slice(0, 5)
+  return { ...nothing, scores, sample, importances, verdict, drivers: drivers.map(({ column }) => ({ column, effect: undefined })) }
 }

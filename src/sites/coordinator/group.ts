@@ -86,14 +86,11 @@ export class Group implements AsyncDisposable {
     if (results.some(({ description }) => !description)) throw new ProtocolError('sites: a site has not described its table')
     const described = new Map(sites.map((site, rank): [string, Description] => [site, results[rank]!.description!]))
     const { ranges, columns, ...agreed } = agreeOn(described, options)
-    for (const doubt of doubtsAbout(described, [...columns.map((column) => column.name), target ?? ''])) this.#patience.onNote(doubt)
+    const doubts = doubtsAbout(described, [...columns.map((column) => column.name), target ?? ''])
+    for (const doubt of doubts) this.#patience.onNote(doubt)
     const leastCount = Math.max(...[...described.values()].map((each) => each.leastCount))
-    return await SiteTable.open(
-      this.#hub,
-      this.#patience,
-      { table, columns: [...columns], ...agreed, heldOut, leastCount, epsilon },
-      ranges,
-    )
+    const selection = { table, columns: [...columns], ...agreed, heldOut, leastCount, epsilon }
+    return Object.assign(await SiteTable.open(this.#hub, this.#patience, selection, ranges), { doubts })
   }
 
   close(): Promise<void> {

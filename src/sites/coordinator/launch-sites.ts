@@ -45,7 +45,7 @@ export async function runAtSites(
   const hash = hashOfRequest(request)
   const { system, ...planned } = await planRequest(request, { ...place, names: siteNames(hub), rank: undefined, hash })
   // The memory and the traffic of this machine say nothing about the sites.
-  const described = { ...planned.described, memoryBytes: 0, bytesPerStep: 0, expectedSeconds: 0 }
+  const described = { ...planned.described, memoryBytes: 0, rowBytes: 0, bytesPerStep: 0, expectedSeconds: 0 }
   const plan = { ...planned, described, system: { ...system, recovery: { state: 'checkpoint' } } as const }
   const earlier = checkpointSpec(spec).checkpoint?.resume
   const saved = earlier === undefined ? undefined : readManifest(earlier)

@@ -38,6 +38,8 @@ export class SiteTable implements EstimatorDelegate {
   readonly selection: Selection
   /** By rank: the numbers of training rows and of held-out rows. */
   readonly sizes: readonly (readonly [number, number])[]
+  /** Columns in which the sites may mean the same with different words. */
+  doubts: readonly string[] = []
   readonly #ranges: Agreement['ranges']
   #summary: { readonly hasQuantiles: boolean; readonly columns: readonly ColumnSummary[] } | undefined
 

@@ -34,11 +34,15 @@ export function writePrivate(path: string, content: object): void {
 
 /** @throws {ConfigError} with the field that is wrong, but never with its value */
 export function readChecked<Schema extends v.GenericSchema>(schema: Schema, path: string): v.InferOutput<Schema> {
-  let content: unknown
+  let [text, content]: [string, unknown] = ['', undefined]
   try {
-    content = JSON.parse(readFileSync(path, 'utf8').replace(/^\uFEFF/, ''))
+    text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
+    content = JSON.parse(text)
   } catch (cause) {
-    const why = cause instanceof SyntaxError ? 'it is not valid JSON (check its commas and quotes)' : (cause as NodeJS.ErrnoException).code
+    const [, at] = /at position (\d+)/.exec((cause as Error).message) ?? []
+    const where = at ? ` in line ${text.slice(0, Number(at)).split('\n').length}` : ''
+    const why =
+      cause instanceof SyntaxError ? `it is not valid JSON${where} (check its commas and quotes)` : (cause as NodeJS.ErrnoException).code
     throw new ConfigError(`${path} cannot be read: ${why}`)
   }
   const result = v.safeParse(schema, content, { abortEarly: true })

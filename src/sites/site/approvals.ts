@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ConfigError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { shownText } from '../../base/text/fault-text.ts'
 import { hashOf } from '../../engine/privacy/ciphers.ts'
 import { makePrivateFolder } from '../link/private-files.ts'
 import { Refusal } from './rules.ts'
@@ -15,7 +16,9 @@ export interface Question {
   readonly text: string
 }
 
-const pathOf = (dir: string, id: string, state: 'open' | 'approved' | 'refused'): string => join(dir, 'approvals', `${id}.${state}`)
+type State = 'open' | 'approved'
+
+const pathOf = (dir: string, id: string, state: State): string => join(dir, 'approvals', `${id}.${state}`)
 const hex = (...parts: readonly (string | Uint8Array)[]): string => Buffer.from(hashOf(...parts)).toString('hex')
 
 /** A question whose answer holds for all requests of the same `kind`. */
@@ -26,36 +29,40 @@ export const shortId = ({ id }: Question): string => id.slice(0, 6)
 
 export const isApproved = (dir: string, { id }: Question): boolean => existsSync(pathOf(dir, id, 'approved'))
 
-export function writeQuestion(dir: string, { id, text }: Question, state: 'open' | 'approved'): void {
+export function writeQuestion(dir: string, { id, text }: Question, state: State): void {
   makePrivateFolder(join(dir, 'approvals'))
-  writeFileSync(pathOf(dir, id, state), text)
+  writeFileSync(pathOf(dir, id, state), shownText(text))
 }
 
 /** Waits until the owner has answered. @throws {Refusal} if the answer is no */
 export async function awaitAnswer(dir: string, question: Question, signal: AbortSignal): Promise<void> {
-  const [open, refused] = [pathOf(dir, question.id, 'open'), pathOf(dir, question.id, 'refused')]
+  const open = pathOf(dir, question.id, 'open')
   writeQuestion(dir, question, 'open')
   try {
     while (existsSync(open)) await sleep(200, undefined, { signal })
   } finally {
-    for (const path of [open, refused]) rmSync(path, { force: true })
+    rmSync(open, { force: true })
   }
   if (!isApproved(dir, question)) throw new Refusal('its owner has not approved the request')
 }
 
-export function openQuestions(dir: string): Question[] {
+export function questionsIn(dir: string, state: State): Question[] {
   const names = existsSync(join(dir, 'approvals')) ? readdirSync(join(dir, 'approvals')) : []
-  const ids = names.filter((name) => name.endsWith('.open')).map((name) => name.slice(0, -'.open'.length))
-  return ids.map((id) => ({ id, text: readFileSync(pathOf(dir, id, 'open'), 'utf8') }))
+  const ids = names.filter((name) => name.endsWith(`.${state}`)).map((name) => name.split('.')[0]!)
+  return ids.map((id) => ({ id, text: readFileSync(pathOf(dir, id, state), 'utf8') }))
 }
 
-/** @throws {ConfigError} unless a question with this short id is open */
+/** A refusal also withdraws an earlier approval. @throws {ConfigError} unless there is a question with this short id */
 export function answer(dir: string, typed: string, isYes: boolean): Question {
-  const question = openQuestions(dir).find((each) => shortId(each) === typed.toLowerCase())
-  if (!question) throw new ConfigError(`site approve: no request with the id ${typed} is waiting (tutti site approve lists the open ones)`)
-  appendLog(dir, { text: `the owner has ${isYes ? 'approved' : 'refused'}: ${question.text}` })
-  renameSync(pathOf(dir, question.id, 'open'), pathOf(dir, question.id, isYes ? 'approved' : 'refused'))
-  return question
+  for (const state of ['open', 'approved'] as const) {
+    const question = questionsIn(dir, state).find((each) => shortId(each) === typed.toLowerCase())
+    if (!question) continue
+    appendLog(dir, { text: `the owner has ${isYes ? 'approved' : 'refused'}: ${question.text}` })
+    if (isYes) renameSync(pathOf(dir, question.id, state), pathOf(dir, question.id, 'approved'))
+    else rmSync(pathOf(dir, question.id, state))
+    return question
+  }
+  throw new ConfigError(`site approve: no request with the id ${typed} is waiting (tutti site approve lists the open ones)`)
 }
 
 /** A site remembers this many sets of rows. */

@@ -1,6 +1,5 @@
 /** Checks a request against the rules of the owner, and carries it out. */
 import { errorToJSON } from '../../base/errors.ts'
-import { shownText } from '../../base/text/fault-text.ts'
 import { counted, joinWords } from '../../base/text/format.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Done } from '../link/messages.ts'
@@ -30,13 +29,23 @@ export interface Task {
   onFinished(work: () => void): void
 }
 
+const modelsOfFamilies: Readonly<Record<string, string>> = {
+  ...{ linear: 'a linear model', boosting: 'boosted trees', clustering: 'k-means' },
+  ...{ bayes: 'naive Bayes', decomposition: 'principal components' },
+}
+
+function modelText(id: string): string {
+  const family = offeredSystems().find((each) => each.id === id)?.family
+  return family ? `${modelsOfFamilies[family] ?? 'a network'} (${id})` : id
+}
+
 /** Describes a request to the owner. */
 export function requestText(request: Request): string {
   const { table } = request
   if (request.task === 'describe') return `describe the columns of ${table}`
   const goal = request.target ? ` to predict ${request.target.name}` : ''
   const privacy = request.epsilon === undefined ? '' : `, with differential privacy at epsilon ${request.epsilon}`
-  if (request.task === 'train') return `train ${request.training.system} on ${table}${goal}${privacy}`
+  if (request.task === 'train') return `train ${modelText(request.training.system)} on ${table}${goal}${privacy}`
   if (request.task === 'score') return `score a model on ${table}${goal}${privacy}`
   return request.task === 'count' ? `count the rows of ${table}` : `sum statistics of the columns of ${table}`
 }
@@ -47,13 +56,16 @@ export async function carryOut(task: Task): Promise<Omit<Done, 'type' | 'attempt
   const { request } = attempt.start
   const { leastCount } = rules
   const isPrivate = request.task === 'describe' ? request.isPrivate : request.epsilon !== undefined
-  refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (set epsilon)')
+  refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (pass --epsilon)')
   if (request.task === 'describe')
     return { description: isPrivate ? table.describeByRules(request.target, leastCount) : table.describe(request.target, leastCount) }
 
   refuseUnless(request.leastCount >= leastCount, `it describes no fewer than ${leastCount} rows at once`)
   const { train, test } = await selectRows(request, task)
-  if (request.task === 'count') return { description: { columns: [], rows: [train.length, test.length], leastCount } }
+  if (request.task === 'count') {
+    for (const text of table.mismatches(request)) task.note(text)
+    return { description: { columns: [], rows: [train.length, test.length], leastCount } }
+  }
   if (request.task === 'score') return await score(request, task, request.heldOut > 0 ? test : train)
   if (request.task === 'summarise') {
     refuseUnless(!isPrivate, 'statistics of the columns have no noise')
@@ -128,7 +140,7 @@ const graphText = (graph: Graph): string => (graph ? `, with the network ${graph
 
 async function ask({ attempt, dir, rules, note }: Task, question: Question): Promise<void> {
   if (!rules.approve || isApproved(dir, question)) return
-  const answered = awaitAnswer(dir, { ...question, text: shownText(question.text) }, attempt.signal)
+  const answered = awaitAnswer(dir, question, attempt.signal)
   note(`a request waits for you: ${question.text}. To allow it, run: tutti site approve ${shortId(question)}`)
   attempt.send({ type: 'waiting', reason: `its owner must approve the request ${shortId(question)}` })
   await answered

@@ -3,14 +3,15 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AbortError, ConfigError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
+import { joinWords } from '../../base/text/format.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import type { Table } from '../../data/preprocessing/table.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
-import { asText, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
+import { asText, digestOf, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
 import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
 import { readTable } from './own-table.ts'
-import { completeRules, type GivenRules, rulesPath } from './rules.ts'
+import { completeRules, type GivenRules, readRules, rulesPath } from './rules.ts'
 import { aborted } from './serve-site.ts'
 import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
 
@@ -22,25 +23,32 @@ export interface JoinOptions {
   note(text: string): void
 }
 
-/** Writes the folder of a site. An existing site keeps its key and its rules. @returns the folder */
+/** Writes the folder of a site. An existing site keeps its key and its rules, and only gets the given tables. @returns the folder */
 export async function setUpSite(invitation: string, { name, tables, home, note }: JoinOptions): Promise<string> {
   const { secret, ...contact } = parseInvitation(invitation)
   const dir = siteFolder(contact.group, home)
   requireName('--name', name)
-  const isKnown = hasSite(dir)
-  if (isKnown && readSite(dir).contact.coordinator !== contact.coordinator)
+  const known = hasSite(dir) ? readSite(dir) : undefined
+  if (known && known.contact.coordinator !== contact.coordinator)
     throw new ConfigError(`site join: ${dir} belongs to another group with the same name (move that folder, or set TUTTI_HOME)`)
-  const offered: GivenRules['tables'] = {}
-  const hasRules = existsSync(rulesPath(dir))
-  for (const [table, file] of hasRules ? [] : Object.entries(tables))
-    offered[requireName('--table', table)] = { file: resolve(file), columns: await columnsToOffer(table, file, note) }
+  const hasJoined = known?.usedInvitation === digestOf(secret)
+  if (hasJoined && known.name !== name) throw joinedAs(known.name)
+  const rules: GivenRules = existsSync(rulesPath(dir)) ? readRules(dir) : { tables: {} }
+  for (const [table, file] of Object.entries(tables))
+    rules.tables[requireName('--table', table)] = {
+      ...(rules.tables[table] ?? { columns: await columnsToOffer(table, file, note) }),
+      file: resolve(file),
+    }
   makePrivateFolder(dir)
-  if (!isKnown) writeSecrets(dir, new KeyPair(), { login: newToken() })
-  if (!hasRules) writePrivate(rulesPath(dir), completeRules({ tables: offered }))
-  note(hasRules ? `the site keeps its rules and tables in ${rulesPath(dir)}` : `to change what the site offers, edit ${rulesPath(dir)}`)
-  writeSite(dir, { ...(isKnown && readSite(dir)), name, contact, invitation: secret })
+  if (!known) writeSecrets(dir, new KeyPair(), { login: newToken() })
+  writePrivate(rulesPath(dir), completeRules(rules))
+  note(`the site offers ${joinWords(Object.keys(rules.tables))}; to change its tables and columns, edit ${rulesPath(dir)}`)
+  if (!hasJoined) writeSite(dir, { ...known, name, contact, invitation: secret })
   return dir
 }
+
+const joinedAs = (name: string): ConfigError =>
+  new ConfigError(`site join: this site is a member already, with the name ${name} (run tutti site run)`)
 
 async function columnsToOffer(table: string, file: string, note: (text: string) => void): Promise<string[]> {
   const read = await readTable(file)
@@ -77,8 +85,8 @@ export async function awaitAdmission(dir: string, signal: AbortSignal, note: (te
   })
   const members = await Promise.race([admitted, line.ended, aborted(signal)])
   if (!members) throw new AbortError('site join: interrupted (repeat the command to continue)')
-  const { invitation: _, ...site } = readSite(dir)
+  const { invitation = '', ...site } = readSite(dir)
   const name = members.find(({ key }) => key === asText(line.keys.publicKey))?.name ?? site.name
-  writeSite(dir, { ...site, name })
-  if (name !== site.name) throw new ConfigError(`site join: this site is a member already, with the name ${name} (run tutti site run)`)
+  writeSite(dir, { ...site, name, usedInvitation: digestOf(invitation) })
+  if (name !== site.name) throw joinedAs(name)
 }

@@ -3,7 +3,8 @@ import { statSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { DataError } from '../../base/errors.ts'
 import { word } from '../../base/rng.ts'
-import { shownText } from '../../base/text/fault-text.ts'
+import { listed, shownText } from '../../base/text/fault-text.ts'
+import { formatCount } from '../../base/text/format.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type Column, type Table, tableOf } from '../../data/preprocessing/table.ts'
@@ -109,6 +110,18 @@ export class OwnTable {
     }
     const targets = target && this.#valuesOf({ name: target.name, words: target.classes })
     return agreedDataset(selection, rows.length, values, targets && Float64Array.from(rows, (row) => targets[row]!))
+  }
+
+  /** Warnings for the owner about columns whose words differ from the agreed ones. They quote cells, so they must not leave. */
+  mismatches({ columns, target }: Selection): string[] {
+    return [...columns, ...(target ? [{ name: target.name, words: target.classes }] : [])].flatMap(({ name, words: agreed = [] }) => {
+      const { words, values } = this.#column(name)
+      const known = new Set(agreed)
+      const others = values.filter((code) => words && !Number.isNaN(code) && !known.has(words[code]!))
+      if (agreed.length === 0 || others.length < 0.1 * values.length) return []
+      const found = `${formatCount(others.length)} rows have a word such as '${words![others[0]!]}' in the column ${name}`
+      return `warning: ${found}, but the model will know only ${listed(agreed)} (write the same words in your file, and in any ranges)`
+    })
   }
 
   textsOf(name: string, rows: Int32Array): string[] {

@@ -5,6 +5,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { name } from '../link/identity.ts'
 import { readChecked } from '../link/private-files.ts'
+import { offeredSystems } from '../work/offered.ts'
 import { count, label, list, most } from '../work/request.ts'
 
 const atLeast = (least: number, usual: number) => v.optional(v.pipe(count, v.minValue(least)), usual)
@@ -52,7 +53,13 @@ export type TableRules = Rules['tables'][string]
 export const rulesPath = (dir: string): string => join(dir, 'rules.json')
 
 /** @throws {ConfigError} with the field that is wrong */
-export const readRules = (dir: string): Rules => readChecked(rules, rulesPath(dir))
+export function readRules(dir: string): Rules {
+  const read = readChecked(rules, rulesPath(dir))
+  const ids = offeredSystems().map(({ id }) => id)
+  const unknown = read.systems === 'any' ? undefined : read.systems.find((id) => !ids.includes(id))
+  if (unknown === undefined) return read
+  throw new ConfigError(`${rulesPath(dir)}: unknown system '${unknown}' — expected some of ${ids.join(', ')}`)
+}
 
 /** Adds the defaults, so that the owner sees every rule in the file. */
 export const completeRules = (given: GivenRules): Rules => v.parse(rules, given)

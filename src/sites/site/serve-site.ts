@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { CheckpointError, ConfigError, DivergedError, errorToJSON, MemoryError, ProtocolError, type TuttiError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
-import { lockFolder } from '../../engine/records/folder-lock.ts'
+import { isLocked, lockFolder } from '../../engine/records/folder-lock.ts'
 import { calendarMs, dayMs } from '../link/calendar.ts'
 import { asText, fingerprintOf, type Member, parseFingerprint } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
@@ -41,6 +41,7 @@ export async function serveSite(dir: string, options: ServeOptions): Promise<voi
       'site run: no group is trusted yet — expected --trust FINGERPRINT (ask the coordinator, and compare it with the other owners)',
     )
   readRules(dir)
+  if (isLocked(dir)) throw new ConfigError('site run: this site is running already (stop it with Ctrl-C in its terminal)')
   using _ = lockFolder(dir)
   const site = { ...before, trusted }
   writeSite(dir, site)
@@ -91,7 +92,8 @@ class SiteServer implements AsyncDisposable {
   #problem(error: TuttiError): void {
     if (error.details['stage'] === 'login') throw error
     if (error instanceof ProtocolError) return this.#note(error.message)
-    if (error.message !== this.#lastProblem) this.#options.note(`${error.message}; the site keeps trying`)
+    const usual = error.details['stage'] === 'address' ? 'this is normal between jobs, and ' : ''
+    if (error.message !== this.#lastProblem) this.#options.note(`${error.message}; ${usual}the site keeps trying`)
     this.#lastProblem = error.message
   }
 

@@ -11,6 +11,8 @@ const state = v.object({
   contact,
   /** The secret of the invitation, until the coordinator has admitted the site. */
   invitation: v.optional(token),
+  /** The hash of that secret afterwards, so that the owner can repeat the command. */
+  usedInvitation: v.optional(token),
   /** The fingerprint of the group that the owner has confirmed. */
   trusted: v.optional(v.string()),
 })

@@ -48,7 +48,8 @@ export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time
     case 'done': {
       const { description, usage, privacy, state } = message
       if (description?.rows) return entry(`the numbers of training and held-out rows, ${description.rows.join(' and ')}`)
-      if (description) return entry('the names and types of the columns, and their frequent categories', description)
+      if (description)
+        return entry('the names and types of the columns, and their common categories or their ranges in the rules', description)
       if (!usage) return entry('the end of the request')
       return entry(`the time and memory used${state ? ', and the model that all sites share' : ''}`, { ...usage, privacy })
     }

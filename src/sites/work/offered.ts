@@ -28,7 +28,9 @@ export type OfferedName = keyof typeof offeredEstimators
 /** @throws {ConfigError} unless the name is that of an offered estimator */
 export function requireOfferedEstimator(name: string): OfferedName {
   if (Object.hasOwn(offeredEstimators, name)) return name as OfferedName
-  const ids = Object.entries(estimators).filter(([, row]) => Object.values(row).some((each) => each.name in offeredEstimators))
+  const ids = Object.entries(estimators).filter(([, row]) =>
+    Object.values(row).some(({ name, prototype }) => name in offeredEstimators && 'predict' in prototype),
+  )
   throw new ConfigError(`sites: ${name} needs all rows in one place — expected one of ${ids.map(([id]) => id).join(', ')}`)
 }
 

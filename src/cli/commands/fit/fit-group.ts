@@ -47,15 +47,16 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     onEvent: display.onEvent,
     signal: stop.signal,
   }
-  const fitting = async () =>
-    runGroupWorkflow(
-      await group.siteTable(started?.table ?? flags.data, { ...columns, epsilon: flags.epsilon }),
-      { ...options, ...how },
-      display,
-    )
+  let doubts: readonly string[] = []
+  async function fitting(): ReturnType<typeof runGroupWorkflow> {
+    const table = await group.siteTable(started?.table ?? flags.data, { ...columns, epsilon: flags.epsilon })
+    doubts = table.doubts
+    return await runGroupWorkflow(table, { ...options, ...how }, display)
+  }
   const fit = await Promise.race([fitting(), ...(started ? [started.failed] : [])]).catch((error: unknown) => {
     throw started ? error : withResumeHint(error, dir)
   })
   display.close()
   reportFit(fit, flags, dir, output)
+  for (const doubt of doubts) output.note(`warning: ${doubt}`)
 }

@@ -1,11 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { ConfigError } from '../../../base/errors.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
-import { formatNumber } from '../../../base/text/format.ts'
+import { counted, formatNumber } from '../../../base/text/format.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
-import { answer, openQuestions, shortId } from '../../../sites/site/approvals.ts'
+import { answer, questionsIn, shortId } from '../../../sites/site/approvals.ts'
 import { awaitAdmission, setUpSite } from '../../../sites/site/join-group.ts'
 import { spentEpsilon } from '../../../sites/site/ledger.ts'
+import { OwnTable } from '../../../sites/site/own-table.ts'
 import { readRules, rulesPath } from '../../../sites/site/rules.ts'
 import { serveSite } from '../../../sites/site/serve-site.ts'
 import { findSite, readSite } from '../../../sites/site/site-folder.ts'
@@ -26,11 +27,16 @@ export async function join(
 ): Promise<void> {
   const { output } = context
   const note = (text: string): void => output.note(text)
-  const invitation = !given.startsWith('tutti-ey') && existsSync(given) ? readFileSync(given, 'utf8') : given
+  const isFile = existsSync(given) && statSync(given).isFile()
+  if (!isFile && given.length < 100 && !given.startsWith('tutti-'))
+    throw new ConfigError(shownText(`site join: there is no file ${given} — expected an invitation, or a file that contains it`))
+  const invitation = isFile ? readFileSync(given, 'utf8') : given
   const dir = await setUpSite(invitation, { name: flags.name, tables: Object.fromEntries(flags.table), note })
   using stop = context.interrupts().listen()
-  note(`waiting for the coordinator to run: tutti group admit ${flags.name}`)
-  await awaitAdmission(dir, stop.signal, note)
+  if (readSite(dir).invitation !== undefined) {
+    note(`waiting for the coordinator to run: tutti group admit ${flags.name}`)
+    await awaitAdmission(dir, stop.signal, note)
+  }
   output.print(`${flags.name} has joined ${readSite(dir).contact.group}.`)
   output.print('When all sites have joined, ask the coordinator for the fingerprint, and compare it with the other owners. Then run:')
   output.print('  tutti site run --trust FINGERPRINT')
@@ -54,7 +60,7 @@ export function approve(id: string | undefined, { group, refuse = false }: Flags
   const dir = findSite(group)
   if (id !== undefined) return output.print(`${refuse ? 'refused' : 'approved'}: ${answer(dir, id, !refuse).text}`)
   if (refuse) throw new ConfigError('site approve: --refuse needs the id of a request (tutti site approve lists them)')
-  const lines = openQuestions(dir).map((question) => `${shortId(question)}  ${question.text}`)
+  const lines = questionsIn(dir, 'open').map((question) => `${shortId(question)}  ${question.text}`)
   output.print(
     lines.length === 0
       ? 'No request is waiting.'
@@ -68,12 +74,14 @@ export async function log({ group }: Flags, { output }: CommandContext): Promise
   output.note(`${logPath(dir)} has one line for each message, with the content of those that are not masked`)
 }
 
-export function show({ group }: Flags, { output }: CommandContext): void {
+/** @throws if a table cannot be read, after it has printed the rest */
+export async function show({ group }: Flags, { output }: CommandContext): Promise<void> {
   const dir = findSite(group)
   const [{ name, contact, trusted }, rules] = [readSite(dir), readRules(dir)]
   const [spent, address] = [spentEpsilon(dir, rules), withoutLogin(contact.url)]
   const budget = rules.epsilon === null ? 'requests without noise are allowed' : `the budget is ${rules.epsilon}`
-  output.result({ name, group: contact.group, address, trusted, rules, spentEpsilon: spent, dir }, () =>
+  const approved = questionsIn(dir, 'approved').map((question) => `${shortId(question)}  ${question.text}`)
+  output.result({ name, group: contact.group, address, trusted, rules, approved, spentEpsilon: spent, dir }, () =>
     formatFacts([
       ['site', `${name}, in the group ${contact.group} at ${address}`],
       ['trusts', trusted ?? 'no fingerprint yet'],
@@ -81,9 +89,14 @@ export function show({ group }: Flags, { output }: CommandContext): void {
         ([table, { file, columns }]) => ['table', `${table} from ${file}: ${columns.join(', ')}`] as const,
       ),
       ['at least', `${rules.leastSites} sites, ${rules.leastRows} rows, and ${rules.leastCount} rows of a category`],
+      ['systems', [rules.systems].flat().join(', ')],
+      ['models', rules.models.join(', ') || 'no pretrained ones'],
+      ['limits', `${counted(rules.cores, 'core')}, and ${rules.memory ?? 'the free memory'}`],
       ['approval', rules.approve ? 'needed for each new kind of job' : 'not needed'],
+      ...approved.map((text) => ['approved', text] as const),
       ['privacy', `epsilon ${formatNumber(spent)} is spent at delta ${rules.delta}; ${budget}`],
       ['rules', rulesPath(dir)],
     ]),
   )
+  for (const table of Object.values(rules.tables)) await OwnTable.open(table)
 }

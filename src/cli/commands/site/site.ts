@@ -48,7 +48,7 @@ export const addSite: AddCommand = (program, context) => {
     .command('approve')
     .description('Lists the requests that wait for you, or approves one.')
     .argument('[id]', 'the request to approve')
-    .option('--refuse', 'refuse the request instead')
+    .option('--refuse', 'refuse the request instead, or withdraw its approval')
     .option(...groupFlag)
     .action(async (id: string | undefined, flags) => (await actions()).approve(id, flags, context))
   site
@@ -58,7 +58,7 @@ export const addSite: AddCommand = (program, context) => {
     .action(async (flags) => (await actions()).log(flags, context))
   site
     .command('show')
-    .description('Prints the group, the tables, the rules and the spent privacy budget of the site.')
+    .description('Prints the group, the rules, the approvals and the spent privacy budget of the site, and checks its tables.')
     .option(...groupFlag)
     .option('--json', 'print one JSON document')
     .action(async (flags) => (await actions()).show(flags, context))

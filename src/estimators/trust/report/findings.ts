@@ -65,6 +65,6 @@ function driverSection({ importances, drivers = [], verdict }: Findings): Markup
   const caption =
     'Each bar shows how much the score drops if the column is shuffled; similar columns can hide each other. Columns without a drop are left out.'
   return html`<p class="soft">The most important column comes first. The effects describe the model, and need not be causes.</p>
-${facts(drivers.map(({ column, effect = 'No direction is known.' }) => [column, effect]))}
+${(drivers.some(({ effect }) => effect) || verdict?.code === 'ranks-better') && facts(drivers.map(({ column, effect = 'No direction is known.' }) => [column, effect]))}
 ${verdict?.code !== 'ranks-better' && figures([figure(chart, caption)])}`
 }
