@@ -8,6 +8,7 @@ import { flagOf, type Output } from '../terminal/output.ts'
 const readOptions = [
   'data',
   'background',
+  'certificate',
   'model',
   'embed',
   'config',

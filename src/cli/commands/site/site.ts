@@ -1,3 +1,4 @@
+import { basename } from 'node:path'
 import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -34,7 +35,7 @@ export const addSite: AddCommand = (program, context) => {
     .requiredOption('--name <name>', 'the name of your site, such as north')
     .requiredOption(
       '--table <name=file>',
-      'a table to offer, under the name that the group has agreed on; may be repeated',
+      'a table to offer, under the name that the group has agreed on (default: that of the file); may be repeated',
       repeatable(parseTable),
     )
     .action(async (invitation: string, flags) => (await actions()).join(invitation, flags, context))
@@ -64,8 +65,10 @@ export const addSite: AddCommand = (program, context) => {
     .action(async (flags) => (await actions()).show(flags, context))
 }
 
+/** A file without a name gives its own. */
 function parseTable(text: string): readonly [string, string] {
   const at = text.indexOf('=')
+  if (at < 0) return [basename(text).replace(/\..*/, ''), text]
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
   throw new ConfigError(`expected NAME=FILE, such as patients=patients.csv, got '${text}'`)
 }
