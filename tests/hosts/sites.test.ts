@@ -1,9 +1,9 @@
 /** A coordinator and three sites follow the manual, each on its own host and as its own user. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
 import { clinics, patients, writeTable } from '../sites/patients.ts'
@@ -15,17 +15,19 @@ const clone = fileURLToPath(new URL('../..', import.meta.url))
 
 it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, also across a cut link', slow, async () => {
   using hosts = new SimulatedHosts(4)
-  const [node, installed, ...homes] = ['node', 'tutti', 'hub', ...clinics].map((name) => join(hosts.shared, name))
-  chmodSync(hosts.shared, 0o755)
+  // Other users may have no access to the temporary folder of the tests, to the clone, or to the folder of Node.
+  const root = mkdtempSync('/tmp/tutti-owners-')
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }))
+  chmodSync(root, 0o755)
+  const [node, ...homes] = ['node', 'hub', ...clinics].map((name) => join(root, name))
+  const mounts = [[process.execPath, node], ...['dist', 'node_modules'].map((name) => [join(clone, name), join(root, name)])]
   writeFileSync(node, '')
-  for (const dir of [installed, ...homes]) mkdirSync(dir, { mode: 0o700 })
+  copyFileSync(join(clone, 'package.json'), join(root, 'package.json'))
+  for (const dir of [join(root, 'dist'), join(root, 'node_modules'), ...homes]) mkdirSync(dir, { mode: 0o700 })
   for (const at of clinics.keys()) writeTable(homes[at + 1], 'patients.csv', patients(at, 400))
   for (const [host, home] of homes.entries()) {
     execFileSync('chown', ['-R', `${61_000 + host}`, home])
-    // Other users may have no access to the folders above Node and the clone.
-    execFileSync(
-      ...hosts.command(host, 'sh', '-c', 'mount --bind "$0" "$1" && mount --bind "$2" "$3"', process.execPath, node, clone, installed),
-    )
+    for (const paths of mounts) execFileSync(...hosts.command(host, 'mount', '--bind', ...paths))
   }
   function asUser(host: number, ...words: string[]) {
     const user = [`--reuid=${61_000 + host}`, `--regid=${61_000 + host}`, '--clear-groups']
@@ -41,7 +43,7 @@ it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, als
     )
   }
   const start = (host: number, ...args: string[]) =>
-    startCommand([], clone, () => asUser(host, node, join(installed, 'dist/cli/main.js'), ...args))
+    startCommand([], clone, () => asUser(host, node, join(root, 'dist/cli/main.js'), ...args))
   async function outputOf(command: ReturnType<typeof start>): Promise<string> {
     expect(await command.ended, command.stderr()).toBe(0)
     return command.stdout()

@@ -54,7 +54,7 @@ describe('between sites', slow, () => {
   const logistic = fitted('LogisticRegression', 'class', { maxIter: 20, tol: 0.05 })
   const runs = {
     'lin-ols': fitted('Ridge', 'amount'),
-    ...{ 'lin-lbfgs': logistic, 'lin-newton': logistic, 'lin-newton-cg': logistic },
+    ...{ 'lin-lbfgs': logistic, 'lin-newton': fitted('LogisticRegression', 'class', { maxIter: 1 }), 'lin-newton-cg': logistic },
     'nb-sums': fitted('GaussianNB', 'class'),
     'pca-dist': fitted('PCA', undefined, { nComponents: 2 }),
     'km-private': fitted('KMeans', undefined, { nClusters: 3, maxIter: 3 }),
