@@ -54,7 +54,8 @@ export async function bundleCommonJs(dist) {
     entryFileNames: '[name].cjs',
     chunkFileNames: 'shared/[name]-[hash].cjs',
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: true } },
-    codeSplitting: { groups: [{ name: 'tutti', test: () => true }] },
+    // The code of sites stays apart, because it needs optional packages.
+    codeSplitting: { groups: [{ name: 'tutti', test: (id) => !/[\\/]src[\\/]sites[\\/]\w+[\\/]/.test(id) }] },
     intro: ({ fileName }) =>
       `const commonjs = require(${JSON.stringify(relative(dirname(join(folder, fileName)), join(dist, 'commonjs.cjs')))});`,
   })

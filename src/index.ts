@@ -60,5 +60,5 @@ export type { ForecastOptions, ForecastResult } from './estimators/forecast/fit-
 export type { Forecaster, ForecastRow } from './estimators/forecast/forecaster.ts'
 export type { LeaderboardRow } from './estimators/charts/leaderboard.ts'
 export { openGroup } from './sites/open-group.ts'
-export type { Group, GroupTable } from './sites/coordinator/group.ts'
+export type { Group, GroupTable } from './sites/group-types.ts'
 export { TuttiError } from './base/errors.ts'

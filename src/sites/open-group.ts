@@ -1,5 +1,5 @@
 import { requireSitePackages } from '../base/memory/optional-packages.ts'
-import type { Group, GroupOptions } from './coordinator/group.ts'
+import type { Group, GroupOptions } from './group-types.ts'
 
 /**
  * Starts the coordinator of a group, whose sites learn together from rows that never leave them.

@@ -4,21 +4,8 @@ import { groupBy } from '../../base/group-by.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
+import type { TableOptions } from '../group-types.ts'
 import { type AgreedColumn, type Description, most, type Selection } from '../work/request.ts'
-
-/** The options of `group.table`. */
-export interface TableOptions {
-  /** The column to predict (default: none). */
-  readonly target?: string | undefined
-  /** Whether the target has classes or values (default: classes for text, and for at most 20 different integers). */
-  readonly task?: 'classes' | 'values' | undefined
-  /** Columns to leave out. */
-  readonly ignore?: readonly string[] | undefined
-  /** The fraction of its rows that each site holds out for scoring: 0, 0.1, … or 0.9 (default: 0.2, or 0 without a target). */
-  readonly test?: number | undefined
-  /** Train with differential privacy for each row. Each training spends this much of the budget of every site (default: no noise). */
-  readonly epsilon?: number | undefined
-}
 
 export interface Agreement {
   readonly columns: readonly AgreedColumn[]

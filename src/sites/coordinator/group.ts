@@ -1,34 +1,16 @@
 import { ConfigError, ProtocolError } from '../../base/errors.ts'
 import { kinds, oneOf, requireOptions } from '../../base/option-checks.ts'
 import { joinWords } from '../../base/text/format.ts'
-import type { Dataset } from '../../data/dataset.ts'
 import { mainScore } from '../../estimators/trust/held-out-scores.ts'
+import type { GroupOptions, GroupTable, Group as PublicGroup, TableOptions } from '../group-types.ts'
 import { requireName } from '../link/identity.ts'
 import type { Description } from '../work/request.ts'
-import { agreeOn, doubtsAbout, type TableOptions } from './agree.ts'
+import { agreeOn, doubtsAbout } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
 import { Hub } from './hub.ts'
-import { type ScoredModel, scoreModel } from './score-model.ts'
+import { scoreModel } from './score-model.ts'
 import { SiteTable } from './site-table.ts'
-
-/** The options of `openGroup`. */
-export interface GroupOptions {
-  /** The folder of this user's groups (default: `TUTTI_HOME`, or `~/.tutti`). */
-  readonly home?: string | undefined
-  /** The longest wait for a site that is not connected, in ms (default: 600000). */
-  readonly timeoutMs?: number | undefined
-  /** Receives a line for each wait, each refused message and each doubt about a column (default: a warning). */
-  readonly onNote?: ((text: string) => void) | undefined
-  /** Ends all waits for the sites. */
-  readonly signal?: AbortSignal | undefined
-}
-
-/** The training rows of all sites. Pass it to an estimator, a pipeline or `train`. Reading its values throws. */
-export interface GroupTable extends Dataset {
-  /** The accuracy or R² of a fitted model on the rows that the sites hold out, or on their training rows if they hold out none. */
-  score(model: ScoredModel, options?: { readonly signal?: AbortSignal }): Promise<number>
-}
 
 const tableOptions = {
   target: kinds.text,
@@ -39,12 +21,11 @@ const tableOptions = {
 }
 
 /** The coordinator of a group. Its broker runs until it is closed. */
-export class Group implements AsyncDisposable {
+export class Group implements PublicGroup {
   readonly #hub: Hub
   readonly #patience: Patience
   #closed: Promise<void> | undefined
 
-  /** @internal */
   static async open(name: string, options: GroupOptions = {}): Promise<Group> {
     requireOptions('openGroup', options, { home: kinds.text, timeoutMs: kinds.positive, onNote: true, signal: kinds.signal })
     const { home, timeoutMs = 600_000, signal, onNote = (text) => process.emitWarning(text, 'TuttiWarning') } = options
@@ -56,22 +37,16 @@ export class Group implements AsyncDisposable {
     this.#patience = patience
   }
 
-  /** The names of the sites. All take part in every run. */
   get sites(): readonly string[] {
     return siteNames(this.#hub)
   }
 
-  /**
-   * Agrees with the sites on the columns, categories and classes of a table that they all offer.
-   * @throws {ConfigError} if a site refuses; {@link DataError} if their columns differ
-   */
   async table(name: string, options: TableOptions = {}): Promise<GroupTable> {
     const table = await this.siteTable(name, options)
     const score: GroupTable['score'] = async (model, { signal } = {}) => mainScore((await scoreModel(table, model, false, signal)).scores)
     return Object.assign(table.dataset(), { score })
   }
 
-  /** @internal */
   async siteTable(name: string, options: TableOptions): Promise<SiteTable> {
     requireOptions('group.table', options, tableOptions)
     const { target, epsilon, test = target === undefined ? 0 : 0.2 } = options

@@ -3,15 +3,13 @@ import { ConfigError } from '../../base/errors.ts'
 import { Estimator } from '../../estimators/estimator.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { ScoredModel } from '../group-types.ts'
 import { requireOfferedEstimator } from '../work/offered.ts'
 import type { RequestFor } from '../work/request.ts'
 import { type PooledScores, pooledScores } from '../work/scores.ts'
 import type { SiteTable } from './site-table.ts'
 import { requireOfferedStep } from './stand-in.ts'
 import { networkOf, textColumn } from './train-network.ts'
-
-/** A fitted model whose steps and estimator the sites offer. */
-export type ScoredModel = Pipeline | Estimator<object, unknown> | TrainedModel
 
 /** @param ranksColumns - Also measures the importance of each column */
 export async function scoreModel(table: SiteTable, model: ScoredModel, ranksColumns: boolean, signal?: AbortSignal): Promise<PooledScores> {
