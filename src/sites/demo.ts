@@ -1,7 +1,7 @@
 /** A whole group on one machine: a real broker, and one process for each site, which reads only its own file. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { beforeExitNow } from '../base/before-exit.ts'
 import { ConfigError } from '../base/errors.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
@@ -12,18 +12,19 @@ import { formatCount } from '../base/text/format.ts'
 import { upTo } from '../base/up-to.ts'
 import { CsvCells } from '../data/cell-text.ts'
 import type { Column, Table } from '../data/preprocessing/table.ts'
-import type { CreateOptions } from './coordinator/group-folder.ts'
 import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './local-group.ts'
 import { usualColumns } from './site/join-group.ts'
 import { frequent, readTable } from './site/own-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
-import { most } from './work/request.ts'
+import { most } from './shared/request.ts'
 
 const mostDemoSites = 50
 const { leastRows, leastCount } = completeRules({ tables: {} })
 
 export interface DemoOptions {
   readonly file: string
+  /** The name of the table. */
+  readonly name: string
   /** The column whose values are the sites. */
   readonly by: string
   /** Options of the reader. */
@@ -33,7 +34,6 @@ export interface DemoOptions {
   readonly target: string | undefined
   /** The path of the command line. */
   readonly program: string
-  readonly where?: CreateOptions
   readonly signal: AbortSignal
   note(text: string): void
 }
@@ -46,7 +46,7 @@ export interface Demo extends LocalGroup, SiteProcesses {
 
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { file, read, signal, note } = options
-  const table = nameFrom(basename(file).replace(/\..*/, ''))
+  const table = nameFrom(options.name)
   const whole = await readTable(file, read)
   const { columns, sites } = divide(whole, options)
   const offered = tableRules(columns, usualColumns(whole, note), options)
@@ -67,7 +67,7 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
       replaceFile(own, Buffer.from(csvOf(columns, rows)))
       return [name, { tables: { [table]: { file: own, ...offered } }, approve: false, leastSites: 2 }]
     })
-    const group = await formGroup(root, new Map(rules), signal, options.where)
+    const group = await formGroup(root, new Map(rules), signal)
     running = startSites(group, options.program)
     note(shownText(`started ${sites.length} sites: ${listed(sites.map(({ name, rows }) => `${name} (${formatCount(rows.length)} rows)`))}`))
     return { ...group, ...running, table, [Symbol.dispose]: close }

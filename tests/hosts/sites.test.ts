@@ -13,7 +13,7 @@ import { SimulatedHosts } from './simulated-hosts.ts'
 
 const clone = fileURLToPath(new URL('../..', import.meta.url))
 
-it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, also across a cut link', slow, async () => {
+it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, also across a short cut of a link', slow, async () => {
   using hosts = new SimulatedHosts(4)
   // Other users may have no access to the temporary folder of the tests, to the clone, or to the folder of Node.
   const root = mkdtempSync('/tmp/tutti-owners-')

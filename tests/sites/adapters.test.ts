@@ -1,6 +1,8 @@
 /** Sites train the adapters of a pretrained model that each of them has. */
-import { beforeAll, describe, expect, it } from 'vitest'
-import { loadPretrained, optim, train } from '../../dist/index.js'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { loadPretrained, openGroup, optim, train } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
 import { slow } from '../slow.ts'
 import { useClinics } from './clinics.ts'
@@ -39,6 +41,31 @@ describe('adapters between sites', slow, () => {
     // Each parameter may be padded.
     expect(longest).toBeLessThanOrEqual(learned.reduce((sum, length) => sum + length + 16, 16))
     expect(JSON.stringify(now.sites.left[0].filter((each) => 'type' in each))).not.toMatch(/film|story/)
+  })
+
+  it('trains adapters with tutti run --group', async () => {
+    const { name, home } = now.sites.local
+    const out = join(now.root, 'run')
+    await now.group.close()
+    vi.stubEnv('TUTTI_HOME', home)
+    const flags = [
+      '--data',
+      'notes',
+      '--target',
+      'label',
+      '--model',
+      tinyEncoder(),
+      '--adapt',
+      '4',
+      '--learning-rate',
+      '0.02',
+      '--steps',
+      '200',
+    ]
+    const { stdout, stderr } = await tutti('run', '--group', name, ...flags, '--out', out, '--json').finally(vi.unstubAllEnvs)
+    now.group = await openGroup(name, { home, onNote() {} })
+    expect(JSON.parse(stdout).score?.value, stderr).toBeGreaterThan(0.9)
+    expect((await tutti('predict', out, '--input', 'bad film bad')).stdout).toMatch(/^bad/)
   })
 
   it('names a site that has another model', async () => {

@@ -12,8 +12,8 @@ import {
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatSeconds, joinWords } from '../../base/text/format.ts'
 import type { Done, FromSite, OfType } from '../link/messages.ts'
-import { addWords, fromWords, type Summed, wordsPer } from '../work/fixed-point.ts'
-import type { Request } from '../work/request.ts'
+import { addWords, fromWords, type Summed, wordsPer } from '../shared/fixed-point.ts'
+import type { Request } from '../shared/request.ts'
 import type { Hub } from './hub.ts'
 
 /** How the coordinator waits for its sites. */

@@ -1,12 +1,13 @@
 /** Lets the sites score a model on the rows that they hold out. */
 import { ConfigError } from '../../base/errors.ts'
+import { sumOf } from '../../base/sums.ts'
 import { Estimator } from '../../estimators/estimator.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { ScoredModel } from '../group-types.ts'
-import { requireOfferedEstimator } from '../work/offered.ts'
-import type { RequestFor } from '../work/request.ts'
-import { type PooledScores, pooledScores } from '../work/scores.ts'
+import { requireOfferedEstimator } from '../shared/offered.ts'
+import type { RequestFor } from '../shared/request.ts'
+import { type PooledScores, pooledScores } from '../shared/scores.ts'
 import type { SiteTable } from './site-table.ts'
 import { requireOfferedStep } from './stand-in.ts'
 import { networkOf, textColumn } from './train-network.ts'
@@ -22,7 +23,7 @@ export async function scoreModel(table: SiteTable, model: ScoredModel, ranksColu
   if (table.selection.epsilon === undefined || !target.classes) return pooledScores(request, totals)
   // The classes of the training rows are secret, so the baseline predicts the most frequent class of the noisy counts.
   const { length } = target.classes
-  const support = target.classes.map((_, at) => [...totals[0]!.subarray(at * length, (at + 1) * length)].reduce((a, b) => a + b))
+  const support = target.classes.map((_, at) => sumOf(totals[0]!.subarray(at * length, (at + 1) * length)))
   return pooledScores({ ...request, usual: support.indexOf(Math.max(...support)) }, totals)
 }
 

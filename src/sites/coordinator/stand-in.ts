@@ -15,9 +15,9 @@ import type { Step } from '../../data/preprocessing/rule.ts'
 import { SimpleImputer } from '../../data/preprocessing/simple-imputer.ts'
 import { StandardScaler } from '../../data/preprocessing/standard-scaler.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
-import { agreedDataset, type Fill } from '../work/agreed-dataset.ts'
-import { type AgreedColumn, offeredSteps, type Selection } from '../work/request.ts'
-import type { ColumnSummary } from '../work/summary.ts'
+import { agreedDataset, type Fill } from '../shared/agreed-dataset.ts'
+import { type AgreedColumn, offeredSteps, type Selection } from '../shared/request.ts'
+import type { ColumnSummary } from '../shared/summary.ts'
 
 /** @param summary - Of the columns, and then of the target */
 export function standIn(selection: Selection, rows: number, summary: readonly ColumnSummary[]): Dataset {

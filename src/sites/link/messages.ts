@@ -5,7 +5,7 @@
  *     each site           ◀─── keys        ◀─── keys        ◀─── term              ◀─── done
  */
 import * as v from 'valibot'
-import { count, description, list, numbers, request, tensors, text } from '../work/request.ts'
+import { count, description, list, numbers, request, tensors, text } from '../shared/request.ts'
 import { member, mostSites, name, token } from './identity.ts'
 
 const attempt = v.pipe(v.string(), v.regex(/^[\da-f]{16}$/))
@@ -18,7 +18,7 @@ const seconds = v.pipe(v.number(), v.minValue(0), v.finite())
 const keys = message('keys', { attempt, messages: list(v.pipe(v.instance(Uint8Array), v.maxLength(128)), mostSites) })
 
 /** The types of the terms of a sum. */
-export const summedTypes = ['int32', 'float32', 'float64'] as const
+const summedTypes = ['int32', 'float32', 'float64'] as const
 
 const usage = v.strictObject({
   ...{ steps: count, interrupted: v.boolean(), trainSeconds: seconds, computeSeconds: seconds, exchangeSeconds: seconds },

@@ -9,8 +9,8 @@ import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type Column, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { findReader, readFile } from '../../data/readers/read-file.ts'
-import { agreedDataset } from '../work/agreed-dataset.ts'
-import { type AgreedColumn, type Description, most, type Selection } from '../work/request.ts'
+import { agreedDataset } from '../shared/agreed-dataset.ts'
+import { type AgreedColumn, type Description, most, type Selection } from '../shared/request.ts'
 import { Refusal, refuseUnless, type TableRules } from './rules.ts'
 
 /** As in the readers, a target with at most this many different integers has classes. */

@@ -5,8 +5,8 @@ import { ConfigError } from '../../base/errors.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { name } from '../link/identity.ts'
 import { readChecked } from '../link/private-files.ts'
-import { offeredSystems } from '../work/offered.ts'
-import { count, label, list, most } from '../work/request.ts'
+import { offeredSystems } from '../shared/offered.ts'
+import { count, label, list, most } from '../shared/request.ts'
 
 const atLeast = (least: number, usual: number) => v.optional(v.pipe(count, v.minValue(least)), usual)
 const bounds = v.pipe(

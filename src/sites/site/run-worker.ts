@@ -9,7 +9,7 @@ import type { RankUsage, UpMessage } from '../../fabric/launchers/messages.ts'
 import { pack, unpack } from '../../fabric/launchers/packed.ts'
 import { ProcessHost } from '../../fabric/launchers/process-host.ts'
 import type { RunEvent } from '../../run/options/events.ts'
-import type { Summed } from '../work/fixed-point.ts'
+import type { Summed } from '../shared/fixed-point.ts'
 import type { Sum } from './site-attempt.ts'
 
 export interface WorkerOptions {

@@ -3,8 +3,8 @@ import { AbortError, ProtocolError } from '../../base/errors.ts'
 import { encode } from '../link/codec.ts'
 import { asBytes, digestOf } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
-import { type Summed, summedTypeOf } from '../work/fixed-point.ts'
-import { agreeOnMasks } from '../work/masks.ts'
+import { type Summed, summedTypeOf } from '../shared/fixed-point.ts'
+import { agreeOnMasks } from '../shared/masks.ts'
 import type { Line } from './line.ts'
 
 export type Start = OfType<FromCoordinator, 'start'>

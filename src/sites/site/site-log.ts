@@ -57,7 +57,7 @@ export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time
 }
 
 /** Reads the entries in their order. A line that a crash has cut off is skipped. */
-export async function* readLog(dir: string): AsyncGenerator<LogEntry> {
+async function* readLog(dir: string): AsyncGenerator<LogEntry> {
   if (!existsSync(logPath(dir))) return
   for await (const line of createInterface({ input: createReadStream(logPath(dir)) })) {
     const entry = objectIn(line) as LogEntry | undefined

@@ -1,4 +1,4 @@
-"""Federated averaging of a perceptron with Flower. It uses NumPy, which is faster than PyTorch for so small a network."""
+"""Federated averaging of a perceptron with Flower."""
 
 import json
 import os

@@ -4,7 +4,7 @@ import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.
 import { Group } from '../../../sites/coordinator/group.ts'
 import { runGroupWorkflow } from '../../../sites/coordinator/group-workflow.ts'
 import type { Demo } from '../../../sites/demo.ts'
-import { requireOfferedEstimator } from '../../../sites/work/offered.ts'
+import { requireOfferedEstimator } from '../../../sites/shared/offered.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { FitDisplay } from './fit-display.ts'

@@ -3,7 +3,7 @@ import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { admitSites } from '../../../sites/coordinator/admit.ts'
 import * as folder from '../../../sites/coordinator/group-folder.ts'
 import { startDemo } from '../../../sites/demo.ts'
-import { readerOptions } from '../../files/load-data.ts'
+import { nameOfData, readerOptions } from '../../files/load-data.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -66,7 +66,7 @@ export async function demo({ by, ...flags }: FitFlags & { readonly by: string },
   const { target, epsilon, data: file } = flags as FitFlags & { readonly target?: string }
   const read = readerOptions(settingsOf(flags, shared) as RunSettings)
   const note = (text: string): void => context.output.note(text)
-  const options = { file, by, read, target, isPrivate: epsilon !== undefined, program: programPath, note }
+  const options = { file, name: nameOfData(file), by, read, target, isPrivate: epsilon !== undefined, program: programPath, note }
   await fitAtSites(flags, context, (signal) => startDemo({ ...options, signal }))
 }
 

@@ -1,6 +1,6 @@
-import { basename } from 'node:path'
 import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { nameOfData } from '../../files/load-data.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { repeatable } from '../../terminal/parse.ts'
 
@@ -68,7 +68,7 @@ export const addSite: AddCommand = (program, context) => {
 /** A file without a name gives its own. */
 function parseTable(text: string): readonly [string, string] {
   const at = text.indexOf('=')
-  if (at < 0) return [basename(text).replace(/\..*/, ''), text]
+  if (at < 0) return [nameOfData(text), text]
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
   throw new ConfigError(`expected NAME=FILE, such as patients=patients.csv, got '${text}'`)
 }

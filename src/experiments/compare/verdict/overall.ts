@@ -160,7 +160,7 @@ function placeOf(entries: readonly Entry[], total: number): string {
   return entries.length <= 2 ? `in ${joinWords(entries.map(({ of }) => of.title))}` : `in ${entries.length} of ${total} cases`
 }
 
-/** What a winner was judged by, if a reader of the table would assume something else. */
+/** The measure that decided the winner, if a reader of the table would assume something else. */
 function unusualBasis(entry: Entry): string | undefined {
   const { dimension, values, ahead } = entry.verdict
   const winner = winnerOf(entry)

@@ -1,5 +1,6 @@
 /** The scores of a model on the rows that the sites hold out. Each site computes terms, and the coordinator reads their totals. */
 import { permutation } from '../../base/rng.ts'
+import { sumOf } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -49,12 +50,7 @@ export async function sendScores(request: RequestFor<'score'>, rows: Dataset, mo
       histogram[truth[row]! * bins + Math.min(bins - 1, Math.floor(shares[row]! * bins))]!++
     await sum(histogram)
   } else {
-    const [count, total] = await sum(
-      Float64Array.of(
-        rows.rows,
-        Float64Array.from(truth).reduce((a, b) => a + b, 0),
-      ),
-    )
+    const [count, total] = await sum(Float64Array.of(rows.rows, sumOf(Float64Array.from(truth))))
     const tally = valueTally(total! / count!, usual)
     for (let row = 0; row < rows.rows; row++) tally.add(predicted[row]!, truth[row]!, 1)
     await sum(tally.sums)
