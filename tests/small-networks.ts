@@ -1,5 +1,5 @@
 /** For tests of planners: networks that are small enough for an exhaustive search. */
-import fc from 'fast-check'
+import { fc } from './property.ts'
 import type { NetworkLayer } from '../src/nn/planners/network.ts'
 
 /** Networks of up to `most` layers with very different sizes. */

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../tests/property.ts'
 import { blockRange } from './block-range.ts'
 
 it('blocks are consecutive, cover all elements, and the first ones are at most one element longer', () => {

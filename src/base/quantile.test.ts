@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../tests/property.ts'
 import { ofSorted, ofUnsorted, quantile } from './quantile.ts'
 
 it('finds the same quantile in any order', () => {

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../tests/property.ts'
 import { permutation, philoxBlock, rng, u, word, z } from './rng.ts'
 
 const mask32 = 0xffffffffn

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../tests/property.ts'
 import { type Sample, compareRatio, equalBand, median, quantile, singleRunBand, spreadOf } from './statistics.ts'
 
 const bySeed = (...values: number[]): Sample[] => values.map((value, i) => ({ seed: i + 1, value }))

@@ -2,8 +2,8 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
+import { fc } from '../property.ts'
 import { runCli } from '../../dist/cli/program.js'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-damaged-'))

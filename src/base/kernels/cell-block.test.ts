@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { CellBlock } from './cell-block.ts'
 
 it('converts cells to rows like a plain loop, and stops only once for each unknown text', () => {

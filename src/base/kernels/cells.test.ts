@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { CellParser } from './cells.ts'
 
 /** The cells of a text in order, as numbers or strings. */

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import type { ArrayOf, DType } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { type DualMachine, dualKernels, dualWords } from './dual-rows.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { Segment } from '../memory/segment.ts'
 import { kernelsFor } from './load.ts'
 import { plainKernels } from '../../../tests/kernels/plain.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { Segment } from '../memory/segment.ts'
 import { NumberPages, numberTypes } from './number-pages.ts'
 

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { ShapeError } from '../errors.ts'
 import type { ArrayOf, F32 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'

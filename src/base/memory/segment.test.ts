@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import { buildSync } from 'esbuild'
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { MemoryError } from '../errors.ts'
 import { bytesPerElement, type DType } from './dtype.ts'
 import { allocationBytes } from './handle.ts'

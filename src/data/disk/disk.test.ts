@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
 import { drawRows } from '../rows/draw-rows.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { sorted } from './categories.ts'
 
 it('sorts many ids', () => {

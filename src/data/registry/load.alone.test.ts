@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { delimiter, join } from 'node:path'
+import { basename, delimiter, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
@@ -243,7 +243,12 @@ describe('search path', () => {
   it.skipIf(!found.mnist)('downloads missing files into the cache', async () => {
     const { paths } = await whereIs('mnist')
     const served = new Map<string, Buffer>()
-    for (const path of paths) served.set(path!.split('/').at(-1)!, await readFile(path!))
+    for (const path of paths) {
+      const [name, bytes] = [basename(path!), await readFile(path!)]
+      // `npm start` leaves unpacked files in the cache.
+      if (name.endsWith('.gz')) served.set(name, bytes)
+      else served.set(`${name}.gz`, gzipSync(bytes, { level: 1 }))
+    }
     const server = createServer((request, response) => {
       const name = request.url!.split('/').at(-1)!
       const body = served.get(name)

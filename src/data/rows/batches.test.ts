@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Batch, Batches } from './batches.ts'
 import { epochOrder } from './order.ts'

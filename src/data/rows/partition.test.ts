@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { dirichletShares } from './partition.ts'
 import { partition, partitionColumns, type PartitionOptions } from './partition.ts'

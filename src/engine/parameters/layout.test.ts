@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { bucketParameters, exchangedPart, exchangedRange, layoutParameters, tailLength, viewsByName } from './layout.ts'
 
 const init = { kind: 'constant', value: 0 } as const

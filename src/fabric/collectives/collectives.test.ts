@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { allReduceAlgorithms, blockRange, type Communicator, type Operation } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import type { RankTask } from '../launch.ts'

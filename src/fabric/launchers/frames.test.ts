@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { FrameReader, frame, frameParts } from './frames.ts'
 
 describe('frames', () => {

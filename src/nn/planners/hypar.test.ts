@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { alexnet } from '../models/alexnet.ts'
 import { mlp } from '../models/mlp.ts'
 import { vgg } from '../models/vgg.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { smallNetworks } from '../../../tests/small-networks.ts'
 import { vgg } from '../models/vgg.ts'
 import { type NetworkLayer, networkLayers, spreadLayers } from './index.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { combinations, smallNetworks } from '../../../tests/small-networks.ts'
 import { alexnet } from '../models/alexnet.ts'
 import { vgg } from '../models/vgg.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { spreadLayers } from './index.ts'
 import { blockPartition } from './torchgpipe.ts'
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Tokenizer as Library } from '@huggingface/tokenizers'
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { tokenizerOf } from './tokenizer.ts'
 
 it.each(['bert', 'gpt2'])('the tokens of %s are the same word by word as for the whole text', (name) => {

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { ProtocolError } from '../../base/errors.ts'
 import { decode, encode, limits } from './codec.ts'
 import { fromCoordinator, fromSite } from './messages.ts'

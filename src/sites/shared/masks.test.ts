@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText } from '../link/identity.ts'
 import { addWords, fromWords, summedTypeOf, toWords } from './fixed-point.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fc } from '../../../tests/property.ts'
 import { pooledQuantiles } from './pooled-quantiles.ts'
 
 /** The ranges of one column whose parts are at several sites. */

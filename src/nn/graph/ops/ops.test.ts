@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { ShapeError } from '../../../base/errors.ts'
 import { bindBatch } from '../bind.ts'
 import { GraphBuilder, type Value } from '../builder.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { arrayConstructor, type NumericArray } from '../../../base/memory/dtype.ts'
 import * as nn from '../../index.ts'
 import { u } from '../../../base/rng.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { planMemory } from './memory-plan.ts'
 import type { CopyStep, Slot, Step } from './step.ts'
 

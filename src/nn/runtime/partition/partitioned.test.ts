@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { BackendError } from '../../../base/errors.ts'
 import { bindBatch } from '../../graph/bind.ts'
 import { GraphBuilder, type Value } from '../../graph/builder.ts'

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { groupScores } from './group-scores.ts'
 import { leafOf, type Tree, TreeBuilder } from './tree.ts'
 

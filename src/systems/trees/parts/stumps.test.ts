@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { lookupTree } from '../resilient.ts'
 import { SortedColumns, treeOfStump } from './stumps.ts'
 import { leafOf } from './tree.ts'

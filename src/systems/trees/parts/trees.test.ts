@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
 import { numBins } from '../../../base/kernels/trees.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { cutFeature, layOutCutting, mostBins } from './bins.ts'
