@@ -24,6 +24,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-sites-'))
   try {
     yield* againstPooled(context, folder, all)
+    yield* fairSamples(context, folder, all)
     yield* againstFlower(context, folder, all)
     yield* manySites(context, folder, all)
   } finally {
@@ -89,6 +90,16 @@ async function* againstPooled({ log, quick }: BenchContext, folder: string, all:
   const started = performance.now()
   await boosting(trees)(group.table, false)
   yield { case: `3 sites, ${trees} boosted trees, round trip of 30 ms`, unit: 's', ours: (performance.now() - started) / 1000, ...alone }
+}
+
+/** The control for `fl-secagg`. It shows how much of its gap comes from the differences between the sites. */
+async function* fairSamples({ log }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
+  log('sites: fair samples')
+  await using group = await groupOf(
+    folder,
+    divide(all, (_, place) => Math.round(place * all.rows) % 3),
+  )
+  yield await scoreRow('3 sites with fair samples, a network by fl-secagg', network('fl-secagg', 10), group.table, folder, all)
 }
 
 async function* manySites({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
