@@ -1,5 +1,5 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { isPretrained } from '../../engine/records/find-model.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
@@ -27,6 +27,17 @@ export function requireFreeRunFolder(dir: string, startsAgain = false): void {
   const command = commandThatResumes(dir, status === 'done')
   const goOn = command === undefined ? '' : `resume it with tutti ${command} --resume ${dir}, `
   throw taken(`run: ${dir} contains ${what}`, `${goOn}choose another --out, or overwrite it with --force`)
+}
+
+/**
+ * Frees the folder of a run that is about to start, or refuses it.
+ * @returns Whether the run continues the one in this folder
+ */
+export function claimRunFolder(dir: string, flags: { resume?: string; force?: boolean; resumeOrStart?: boolean }): boolean {
+  const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
+  forgetUnbegunRun(dir)
+  if (flags.force !== true && !goesOn) requireFreeRunFolder(dir, flags.resumeOrStart)
+  return goesOn
 }
 
 function commandThatResumes(dir: string, isDone: boolean): string | undefined {

@@ -15,7 +15,7 @@ import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/gro
 import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
 import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
-import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder } from '../../files/record-folder.ts'
 import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
@@ -57,8 +57,7 @@ export async function runAtSites(
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
   const { workload, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
-  forgetUnbegunRun(dir)
-  if (flags.force !== true && dir !== flags.resume) requireFreeRunFolder(dir)
+  claimRunFolder(dir, flags)
   using display = new RunDisplay(output, { title: (sites) => `${system.id} ×${sites}`, metricName: 'loss' })
   function onEvent(event: RunEvent): void {
     if (event.type === 'preflight') rememberSettings(dir, { ...settings, model })

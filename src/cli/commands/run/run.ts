@@ -27,7 +27,7 @@ import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
-import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
@@ -147,9 +147,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   if (isAutomatic) requirePlannable(listed)
   const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
-  const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
-  forgetUnbegunRun(dir)
-  if (flags.force !== true && !goesOn) requireFreeRunFolder(dir, flags.resumeOrStart)
+  const goesOn = claimRunFolder(dir, flags)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
