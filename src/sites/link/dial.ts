@@ -123,7 +123,7 @@ async function upgrade(socket: Socket, url: URL, signal: AbortSignal): Promise<D
   const stream = streamOf(webSocket)
   await once(webSocket, 'open', { signal }).catch((error: unknown) => {
     const why = signal.aborted ? 'no response' : brief((error as Error).message)
-    throw failure('address', `${url.host} accepts no WebSocket (${why}; a load balancer must pass WebSockets on)`)
+    throw failure('address', `${url.host} accepts no WebSocket (${why}; a load balancer must pass them on with TLS)`)
   })
   return stream
 }

@@ -16,6 +16,8 @@ import { addWords, type Summed, summedTypeOf, toWords } from './fixed-point.ts'
 export interface Masking {
   mask(term: Summed): Uint32Array<ArrayBuffer>
   accept(total: Summed): void
+  /** The hash of the request and of all totals so far. */
+  history(): Uint8Array
 }
 
 /** Sends one message to each site, and returns the message of each site, by rank. */
@@ -54,5 +56,6 @@ export async function agreeOnMasks(own: KeyPair, members: readonly Member[], con
     accept(total) {
       history = hashOf(history, bytesOf(total))
     },
+    history: () => history,
   }
 }

@@ -1,5 +1,6 @@
 /** Checks a request against the rules of the owner, and carries it out. */
 import { errorToJSON } from '../../base/errors.ts'
+import { listed } from '../../base/text/fault-text.ts'
 import { counted, joinWords } from '../../base/text/format.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Done } from '../link/messages.ts'
@@ -96,13 +97,11 @@ function openly<Result>(check: () => Result): Result {
 
 async function selectRows(request: Selection, task: Task): Promise<Selected> {
   const { dir, table, rules } = task
-  const { train, test } = table.select(request)
+  const { train, test } = table.select(request, task.attempt.secretFor('held-out rows'))
   const { leastRows, leastCount } = rules
   refuseUnless(train.length + test.length >= leastRows, `it has fewer than ${leastRows} usable rows in ${request.table}`)
   const isEnough = train.length >= leastCount && (request.heldOut === 0 || test.length >= leastCount)
   refuseUnless(isEnough, `it would train on or hold out fewer than ${leastCount} rows (hold out another share)`)
-  // Noise hides small differences in the results, and the owner's rules fix which rows count.
-  if (request.epsilon !== undefined) return { train, test }
   const usable = Uint32Array.from([...train, ...test], (row) => table.ids[row]!)
   const change = smallestChange(dir, usable)
   const risk = 'so the difference of the results can reveal them'
@@ -112,8 +111,9 @@ async function selectRows(request: Selection, task: Task): Promise<Selected> {
   return { train, test }
 }
 
-function columnsText({ columns }: Selection): string {
-  return `, from the columns ${joinWords(columns.map(({ name }) => name))}`
+function columnsText({ columns, epsilon }: Selection): string {
+  const texts = columns.map(({ name, words }) => (words && epsilon !== undefined ? `${name} (${listed(words)})` : name))
+  return `, from the columns ${joinWords(texts)}`
 }
 
 type Modelling = RequestFor<'train' | 'score'>

@@ -1,4 +1,5 @@
 /** A table of the owner: what the site tells about it, and its rows in the form that the sites have agreed on. */
+import { createCipheriv } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { DataError } from '../../base/errors.ts'
@@ -90,13 +91,17 @@ export class OwnTable {
     return { columns, leastCount, ...(classes && { classes }) }
   }
 
-  /** Leaves out the rows whose target is missing or has no agreed class. The coordinator cannot influence which rows are held out. */
-  select({ target, heldOut, columns, epsilon }: Selection): Selected {
+  /**
+   * Leaves out the rows whose target is missing or has no agreed class. The coordinator cannot influence which rows are held out.
+   * @param secret - With differential privacy, it decides which are. Otherwise the counts could confirm a guess about a new row.
+   */
+  select({ target, heldOut, columns, epsilon }: Selection, secret: Uint8Array): Selected {
     for (const { name } of columns) this.#column(name)
     const words = target && (epsilon === undefined ? target.classes : this.#ownClasses(target))
     const targets = target && this.#valuesOf({ name: target.name, words })
     const usable = Int32Array.from(upTo(this.ids.length)).filter((row) => !targets || !Number.isNaN(targets[row]))
-    const isHeldOut = (row: number): boolean => this.ids[row]! % 10 < heldOut
+    const lots = epsilon === undefined ? this.ids : encrypted(this.ids, secret)
+    const isHeldOut = (row: number): boolean => lots[row]! % 10 < heldOut
     return { train: usable.filter((row) => !isHeldOut(row)), test: usable.filter(isHeldOut) }
   }
 
@@ -169,6 +174,13 @@ export function frequent(values: Float64Array, textOf: (value: number) => string
     .slice(0, size)
     .map(([value]) => textOf(value))
     .sort()
+}
+
+function encrypted(ids: Uint32Array, key: Uint8Array): Uint32Array {
+  const blocks = new Uint32Array(4 * ids.length)
+  for (const [row, id] of ids.entries()) blocks[4 * row] = id
+  const bytes = createCipheriv('aes-256-ecb', key, null).update(blocks)
+  return ids.map((_, row) => bytes.readUInt32LE(16 * row))
 }
 
 /** They depend neither on the order of the columns, nor on which of them are offered. */

@@ -1,6 +1,6 @@
 /** Runs the job of a site on a thread. The thread has no way out but the sums that it posts here. */
 import { deserialize } from 'node:v8'
-import { MessageChannel } from 'node:worker_threads'
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import { errorFromJSON, errorToJSON, RankFailedError } from '../../base/errors.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Job } from '../../engine/job/job.ts'
@@ -55,15 +55,17 @@ export async function runWorker({ job, rank, sites, sum, signal, stop, onEvent, 
     process: { transport: 'sites', moduleUrl, ranks: [rank], host: 'site', ranksOnHost: 1, hostOf: upTo(sites) },
     port,
     keepThreads: true,
-    up(message) {
-      try {
-        receive(message)
-      } catch (error) {
-        fail(error)
-      }
-    },
+    up: tryToReceive,
   })
-  port1.on('message', (term: Summed) => {
+  function tryToReceive(message: UpMessage): void {
+    try {
+      receive(message)
+    } catch (error) {
+      fail(error)
+    }
+  }
+  port1.on('message', (term: Summed | UpMessage) => {
+    if ('type' in term) return tryToReceive(term)
     sum(term).then((total) => {
       port1.postMessage(total, [total.buffer])
       host.ring()
@@ -75,6 +77,7 @@ export async function runWorker({ job, rank, sites, sum, signal, stop, onEvent, 
   if (stop.aborted) askToStop()
   stop.addEventListener('abort', askToStop)
   await Promise.all([host.start(), host.closed])
+  for (let last = receiveMessageOnPort(port1); last; last = receiveMessageOnPort(port1)) tryToReceive(last.message)
   port1.close()
   if (failure || !outcome) throw failure?.error
   return outcome

@@ -4,7 +4,7 @@ import { encode } from '../link/codec.ts'
 import { asBytes, digestOf } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
 import { type Summed, summedTypeOf } from '../shared/fixed-point.ts'
-import { agreeOnMasks } from '../shared/masks.ts'
+import { agreeOnMasks, type Masking } from '../shared/masks.ts'
 import type { Line } from './line.ts'
 
 export type Start = OfType<FromCoordinator, 'start'>
@@ -42,6 +42,11 @@ export class SiteAttempt {
     this.#line.send(whole)
   }
 
+  /** A key that only this site knows. */
+  secretFor(purpose: string): Uint8Array {
+    return asBytes(digestOf(purpose, this.#line.keys.secret))
+  }
+
   receive(message: OfType<FromCoordinator, 'keys' | 'total' | 'commit' | 'stop'>): void {
     if (message.type === 'commit' || message.type === 'stop') this.onCommand(message)
     else this.#waiting.shift()?.resolve(message)
@@ -52,18 +57,29 @@ export class SiteAttempt {
     for (const { reject } of this.#waiting.splice(0)) reject(this.signal.reason)
   }
 
-  /** Agrees on masks with the other sites. They must have got the same message `start`. */
-  async openSums(): Promise<Sum> {
+  /**
+   * Agrees on masks with the other sites. They must have got the same message `start`.
+   * @param earlier - The `history` at the checkpoint from which the site resumes. It must be the same at all sites, too.
+   */
+  async openSums(earlier: Uint8Array = new Uint8Array(0)): Promise<Sum & Pick<Masking, 'history'>> {
     const exchange = async (messages: readonly Uint8Array[]) =>
       (await this.#ask({ type: 'keys', messages: [...messages] as Uint8Array<ArrayBuffer>[] }, 'keys')).messages
-    const masks = await agreeOnMasks(this.#line.keys, this.start.members, asBytes(digestOf(encode(this.start))), exchange)
-    return async (term) => {
+    const masks = await agreeOnMasks(this.#line.keys, this.start.members, asBytes(digestOf(encode(this.start), earlier)), exchange)
+    const sum: Sum = async (term) => {
       this.#watch?.(term)
       const { values } = await this.#ask({ type: 'term', dtype: summedTypeOf(term), words: masks.mask(term) }, 'total')
       masks.accept(values)
       if (values.length === term.length && values.constructor === term.constructor) return values
       throw new ProtocolError('the coordinator has sent a total that does not fit its term')
     }
+    // A mask depends on the previous total, so sums that overlap must wait for each other.
+    let last: Promise<unknown> = Promise.resolve()
+    const inTurn: Sum = (term) => {
+      const total = last.then(() => sum(term))
+      last = total
+      return total
+    }
+    return Object.assign(inTurn, { history: masks.history })
   }
 
   async #ask<Type extends Answer['type']>(message: WithoutAttempt<FromSite>, type: Type): Promise<OfType<Answer, Type>> {

@@ -1,7 +1,8 @@
 /** Carries out a request to train. Checkpoints stay at the site, because those of some systems hold the model of this site alone. */
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { CheckpointError, DataError, DivergedError } from '../../base/errors.ts'
+import { replaceFile } from '../../base/files/replace-file.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { present } from '../../base/present.ts'
 import { folderOfStep } from '../../engine/checkpoint/checkpoint.ts'
@@ -12,7 +13,6 @@ import { learningIn } from '../../engine/roles/local-training.ts'
 import { keepRows } from '../../engine/rows/data-reference.ts'
 import { maskBuffers } from '../../engine/buffers/masks.ts'
 import { countBytes } from '../../base/memory/allocate.ts'
-import { hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import { asBytes, digestOf } from '../link/identity.ts'
@@ -30,6 +30,9 @@ import { runWorker } from './run-worker.ts'
 /** The norm to which the gradient of a row is clipped. */
 const rowClip = 1
 
+/** The file beside a checkpoint with the hash of the totals that it has learned from. */
+const historyFile = 'totals.hash'
+
 export async function trainAtSite(request: RequestFor<'train'>, task: Task, numbers: Int32Array): Promise<Omit<Done, 'type' | 'attempt'>> {
   const { attempt, dir, rules, table, rank } = task
   const { members, run = '', step } = attempt.start
@@ -43,7 +46,7 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const hash = digestOf(hashOfRequest(request), bytesOf(table.ids))
   const out = join(runsFolder(dir), asBytes(digestOf(run, hash)).toString('hex', 0, 16))
   const resume = step > 0 ? folderOfStep(out, step) : undefined
-  if (resume && !hasCheckpoint(resume)) throw new CheckpointError(`it has no checkpoint of step ${step} for these rows`)
+  if (resume && !existsSync(join(resume, historyFile))) throw new CheckpointError(`it has no checkpoint of step ${step} for these rows`)
   const settings = { ...present({ memory: rules.memory ?? undefined, resume }), cores: rules.cores }
   const place = { names: members.map(({ name }) => name), rank, rows, hash, network, settings }
   const plan = await planRequest(request, place).catch((error: unknown) => {
@@ -61,12 +64,18 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   }
 
   const stop = new AbortController()
-  attempt.onCommand = (command) => (command.type === 'stop' ? stop.abort() : removeBefore(out, command.step))
+  attempt.onCommand = (command) => (command.type === 'stop' ? stop.abort() : removeSteps(out, (each) => each < command.step))
   task.onFinished(() => rmSync(out, { recursive: true, force: true }))
   using _ = keepRows([plan.data])
+  const sum = await attempt.openSums(resume ? readFileSync(join(resume, historyFile)) : undefined)
+  // A new checkpoint must never lie beside the hash of an older one.
+  removeSteps(out, (each) => each > step)
   const { result, usage } = await runWorker({
-    ...{ job, rank, sites: members.length, signal: attempt.signal, stop: stop.signal, sum: await attempt.openSums() },
-    onEvent: (event) => report(event, task),
+    ...{ job, rank, sites: members.length, signal: attempt.signal, stop: stop.signal, sum },
+    onEvent(event) {
+      if (event.type === 'checkpoint') replaceFile(join(folderOfStep(out, event.step), historyFile), sum.history())
+      report(event, task)
+    },
     onRound: () => spend(dir, privacy!),
   })
   if (result.divergedAt !== undefined) throw new DivergedError('the loss is NaN or infinite (lower the learning rate)')
@@ -121,7 +130,7 @@ function report(event: RunEvent, { attempt, rank, note }: Task): void {
   }
 }
 
-function removeBefore(dir: string, step: number): void {
+function removeSteps(dir: string, isRemoved: (step: number) => boolean): void {
   for (const name of existsSync(dir) ? readdirSync(dir) : [])
-    if (Number(name.slice('step-'.length)) < step) rmSync(join(dir, name), { recursive: true, force: true })
+    if (isRemoved(Number(name.slice('step-'.length)))) rmSync(join(dir, name), { recursive: true, force: true })
 }
