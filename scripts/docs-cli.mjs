@@ -31,10 +31,9 @@ function renderProgram(create) {
       printed += chunk
     },
   }
-  const program = create({ output: { stdout: sink, stderr: sink, json: false }, interrupts() {}, endWith() {} })
+  const program = create({ output: { stdout: { ...sink, columns: 110 }, stderr: sink, json: false }, interrupts() {}, endWith() {} })
   const helpOf = (command) => {
     printed = ''
-    command.configureHelp({ ...command.configureHelp(), helpWidth: 110 })
     command.outputHelp()
     return `\`\`\`text\n${printed.trim()}\n\`\`\``
   }

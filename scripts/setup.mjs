@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 // `npm run setup`: installs missing npm packages and system packages (as root on Debian and Ubuntu), and builds dist/ if needed.
 import { fileURLToPath } from 'node:url'
-import { installPythonPackages } from './python-packages.mjs'
 import { reinstallOnnxruntime } from './onnxruntime.mjs'
 import { installNodeModules, nodeModulesAreComplete } from './packages.mjs'
 import { chooseSystemPackages, installSystemPackages } from './system-packages.mjs'
+import { installTestPrograms } from './test-programs.mjs'
 
 /**
  * Makes the clone ready to run.
@@ -20,8 +20,11 @@ export async function setUp({ needs = [], again = false } = {}) {
   }
   const chosen = await chooseSystemPackages(needs, again)
   // The build needs no system packages, so it does not wait for them.
-  const [state] = await Promise.all([installAndBuild(), installSystemPackages(chosen)])
-  if (state.ready && needs.includes('slow test')) installPythonPackages()
+  const [state] = await Promise.all([
+    installAndBuild(),
+    installSystemPackages(chosen),
+    needs.includes('slow test') && installTestPrograms(),
+  ])
   return state
 }
 

@@ -1,6 +1,6 @@
 // Finds and installs missing system packages. They are optional, so nothing here throws.
 import { spawnSync } from 'node:child_process'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { isFresh, run, writeStamp } from './project.mjs'
 
@@ -22,6 +22,13 @@ const systemParts = [
     present: () => existsSync('/usr/sbin/mosquitto'),
     packages: [['mosquitto']],
     services: ['mosquitto'],
+  },
+  {
+    what: 'PostgreSQL',
+    for: 'slow test',
+    present: () => existsSync('/usr/lib/postgresql') && readdirSync('/usr/lib/postgresql').some(hasInitdb),
+    packages: [['postgresql']],
+    services: ['postgresql'],
   },
   {
     what: 'RabbitMQ',
@@ -132,6 +139,10 @@ function firstAvailable(choices) {
     if (newest !== undefined) return newest
   }
   return undefined
+}
+
+function hasInitdb(version) {
+  return existsSync(`/usr/lib/postgresql/${version}/bin/initdb`)
 }
 
 function hasCommand(name) {

@@ -94,7 +94,7 @@ function started(group: ChildProcess): Promise<void> {
   })
 }
 
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((listening) => once(listening, 'listening')))
   const ports = servers.map((listening) => (listening.address() as AddressInfo).port)

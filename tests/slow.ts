@@ -72,6 +72,8 @@ export const slowFiles: readonly string[] = [
   'tests/compare/lstm-forecast.test.ts',
   'tests/compare/questions.test.ts',
   'tests/compare/scores.test.ts',
+  'tests/connections/export.test.ts',
+  'tests/connections/s3.test.ts',
   'tests/contracts/adapters.test.ts',
   'tests/contracts/faults.test.ts',
   'tests/contracts/forecast-options.test.ts',

@@ -46,6 +46,7 @@ export const results = {
   rl: read('rl', 'epyc'),
   scaling: read('scaling', 'epyc-avx2'),
   scalingOnMpi: read('scaling', 'mpi-skylake'),
+  serve: read('serve', 'epyc-avx2'),
   size: newestOf('size', 'v0.4-epyc-avx2', 'epyc-avx2'),
   sites: read('sites', 'epyc-avx2'),
   start: read('start', 'epyc-avx512'),

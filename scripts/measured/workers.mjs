@@ -113,6 +113,16 @@ export function sites() {
   ]
 }
 
+export function serve() {
+  const rows = results.serve
+  const sizes = select(rows, /^logistic.*; MiB/).map((row) => number(row.ours))
+  return [
+    sourceOf(rows).caption,
+    comparison(select(rows, /requests\/s/)),
+    `With logistic regression, the server has ${sizes[0]} MiB after 20,000 requests, ${sizes[1]} MiB after 120,000, and ${sizes[2]} MiB after 220,000.`,
+  ]
+}
+
 export function busy() {
   const [one, mpi] = [/one worker/, /MPI/].map((pattern) => range(select(results.busy, pattern)))
   return [

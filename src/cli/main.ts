@@ -6,21 +6,20 @@ import { isatty } from 'node:tty'
 const terminals = [0, 1, 2].filter(isatty)
 
 const { guardOutput } = await import('./terminal/closed-output.ts')
-const { asksForJson, runCli } = await import('./program.ts')
+const { hasFlag, runCli } = await import('./program.ts')
 const { exitCodes } = await import('./terminal/failure.ts')
-const { shownLines } = await import('./terminal/output.ts')
+const { Output } = await import('./terminal/output.ts')
 
 const args = process.argv.slice(2)
 const stdout = guardOutput(args[0])
 // With --json, standard output must contain only one document. So anything that other modules print goes to standard error.
-if (asksForJson(args)) process.stdout.write = process.stderr.write.bind(process.stderr)
+if (hasFlag(args, '--json')) process.stdout.write = process.stderr.write.bind(process.stderr)
 
+const warnings = Object.assign(new Output(stdout, process.stderr, false), { isQuiet: hasFlag(args, '--quiet') })
 // Node prints a warning with its process id and a hint about stack traces. It has no listener if the user has turned warnings off.
 for (const print of process.listeners('warning')) {
   process.off('warning', print)
-  process.on('warning', (warning) =>
-    warning.name === 'TuttiWarning' ? process.stderr.write(`warning: ${shownLines(warning.message)}\n`) : print(warning),
-  )
+  process.on('warning', (warning) => (warning.name === 'TuttiWarning' ? warnings.note(`warning: ${warning.message}`) : print(warning)))
 }
 
 const exitCode = await runCli(args, { stdout, stderr: process.stderr, endNow })

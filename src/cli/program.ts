@@ -2,8 +2,11 @@
  * The whole command line as one function: arguments in, exit code out. Commands import what they need when they run, so that `--help`
  * and `--version` load nothing native.
  */
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { guardPaths } from './files/command-paths.ts'
+import { removeCopies } from './files/local-copies.ts'
+import { openRemoteFolder } from './files/remote-paths.ts'
+import { fitHelp, helpLayout } from './terminal/fit-lines.ts'
 import { addBench } from './commands/bench.ts'
 import { addClaims } from './commands/claims/claims.ts'
 import { addCompare } from './commands/compare/compare.ts'
@@ -23,6 +26,8 @@ import { addPlay } from './commands/play.ts'
 import { addPredict } from './commands/predict/predict.ts'
 import { addRules } from './commands/rules/rules.ts'
 import { addRun } from './commands/run/run.ts'
+import { addRuns } from './commands/runs.ts'
+import { addServe } from './commands/serve/serve.ts'
 import { addSite } from './commands/site/site.ts'
 import { addStream } from './commands/stream/stream.ts'
 import { addSuite } from './commands/suite/suite.ts'
@@ -36,40 +41,21 @@ import { joinParts } from './options/join-parts.ts'
 import { Output, type TextSink } from './terminal/output.ts'
 import { packageVersion } from '../base/files/versions.ts'
 
-const commands: readonly AddCommand[] = [
-  addRun,
-  addFit,
-  addGroup,
-  addSite,
-  addStream,
-  addLabel,
-  addRules,
-  addPlan,
-  addCompare,
-  addSuite,
-  addExec,
-  addSystems,
-  addClaims,
-  addWorkloads,
-  addData,
-  addEnvironment,
-  addBench,
-  addImport,
-  addExport,
-  addPredict,
-  addEvaluate,
-  addExplain,
-  addPlay,
-  addDoctor,
-]
+/** The help lists the commands in this order, with the most used ones first. */
+const commands: Readonly<Record<string, readonly AddCommand[]>> = {
+  'Train and use a model:': [addFit, addRun, addPredict, addEvaluate, addExplain, addServe, addRuns, addExport, addData],
+  'Compare and choose systems:': [addCompare, addPlan, addSystems, addWorkloads, addSuite, addClaims, addBench],
+  'Other kinds of learning:': [addStream, addGroup, addSite, addLabel, addRules, addEnvironment, addPlay],
+  'Tools:': [addDoctor, addExec, addImport],
+}
 
 const examples = `
 Examples:
-  tutti compare                                   several systems on real data, with a report
-  tutti run --system bsp --workload lenet-5/mnist --fabric threads --workers 2
-  tutti run --system km-lloyd --workload kmeans/mnist --fabric mpi --workers 2 --steps 20
-  tutti systems                                   list the systems; tutti systems bsp describes one
-  tutti doctor                                    check the installation
+  tutti fit customers.csv --target stays       find the best model for a table
+  tutti run --workload lenet-5/mnist --workers 2
+  tutti compare                                compare systems, with a report
+  tutti systems bsp                            describe a system
+  tutti doctor                                 check the installation
 
 Exit codes: 0 done, 1 the run failed, 2 wrong usage or bad input, 130 interrupted (\`tutti run --resume\` continues a run).
 Environment: TUTTI_DATA lists folders with datasets. TUTTI_DEBUG=1 prints the stacks of errors.`
@@ -88,7 +74,8 @@ export interface CliEnvironment {
  * @returns the exit code; never throws
  */
 export async function runCli(args: readonly string[], environment: CliEnvironment): Promise<number> {
-  const output = new Output(environment.stdout, environment.stderr, asksForJson(args))
+  const output = new Output(environment.stdout, environment.stderr, hasFlag(args, '--json'))
+  output.isQuiet = hasFlag(args, '--quiet')
   let exitCode: number = exitCodes.done
   const context: CommandContext = {
     output,
@@ -98,52 +85,74 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
     },
   }
   let guard: Disposable | undefined
+  let remote: Awaited<ReturnType<typeof openRemoteFolder>>
+  let isStuck = false
   try {
     const program = createProgram(context).hook('preAction', async (_, command) => {
+      remote = await openRemoteFolder(command, output)
       guard = await guardPaths(command, output)
     })
     await program.parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
-    return exitCode
   } catch (thrown) {
-    const code = reportFailure(thrown, output)
-    // A normal exit would wait for the thread of a worker that hangs in native code.
-    if (thrown instanceof TuttiError && thrown.details['abandoned'] !== undefined) environment.endNow(code)
-    return code
-  } finally {
-    guard?.[Symbol.dispose]()
+    exitCode = reportFailure(thrown, output)
+    isStuck = thrown instanceof TuttiError && thrown.details['abandoned'] !== undefined
   }
+  guard?.[Symbol.dispose]()
+  removeCopies(output)
+  // The checkpoint of a failed or interrupted run is uploaded, too.
+  await remote?.finish().catch((thrown: unknown) => {
+    exitCode = reportFailure(thrown, output)
+  })
+  // A normal exit would wait for the thread of a worker that hangs in native code.
+  if (isStuck) environment.endNow(exitCode)
+  return exitCode
 }
 
 /** The commander program with all commands: also the source of docs/cli.md. */
 export function createProgram(context: CommandContext): Command {
   const { output } = context
+  const helpWidth = (): number => output.stdout?.columns || 80
   const program = new Command('tutti')
     .description('Train machine learning models on all cores or on a cluster, and compare systems for distributed training.')
     .version(packageVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
-    .helpCommand('help [command]', 'show the help of a command')
     .addHelpText('after', examples)
     .showSuggestionAfterError(true)
     .enablePositionalOptions()
     .exitOverride()
-    .configureHelp({ showGlobalOptions: false, sortSubcommands: false })
-    .configureOutput({ writeOut: (text) => output.stdout.write(text), writeErr: () => {}, outputError: () => {} })
-  for (const add of commands) add(program, context)
-  return program
+    .configureHelp({ showGlobalOptions: false, sortSubcommands: false, ...helpLayout })
+    .configureOutput({
+      getOutHelpWidth: helpWidth,
+      writeOut: (text) => output.stdout.write(fitHelp(text, helpWidth())),
+      writeErr: () => {},
+      outputError: () => {},
+    })
+  for (const [heading, group] of Object.entries(commands)) for (const add of group) add(program.commandsGroup(heading), context)
+  addQuiet(program)
+  return program.helpCommand('help [command]', 'show the help of a command')
 }
 
-/** Whether `--json` was given. This is checked before parsing, because parse errors are printed as JSON, too. */
-export function asksForJson(args: readonly string[]): boolean {
+/** Every command with a result has `--quiet`. Only {@link Output} knows its value, so it is never saved with the other flags. */
+function addQuiet(command: Command): void {
+  for (const inner of command.commands) addQuiet(inner)
+  const json = command.options.find(({ long }) => long === '--json')
+  if (json === undefined) return
+  command.addOption(new Option('--quiet', 'print only the result and errors').helpGroup(json.helpGroupHeading ?? 'Options:'))
+  command.on('option:quiet', () => delete command.opts()['quiet'])
+}
+
+/** This is checked before parsing, because parse errors are printed as JSON, too. */
+export function hasFlag(args: readonly string[], flag: '--json' | '--quiet'): boolean {
   const end = args.indexOf('--')
-  return (end < 0 ? args : args.slice(0, end)).includes('--json') && args[0] !== 'exec'
+  return (end < 0 ? args : args.slice(0, end)).includes(flag) && args[0] !== 'exec'
 }
 
 function reportFailure(thrown: unknown, output: Output): number {
   const exitCode = exitCodeOf(thrown)
   // commander throws after it has printed the text for `--help` or `--version`.
   if (exitCode === exitCodes.done) return exitCode
-  output.note(`tutti: ${failureLine(thrown)}`)
-  if (process.env['TUTTI_DEBUG'] === '1') output.note(debugText(thrown))
+  output.fail(`tutti: ${failureLine(thrown)}`)
+  if (process.env['TUTTI_DEBUG'] === '1') output.fail(debugText(thrown))
   if (output.json && !output.hasResult) output.result(failureJson(thrown), () => '')
   return exitCode
 }

@@ -102,6 +102,9 @@ export function hasAdapters(model: Pick<Model, 'graph'>): boolean {
   return adaptersOf(model.graph).length > 0
 }
 
+/** The factor `alpha / rank` of a model with adapters. All of them have the same. */
+export const adapterScale = (model: Pick<Model, 'graph'>): number => adaptersOf(model.graph)[0]!.factor
+
 /** The model before {@link adapt}. The ids of its nodes name the corresponding values of the adapted model. */
 export function withoutAdapters<I extends InputShapes>(model: Model<I>): Model<I> {
   const adapters = adaptersOf(model.graph)

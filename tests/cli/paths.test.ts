@@ -38,8 +38,8 @@ const fitInto = (out: string) => tutti('fit', '--data', rows, '--estimator', 'ri
 
 beforeAll(async () => void expect((await fitInto(run)).exitCode).toBe(0))
 
-describe('an address', () => {
-  const address = 'postgres://ann:secret@127.0.0.1'
+describe('an address that tutti cannot read', () => {
+  const address = 'mysql://ann:secret@127.0.0.1'
 
   it('is refused without its login by every option and argument that takes a path', async () => {
     const callsOf = (command: Command, names: string[]): string[][] => {
@@ -57,7 +57,7 @@ describe('an address', () => {
     for (const call of [...calls, ['run', '--config', write('options.json', JSON.stringify({ data: address }))]])
       expect(await tutti(...call), call.join(' ')).toMatchObject({
         exitCode: 2,
-        stderr: expect.stringMatching(/^tutti: [\w-]+: addresses are not supported .* got postgres:\/\/127.0.0.1 \(.*\)\n$/),
+        stderr: expect.stringMatching(/^tutti: [\w-]+: this address is not supported here .* got mysql:\/\/127.0.0.1 \(.*\)\n$/),
       })
   })
 
@@ -81,9 +81,9 @@ describe('an address', () => {
     const error = await Promise.resolve()
       .then(call)
       .catch((thrown: unknown) => thrown)
-    expect(error).toMatchObject({ message: expect.stringContaining('postgres://127.0.0.1') })
+    expect(error).toMatchObject({ message: expect.stringContaining('mysql://127.0.0.1') })
     expect(inspect(error, { depth: 5 })).not.toMatch(/ann:|secret/)
-    expect(existsSync('postgres:')).toBe(false)
+    expect(existsSync('mysql:')).toBe(false)
   })
 })
 

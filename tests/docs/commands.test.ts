@@ -16,6 +16,8 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti suite /, 'tests/suite runs the preset smoke'],
   [/ --environment gym:/, 'needs Python; tests/systems/reinforcement/gymnasium.test.ts runs such commands'],
   [/^tutti (site |group (?!demo --data examples)|.*--group )/, 'needs owners; tests/sites and tests/hosts/sites.test.ts run such commands'],
+  [/(https|s3|postgres):\/\/|^sqlite3 |^curl |^MLFLOW|(^tutti|--) serve /, 'needs a server; tests/connections runs such commands'],
+  [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],
 ]
@@ -56,9 +58,11 @@ const lighter: readonly (readonly [RegExp, string])[] = [
 ]
 
 const shown = pages.flatMap((page) => {
+  // The README has commands in a table, too.
+  const inCells = page.path === 'README.md' ? Array.from(page.text.matchAll(/\| `(tutti .*?)`/g), ([, line = '']) => line) : []
   const examples = page.path.endsWith('cli.md') ? [...page.text.matchAll(/^Examples:\n((?: {2}.*\n)+)/gm)] : []
   const lines = examples.flatMap(([, block = '']) => commandLines(block).map((line) => line.replace(/\s{2,}.*$/, '')))
-  return [...commandsIn(page), ...lines].map((line) => line.replace(/^(npm run -s tutti --|npx tutti) /, 'tutti '))
+  return [...commandsIn(page), ...inCells, ...lines].map((line) => line.replace(/^(npm run -s tutti --|npx tutti) /, 'tutti '))
 })
 const commands = [...new Set(shown)].filter((line) => !elsewhere.some(([pattern]) => pattern.test(line)))
 

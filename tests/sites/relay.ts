@@ -8,6 +8,8 @@ export interface Relay extends Disposable {
   readonly bytes: number
   /** The delay of each direction, in ms. */
   delayMs: number
+  /** Sees the number of bytes before they are passed on. */
+  onBytes?: ((bytes: number) => void) | undefined
   /** Ends all connections. New ones are accepted. */
   cut(): void
 }
@@ -19,6 +21,7 @@ export async function startRelay(to: number): Promise<Relay> {
     sockets.add(from.setNoDelay().on('error', () => {}))
     from.on('data', (chunk) => {
       relay.bytes += chunk.length
+      ;(relay as Relay).onBytes?.(chunk.length)
       later(() => into.write(chunk))
     })
     from.on('close', () => later(() => sockets.delete(from) && into.end()))

@@ -14,7 +14,7 @@ export function requireLocalPath(where: string, path: string): void {
 /** The error message for an address in the place of a path. */
 export function addressText(where: string, path: string): string {
   const fix = /^file:/i.test(path) ? 'leave out file://' : 'use a local copy, or mount the storage'
-  return faultText(`${where}: addresses are not supported`, 'a local path', shownAddress(path), fix)
+  return faultText(`${where}: this address is not supported here`, 'a local path', shownAddress(path), fix)
 }
 
 /** Whether two paths or file descriptors lead to one regular file, also through links. */

@@ -55,6 +55,28 @@ export async function loadAmqplib(): Promise<typeof import('amqplib')> {
   }
 }
 
+/** @throws {BackendError} BACKEND with the command that installs the client of PostgreSQL */
+export async function loadPostgres() {
+  const [pg, copy] = await loadTogether('postgres', 'pg pg-copy-streams', [import('pg'), import('pg-copy-streams')])
+  return { Client: pg.default.Client, escapeIdentifier: pg.default.escapeIdentifier, copyTo: copy.default.to }
+}
+
+/** Later releases of the SDK need Node 22. @throws {BackendError} BACKEND with the command that installs it */
+export async function loadS3() {
+  // On Node 20, the SDK would print a long warning about those releases.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
+  const packages = '@aws-sdk/client-s3@3.1193.0 @aws-sdk/lib-storage@3.1193.0'
+  const [{ S3 }, { Upload }] = await loadTogether('s3', packages, [import('@aws-sdk/client-s3'), import('@aws-sdk/lib-storage')])
+  return { S3, Upload }
+}
+
+function loadTogether<A, B>(area: string, packages: string, imports: [Promise<A>, Promise<B>]): Promise<[A, B]> {
+  return Promise.all(imports).catch((cause: unknown) => {
+    const text = `${area}: a package is missing — ${area}:// addresses need their client (run npm install ${packages})`
+    throw new BackendError(text, { package: packages.split(' ')[0] }, cause)
+  })
+}
+
 /** The packages of `tutti group` and `tutti site`. They are optional, too. */
 const sitePackages = ['aedes', 'mqtt', 'noise-handshake', 'selfsigned', 'valibot', 'ws']
 

@@ -3,6 +3,9 @@ import { Option } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { TensorNaming } from '../../nn/tensor-names.ts'
+import type { FolderExport } from '../../nn/pretrained/export/export-folder.ts'
+import { showLoading } from '../files/show-loading.ts'
+import type { Output } from '../terminal/output.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
@@ -12,22 +15,27 @@ import { openPretrained } from '../files/pretrained-model.ts'
 interface ExportOptions {
   readonly output: string
   readonly names: TensorNaming
+  readonly adapter?: boolean
+  readonly base?: string
 }
 
 const formats = ['.onnx', '.safetensors'] as const
 type Format = (typeof formats)[number]
 
-/** `tutti export` saves a trained network as ONNX (the inference model) or safetensors (only the parameters). */
+/** `tutti export` saves a trained network as ONNX (the inference model), as safetensors (only the parameters), or as a folder for Python. */
 export const addExport: AddCommand = (program, { output }) => {
   program
     .command('export')
-    .summary('save a network as ONNX or safetensors')
+    .summary('save a network for ONNX, PyTorch or transformers')
     .description(
       'Saves the network of a finished run or of an .onnx file. The extension of --output selects the format: .onnx (standard operators of ' +
-        'opset 17, any batch size, for any ONNX runtime) or .safetensors (parameters by name, readable by PyTorch).',
+        'opset 17, any batch size, for any ONNX runtime) or .safetensors (parameters by name, readable by PyTorch). ' +
+        'For a fine-tuned model, a folder gets the files of transformers, sentence-transformers or peft.',
     )
     .argument('<from>', 'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a pretrained model: hf:NAME or its folder')
-    .requiredOption('-o, --output <file>', 'file to write: .onnx or .safetensors')
+    .requiredOption('-o, --output <file>', 'file to write: .onnx or .safetensors, or a new folder')
+    .option('--adapter', 'for a folder: write only the adapters and the head, for peft (default: merge them into the weights)')
+    .option('--base <model>', 'for a folder: the pretrained model that was fine-tuned, unless it came from the hub')
     .addOption(
       new Option('--names <naming>', "tensor names in safetensors: those of tutti, or those of PyTorch's modules")
         .choices(['tutti', 'hugging-face'])
@@ -36,31 +44,46 @@ export const addExport: AddCommand = (program, { output }) => {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  tutti export runs/my-run -o lenet5.onnx\n  tutti export lenet5.onnx -o lenet5.safetensors --names hugging-face',
+      '\nExamples:\n  tutti export runs/my-run -o lenet5.onnx\n  tutti export lenet5.onnx -o lenet5.safetensors --names hugging-face\n' +
+        '  tutti export runs/reviews -o my-model/\n  tutti export runs/reviews -o my-adapter/ --adapter',
     )
-    .action(async (from: string, { output: target, names }: ExportOptions) => {
+    .action(async (from: string, { output: target, names, adapter, base }: ExportOptions) => {
       const format = requireFormat(target)
+      if (format !== 'folder' && (adapter ?? base) !== undefined)
+        throw new ConfigError(
+          `export: --${adapter ? 'adapter' : 'base'} is for a folder — expected a name such as my-model/, got ${target}`,
+        )
       const isFile = !isPretrained(from)
       const source = isFile ? findModelFile('export', from) : from
-      if (format === '.onnx' && names !== 'tutti')
-        throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file, got ${names}`)
+      if (format !== '.safetensors' && names !== 'tutti')
+        throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file or a folder, got ${names}`)
       const { loadModel } = await import('../../nn/inference/trained-model.ts')
       const trained = isFile ? loadModel(source) : await openPretrained(from, {}, output)
+      if (format === 'folder') return await toFolder(trained, source, target, { adapter, base: isFile ? base : from }, output)
       const { bytes, parameters } = await convert(trained, target, format, names)
       if (names === 'hugging-face' && trained.origin)
-        output.note(
-          'the layers keep the names that they have in tutti, so transformers cannot load this file (use .onnx for other runtimes)',
-        )
+        output.note('the layers keep the names that they have in tutti, so transformers cannot load this file (name a folder instead)')
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
 }
 
-function requireFormat(target: string): Format {
+async function toFolder(trained: TrainedModel, source: string, dir: string, options: FolderExport, output: Output): Promise<void> {
+  const { exportFolder } = await import('../../nn/pretrained/export/export-folder.ts')
+  const written = await showLoading(output, 'export', (onProgress) => exportFolder(trained, dir, { ...options, onProgress }))
+  const { parameters, bytes, library, python } = written
+  const head = `${dir}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}, for ${library}`
+  output.result({ source, file: resolve(dir), ...written }, () => [head, '', ...python].join('\n'))
+}
+
+function requireFormat(target: string): Format | 'folder' {
   const ending = extname(target)
+  if (ending === '' || /[/\\]$/.test(target)) return 'folder'
   const format = formats.find((known) => known === ending)
   if (format === undefined)
-    throw new ConfigError(`export: no such format — expected a file ending in ${formats.join(' or ')}, got ${target}`)
+    throw new ConfigError(
+      `export: no such format — expected a file ending in ${formats.join(' or ')}, or a folder that ends in /, got ${target}`,
+    )
   return format
 }
 

@@ -1,3 +1,4 @@
+import { ConfigError } from '../../base/errors.ts'
 import { statementText } from '../../experiments/claim-text.ts'
 import type { AnySystem, OptionSpec } from '../../systems/define.ts'
 import type { AddCommand } from '../terminal/context.ts'
@@ -14,22 +15,35 @@ export const addSystems: AddCommand = (program, { output }) => {
       'Lists the systems: published methods of training with several workers. With an id, shows its paper, options, costs and tuning advice.',
     )
     .argument('[id]', 'a system, such as bsp, or your own file')
+    .option('--family <name>', 'list only one family, such as pipeline; an unknown name lists all')
     .option('--json', 'print one JSON document')
-    .addHelpText('after', '\nExamples:\n  tutti systems\n  tutti systems ssp\n  tutti systems ./my-system.ts')
-    .action(async (id: string | undefined) => {
+    .addHelpText(
+      'after',
+      '\nExamples:\n  tutti systems\n  tutti systems --family federated\n  tutti systems ssp\n  tutti systems ./my-system.ts',
+    )
+    .action(async (id: string | undefined, { family }: { readonly family?: string }) => {
       if (id === undefined) {
         const { systems } = await import('../../systems/index.ts')
-        const all = Object.values(systems)
+        const all = ofFamily(Object.values(systems), family)
         output.result(
           all.map(withoutCode),
-          () => `${formatSystems(all)}\n\n† built from the abstract of its paper alone\ntutti systems ID describes one.`,
+          () =>
+            `${formatSystems(all)}\n\n† built from the abstract of its paper alone\ntutti systems ID describes one, and --family NAME lists one family.`,
         )
         return
       }
+      if (family !== undefined) throw new ConfigError(`systems: --family selects from the list — expected no id beside it, got ${id}`)
       const system = await systemNamed(id)
       const { recoveryText } = await import('../../systems/recovery.ts')
       output.result(withoutCode(system), () => formatSystem(system, recoveryText(system)))
     })
+}
+
+function ofFamily(all: readonly AnySystem[], family: string | undefined): readonly AnySystem[] {
+  const chosen = all.filter((system) => system.family === (family ?? system.family))
+  if (chosen.length > 0) return chosen
+  const families = [...new Set(all.map((system) => system.family))].sort()
+  throw new ConfigError(`--family: unknown family '${family}' — expected one of ${families.join(', ')}`)
 }
 
 /** The metadata and options of a system, without its code and its file. */
@@ -44,8 +58,12 @@ function formatSystems(all: readonly AnySystem[]): string {
     { title: 'title', value: ({ title, isFromAbstract }) => (isFromAbstract ? `${title} †` : title) },
     { title: 'family', value: (system) => system.family },
     { title: 'year', value: (system) => String(system.reference.year) },
-    { title: 'fabrics', value: (system) => system.fabrics.join(' ') },
-    { title: 'learns', value: ({ kind, networks = 'every network', workloads }) => (kind === 'deep' ? networks : workloads[0]) },
+    { title: 'fabrics', value: (system) => system.fabrics.join(' '), isOptional: true },
+    {
+      title: 'learns',
+      value: ({ kind, networks = 'every network', workloads }) => (kind === 'deep' ? networks : workloads[0]),
+      isOptional: true,
+    },
   ])
 }
 

@@ -6,23 +6,12 @@ import { sourceName } from '../../data/files/part-files.ts'
 import type { Output } from '../terminal/output.ts'
 import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
 import { withTableFlagsIn } from '../options/table-flags.ts'
-import type { DataProgress } from '../../data/index.ts'
+import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
-import { formatBytes, formatCount } from '../../base/text/format.ts'
-import { createProgress } from '../terminal/progress.ts'
+import { counted } from '../../base/text/format.ts'
+import { isUnseenCopy, localPath } from './local-copies.ts'
+import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
-
-/** Shows the phases of loading a dataset (download, verify, read, generate) on one bar while `load` runs. */
-export async function showLoading<T>(
-  output: Output,
-  name: string,
-  load: (onProgress: (event: DataProgress) => void) => Promise<T>,
-): Promise<T> {
-  using progress = createProgress(output, { title: name, total: 0, unit: '' })
-  return await load(({ phase, name: part, done, total, unit }) => {
-    progress.update(done, `${phase} ${part}, ${unit === 'bytes' ? formatBytes(done) : `${formatCount(done)} rows`}`, total)
-  })
-}
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
 export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
@@ -51,7 +40,7 @@ export async function checkEarly(
 
 /** The name of a file without its endings. For a pattern such as `sales/*.csv`, the name of its folder. */
 export function nameOfData(path: string): string {
-  return sourceName(path).replace(/(\.[a-z]+)+$/i, '')
+  return (remoteKind(path) ? remoteName(path) : sourceName(path)).replace(/(\.[a-z]+)+$/i, '')
 }
 
 /** Smaller files are read so quickly that no early check is needed. */
@@ -70,8 +59,15 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly image?: ImageResize | undefined
 }
 
-/** Reads the user's file. */
-export async function readUserFile(path: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
+/** The local path of the user's table, which is fetched if it is remote. */
+export async function pathOfTable(source: string, { query }: Pick<FileSettings, 'query'>, output: Output): Promise<string> {
+  if (remoteKind(source) || query !== undefined) (await import('../../data/remote/local-copy.ts')).requireQuery([source], query, '--query')
+  return await localPath(source, { query }, output)
+}
+
+/** Reads the user's table. */
+export async function readUserFile(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
+  const path = await pathOfTable(source, settings, output)
   const { findReader, readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
@@ -90,6 +86,7 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
   return showLoading(output, basename(path), async (onProgress) => {
     const read = await readFile(path, options, { onProgress })
+    if (isUnseenCopy(path, output)) output.note(`read ${counted(read.rows, 'row')} from ${nameOfData(path)}`)
     return image ? (await import('../../nn/pretrained/image-rows.ts')).asModelImages(read, image, { onProgress }) : read
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)

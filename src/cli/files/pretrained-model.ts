@@ -5,7 +5,7 @@ import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { originText } from '../../engine/records/origin-text.ts'
 import { asTyped } from '../options/as-typed.ts'
 import type { Output } from '../terminal/output.ts'
-import { showLoading } from './load-data.ts'
+import { showLoading } from './show-loading.ts'
 
 /** Loads a pretrained model with a progress bar, and prints its licence. */
 export async function openPretrained(name: string, options: PretrainedOptions, output: Output): Promise<TrainedModel> {

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { parseJson } from '../../base/files/parse-json.ts'
+import { withSecretsAside } from '../files/local-copies.ts'
+import type { Output } from '../terminal/output.ts'
 import { requireLocalOptions } from '../files/command-paths.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -19,6 +21,12 @@ export async function loadConfigFile(file: string): Promise<Readonly<Record<stri
     throw new ConfigError(`config: ${file} holds no options — expected an object such as {"workers": 2}, got ${kindOf(value)}`)
   }
   return Object.fromEntries(Object.entries(value).map(([key, entry]) => [camelCase(key), entry]))
+}
+
+/** The settings of `--config`. The address of their table has no secrets, like that of `--data`. */
+export async function readSettings(file: string, options: readonly RunOption[], output: Output): Promise<Settings> {
+  const settings = settingsOfFile(await loadConfigFile(file), options, file)
+  return typeof settings['data'] === 'string' ? { ...settings, data: withSecretsAside(settings['data'], output) } : settings
 }
 
 async function readJson(file: string): Promise<unknown> {

@@ -77,7 +77,7 @@ const rows = {
   },
   data: {
     value: 'file',
-    doc: 'your table, such as my.csv, or a folder with one subfolder of images per class',
+    doc: 'your table: a file such as my.csv, an address, - for standard input, or a folder with one subfolder of images per class',
     parse: String,
   },
   target: { value: 'column', doc: 'column to predict: name, or number from 0 (default: the last column)', parse: String },
@@ -108,6 +108,7 @@ const rows = {
 
 /** Flags for reading tables. */
 const reading = {
+  query: { value: 'sql', doc: 'the rows to read from a postgres:// address', parse: String },
   sheet: { value: 'name', doc: 'sheet of an Excel workbook: name, or number from 1 (default: the first with a table)', parse: String },
   headerRow: { value: 'n', doc: 'line or Excel row with the column names, from 1 (default: detected)', parse: parseCount },
   encoding: { value: 'name', doc: 'encoding of a text file, such as windows-1250 (default: detected)', parse: String },

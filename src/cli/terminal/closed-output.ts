@@ -8,6 +8,7 @@ export interface GuardedOutput {
   write(text: string): void
   writeThen(text: string, done: (error?: Error | null) => void): void
   readonly isTTY: boolean
+  readonly columns: number | undefined
   /** Turns a successful `exitCode` into a failure if the result could not be printed. */
   exitCodeAfter(exitCode: number): number
 }
@@ -33,6 +34,7 @@ export function guardOutput(command: string | undefined): GuardedOutput {
   process.stderr.on('error', () => {})
   return {
     isTTY: process.stdout.isTTY,
+    columns: process.stdout.columns,
     write(text) {
       if (isOpen) writeResult(text)
     },

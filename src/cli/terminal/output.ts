@@ -1,6 +1,7 @@
 import { withoutSecrets } from '../../base/text/address.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { kebabCase } from './parse.ts'
+import { fitLine } from './fit-lines.ts'
 
 /** Where text goes: `process.stdout` and `process.stderr`, or collectors in tests. */
 export interface TextSink {
@@ -8,7 +9,7 @@ export interface TextSink {
   /** Like `write`, and calls `done` when the reader has taken the text, or has closed the pipe. */
   writeThen?(text: string, done: (error?: Error | null) => void): void
   readonly isTTY?: boolean
-  readonly columns?: number
+  readonly columns?: number | undefined
 }
 
 /**
@@ -19,6 +20,10 @@ export class Output {
   readonly stdout: TextSink
   readonly stderr: TextSink
   readonly json: boolean
+  /** With `--quiet`, there are no notes and no progress. */
+  isQuiet = false
+  /** The addresses that are printed instead of the paths of their local copies. */
+  readonly aliases = new Map<string, string>()
   #hasResult = false
   #indent: number | undefined = 2
 
@@ -35,15 +40,24 @@ export class Output {
 
   /** Prints a note on standard error. */
   note(text: string): void {
-    this.stderr.write(`${shownLines(withoutSecrets(text))}\n`)
+    if (!this.isQuiet) this.fail(text)
+  }
+
+  /** Like {@link note}, but also with `--quiet`. */
+  fail(text: string): void {
+    this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
+  }
+
+  aliased(text: string): string {
+    return [...this.aliases].reduce((shown, [path, address]) => shown.replaceAll(path, () => address), text)
   }
 
   /** The result: `text` for people, or `value` as the one JSON document. @throws {Error} on a second result. */
   result(value: unknown, text: () => string): void {
     if (this.#hasResult) throw new Error('a command has one result')
     this.#hasResult = true
-    if (this.json) this.stdout.write(`${JSON.stringify(value, replaceSpecial, this.#indent)}\n`)
-    else this.stdout.write(`${shownLines(text())}\n`)
+    if (this.json) this.stdout.write(`${this.aliased(JSON.stringify(value, replaceSpecial, this.#indent))}\n`)
+    else this.stdout.write(`${forReader(this.aliased(text()), this.stdout)}\n`)
   }
 
   /** For commands that print events: an error then takes one line of JSON too. */
@@ -63,6 +77,18 @@ export class Output {
 
 /** Names of columns and classes come from files, so they must not be able to send control codes to the terminal. */
 export const shownLines = (text: string): string => text.split('\n').map(shownText).join('\n')
+
+/** Removes control characters. For a terminal, it also wraps the lines, and colours warnings and errors. */
+function forReader(text: string, { isTTY, columns }: TextSink): string {
+  if (isTTY !== true) return shownLines(text)
+  const hasColour = !process.env['NO_COLOR'] && process.env['TERM'] !== 'dumb'
+  const shown = (line: string): string => {
+    const colour = hasColour && (/^\s*warning: /i.test(line) ? 33 : line.startsWith('tutti: ') && 31)
+    const fitting = fitLine(shownText(line), columns || Number.POSITIVE_INFINITY)
+    return colour ? `\x1b[${colour}m${fitting}\x1b[39m` : fitting
+  }
+  return text.split('\n').map(shown).join('\n')
+}
 
 /** JSON has no infinities, NaN or typed arrays. Such numbers become strings, and typed arrays become plain arrays. */
 function replaceSpecial(_key: string, value: unknown): unknown {

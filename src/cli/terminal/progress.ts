@@ -1,6 +1,8 @@
 import cliProgress from 'cli-progress'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
 import type { Output, TextSink } from './output.ts'
+import { cutText, textWidth } from '../../base/text/text-width.ts'
+import { shownText } from '../../base/text/fault-text.ts'
 
 /** A progress display. Its output is throttled, so its methods may be called at any rate. */
 export interface Progress {
@@ -8,7 +10,7 @@ export interface Progress {
   update(done: number, text?: string, total?: number): void
   /** Prints a line above the bar. */
   note(line: string): void
-  /** Ends the display, and leaves its last state visible. Idempotent. */
+  /** Ends the display, and erases the bar. Idempotent. */
   close(): void
   [Symbol.dispose](): void
 }
@@ -26,8 +28,10 @@ export interface ProgressOptions {
   readonly now?: () => number
 }
 
-/** On a terminal, shows a bar. Otherwise prints a line after every tenth, at most one per {@link linePauseMs}, or nothing with `--json`. */
+/** On a terminal, shows a bar. Otherwise prints a line after every tenth, at most one per {@link linePauseMs}, or nothing with `--json`.
+ * With `--quiet`, it shows nothing. */
 export function createProgress(output: Output, options: ProgressOptions): Progress {
+  if (output.isQuiet) return silent
   if (output.stderr.isTTY === true) return new BarProgress(output, options)
   return output.json ? silent : new LineProgress(output, options)
 }
@@ -73,21 +77,18 @@ class BarProgress implements Progress {
     this.#output = output
     this.#now = now
     this.#bar = new cliProgress.SingleBar({
-      format:
-        total < Number.POSITIVE_INFINITY
-          ? `${title} {bar} {percentage} % · {value}/{total} ${unit} · {left} left · {text}`
-          : `${title} {value} ${unit} · {text}`,
+      format(_, { progress, value, total: now }, { text, left }: { text: string; left: string }) {
+        const count = `${total < Number.POSITIVE_INFINITY ? `${formatCount(value)}/${formatCount(now)}` : formatCount(value)} ${unit}`
+        const facts = total < Number.POSITIVE_INFINITY ? { progress, count, left, text } : { count, text }
+        return barLine(title, facts, (output.stderr.columns || 80) - 1)
+      },
       stream: withoutPlaces(output.stderr),
-      barCompleteChar: '█',
-      barIncompleteChar: '░',
-      barsize: 24,
       fps: 8,
       // An interrupt may end the process while the bar is shown.
       hideCursor: false,
-      linewrap: false,
-      clearOnComplete: false,
+      linewrap: true,
+      clearOnComplete: true,
       gracefulExit: false,
-      formatValue: (value, _options, type) => (type === 'value' || type === 'total' ? formatCount(value) : String(value)),
     })
     this.#bar.start(Math.max(1, total), 0, { text: '', left: '…' })
   }
@@ -122,6 +123,21 @@ class BarProgress implements Progress {
     this.close()
   }
 }
+
+/** In a narrow terminal, the bar shrinks first, then the count goes, and then the end is cut off. */
+function barLine(title: string, facts: { count: string; text: string; progress?: number; left?: string }, columns: number): string {
+  const { progress, count, left, text } = facts
+  const join = (...parts: string[]): string => parts.filter((part) => part.trim() !== '').join(' · ')
+  if (progress === undefined) return cutText(shownText(`${title} ${join(count, text)}`), columns)[0]!
+  const share = `${Math.floor(100 * progress)} %`
+  const roomFor = (tail: string): number => columns - textWidth(`${title}  ${tail}`)
+  const whole = join(share, count.trim(), `${left} left`, text)
+  const tail = roomFor(whole) >= barColumns.least ? whole : join(share, `${left} left`, text)
+  const size = Math.max(barColumns.least, Math.min(barColumns.most, roomFor(tail)))
+  return cutText(shownText(`${title} ${'█'.repeat(Math.round(size * progress)).padEnd(size, '░')} ${tail}`), columns)[0]!
+}
+
+const barColumns = { least: 8, most: 24 }
 
 /**
  * When a bar ends, it restores the cursor to where it began, which would overwrite the notes. So this drops the codes that save and restore

@@ -1,3 +1,5 @@
+import { cutText, fillLines, padText, textWidth } from '../../base/text/text-width.ts'
+
 /** One column of {@link formatTable}. */
 export interface Column<Row> {
   readonly title: string
@@ -7,6 +9,8 @@ export interface Column<Row> {
   readonly rest?: (row: Row) => string | undefined
   /** Use `right` for numbers (default: `left`). */
   readonly align?: 'left' | 'right'
+  /** Whether the column is left out if the table is too wide (default: false). */
+  readonly isOptional?: boolean
 }
 
 /** The width of the terminal. Infinite if there is none. */
@@ -16,18 +20,29 @@ function terminalWidth(): number {
 
 /**
  * Formats a plain-text table with a header, a rule and two spaces between columns. If it is too wide, the widest columns are wrapped.
+ * If that is not enough, it continues in a second table, which repeats the first column.
  * @param most - The maximum width, in characters (default: the width of the terminal)
  */
 export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], most = terminalWidth()): string {
   const ends = rows.map((row) => columns.findIndex((column) => column.rest?.(row) !== undefined))
   const cells = rows.map((row, i) => columns.slice(0, ends[i] === -1 ? undefined : ends[i]).map((column) => column.value(row) ?? '–'))
   const texts = columns.map(({ title }, j) => [title, ...cells.map((line) => line[j] ?? '')])
+  const optional = columns.findLastIndex(({ isOptional }) => isOptional)
+  if (optional >= 0 && totalOf(texts.map(widest)) > most) return formatTable(rows, columns.toSpliced(optional, 1), most)
   const widths = narrowed(texts, most)
+  if (totalOf(widths) > most && columns.length > 2) {
+    const fitting = Math.max(
+      2,
+      widths.findIndex((_, j) => totalOf(widths.slice(0, j + 1)) > most),
+    )
+    const going = rows.filter((_, i) => ends[i] === -1 || ends[i]! >= fitting)
+    return `${formatTable(rows, columns.slice(0, fitting), most)}\n\n${formatTable(going, columns.toSpliced(1, fitting - 1), most)}`
+  }
   const line = (cellsOfRow: readonly string[], rest: readonly string[] = []): string => {
-    const broken = cellsOfRow.map((text, j) => (width(text) > widths[j]! ? wrapText(text, widths[j]!) : text).split('\n'))
+    const broken = cellsOfRow.map((text, j) => linesOfCell(text, widths[j]!))
     const height = Math.max(1, ...broken.map((parts) => parts.length))
     return Array.from({ length: height }, (_, n) => {
-      const parts = broken.map((lines, j) => pad(lines[n] ?? '', widths[j]!, columns[j]!.align ?? 'left'))
+      const parts = broken.map((lines, j) => padText(lines[n] ?? '', widths[j]!, columns[j]!.align))
       return [...parts, ...(n === 0 ? rest : [])].join('  ').trimEnd()
     }).join('\n')
   }
@@ -37,25 +52,42 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
   return [head, rule, ...lines].join('\n')
 }
 
-/** Computes the column widths. Shrinks the widest columns until the table fits, but never splits a word. */
+const widest = (texts: readonly string[]): number => texts.reduce((most, text) => Math.max(most, textWidth(text)), 0)
+
+const totalOf = (widths: readonly number[]): number => widths.reduce((sum, size) => sum + size + 2, -2)
+
+/** A number and its unit stay together. */
+const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:%|m?s|[KMG]iB)(?:\s|,|$))/)
+
+/** A longer word is split if the table is too wide otherwise. */
+const longestWord = 20
+
+/** Computes the column widths. Shrinks the widest columns until the table fits, and splits words only as a last resort. */
 function narrowed(texts: readonly (readonly string[])[], most: number): number[] {
-  const widths = texts.map((column) => Math.max(...column.map(width)))
-  const least = texts.map((column) => Math.max(...column.flatMap((text) => text.split(/\s+/).map(width))))
-  for (let over = widths.reduce((sum, size) => sum + size + 2, -2) - most; over > 0 && over < Number.POSITIVE_INFINITY; over--) {
-    const able = [...widths.keys()].filter((j) => widths[j]! > least[j]!)
-    if (able.length === 0) break
-    widths[able.reduce((best, j) => (widths[j]! > widths[best]! ? j : best))]!--
-  }
+  const widths = texts.map(widest)
+  const ofWords = texts.map((column) => widest(column.flatMap(wordsOf)))
+  for (const least of [ofWords, ofWords.map((size) => Math.min(size, longestWord))])
+    for (let over = totalOf(widths) - most; over > 0; over--) {
+      const able = [...widths.keys()].filter((j) => widths[j]! > least[j]!)
+      if (able.length === 0) break
+      widths[able.reduce((best, j) => (widths[j]! > widths[best]! ? j : best))]!--
+    }
   return widths
+}
+
+function linesOfCell(text: string, columns: number): string[] {
+  if (textWidth(text) <= columns) return text.split('\n')
+  const words = wordsOf(text).flatMap((word) => cutText(word, columns))
+  return fillLines(words, columns)
 }
 
 /** `title  text` lines with the texts in one column, wrapped and hanging. */
 export function formatFacts(facts: readonly (readonly [title: string, text: string])[]): string {
-  const size = Math.max(0, ...facts.map(([title]) => width(title)))
+  const size = Math.max(0, ...facts.map(([title]) => textWidth(title)))
   const hanging = `\n${' '.repeat(size + 2)}`
   return facts
     .map(([title, text]) =>
-      `${pad(title, size, 'left')}  ${wrapText(text, Math.max(20, Math.min(lineWidth, terminalWidth()) - size - 2)).replaceAll('\n', hanging)}`.trimEnd(),
+      `${padText(title, size)}  ${wrapText(text, Math.max(20, Math.min(lineWidth, terminalWidth()) - size - 2)).replaceAll('\n', hanging)}`.trimEnd(),
     )
     .join('\n')
 }
@@ -65,21 +97,5 @@ const lineWidth = 110
 
 /** Wraps text at spaces. A word that is longer than a line is not split. */
 export function wrapText(text: string, columns = Math.min(lineWidth, terminalWidth())): string {
-  const lines: string[] = []
-  for (const word of text.split(/\s+/)) {
-    const last = lines.at(-1)
-    if (last !== undefined && width(last) + 1 + width(word) <= columns) lines[lines.length - 1] = `${last} ${word}`
-    else lines.push(word)
-  }
-  return lines.join('\n')
-}
-
-function pad(text: string, size: number, align: 'left' | 'right'): string {
-  const blanks = ' '.repeat(Math.max(0, size - width(text)))
-  return align === 'left' ? text + blanks : blanks + text
-}
-
-/** Code points, so that `µ` and `–` count as one column. */
-function width(text: string): number {
-  return [...text].length
+  return fillLines(text.split(/\s+/), columns).join('\n')
 }

@@ -34,6 +34,8 @@ export interface Transfer extends ReadContext, Patience {
   readonly movedBy: string
   /** `fetch` removes `authorization` from them if it is redirected to another origin. */
   readonly headers?: Readonly<Record<string, string>>
+  /** Sees the head of each response, and may change `headers` for the next request. */
+  readonly onResponse?: (response: Response) => void
   /** The size of the file, if it is known. A server that sends more is cut off. */
   readonly sizeBytes?: number
   /** Returns what is wrong with the received file, or undefined if it is correct. */
@@ -161,6 +163,7 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
     const headers: Record<string, string> = { ...options.headers, 'accept-encoding': 'identity' }
     if (had > 0) headers['range'] = `bytes=${had}-`
     const response = await request(url, { headers, signal: signals, redirect: 'follow' })
+    options.onResponse?.(response)
     const goesOn = response.status === 206 && response.headers.get('content-range')?.startsWith(`bytes ${had}-`) === true
     if (response.status === 416) {
       await response.body?.cancel()

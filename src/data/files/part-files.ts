@@ -173,12 +173,17 @@ function matches(pattern: string): string[] {
   if (!wildcard.test(pattern)) return []
   const [folders, name] = [matches(dirname(pattern)), basename(pattern)]
   if (name === '**') return folders.flatMap((folder) => [...foldersFrom(folder)])
+  const fitting = namePattern(name)
+  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fitting.test(entry.name) ? [join(folder, entry.name)] : [])))
+}
+
+/** Matches the names that fit a name with wildcards. */
+export function namePattern(name: string): RegExp {
   const source = name.replaceAll(/\[([!^]?)((?:\w-\w|\w)+)\]|[^\w\u0080-\uFFFF]/g, (all, not: string, set?: string) => {
     if (set !== undefined) return `[${not && '^'}${set.replaceAll(/\w-\w/g, (range) => (range[0] <= range[2] ? range : ''))}]`
     return all === '*' ? '.*' : all === '?' ? '.' : `\\${all}`
   })
-  const fitting = new RegExp(`^${source}$`)
-  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fitting.test(entry.name) ? [join(folder, entry.name)] : [])))
+  return new RegExp(`^${source}$`)
 }
 
 /** The order does not depend on the locale, so it is the same on all hosts. */

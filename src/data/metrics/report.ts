@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
+import { padText, textWidth } from '../../base/text/text-width.ts'
 import { checkOptions } from './options.ts'
 import { confusionMatrix } from './classification.ts'
 import { type ClassOptions, type Label, pairsOf, type Truth, truthValues } from './labels.ts'
@@ -29,12 +30,13 @@ export function classificationReport(truth: Truth, predictions: ArrayLike<Label>
     throw new ConfigError(
       `classificationReport: targetNames has the wrong length — expected ${scores.labels.length}, got ${names.length} (list their classes in labels)`,
     )
-  const width = names.reduce((most, { length }) => Math.max(most, length), 'weighted avg'.length)
+  const width = names.reduce((most, name) => Math.max(most, textWidth(name)), 'weighted avg'.length)
   const rows = sumOf(scores.support)
   const line = (name: string, values: readonly (number | string)[], support: number | string): string =>
-    [name.padStart(width) + ' ', ...values.map((value) => (typeof value === 'string' ? value : value.toFixed(digits)).padStart(9))].join(
-      ' ',
-    ) + ` ${String(support).padStart(9)}`
+    [
+      `${padText(name, width, 'right')} `,
+      ...values.map((value) => (typeof value === 'string' ? value : value.toFixed(digits)).padStart(9)),
+    ].join(' ') + ` ${String(support).padStart(9)}`
   const averages = (['micro', 'macro', 'weighted'] as const).map((average) => {
     const own = { ...scored, average }
     const [precision, recall, f1] = [precisionScore, recallScore, f1Score].map((score) => score(truth, predictions, own))
@@ -78,10 +80,13 @@ export function report(truth: Truth, predictions: ArrayLike<Label>, options: Cla
   const matrix = confusionMatrix(truth, predictions, { classes: options.classes, sampleWeight: options.sampleWeight, labels })
   const names = labels.map(String)
   const cells = [names, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
-  const widths = names.map((_, column) => Math.max(...cells.map((row) => row[column].length)))
-  const margin = Math.max('true ↓'.length, ...names.map(({ length }) => length))
+  const widths = names.map((_, column) => Math.max(...cells.map((row) => textWidth(row[column]))))
+  const margin = Math.max('true ↓'.length, ...names.map(textWidth))
   const lines = cells.map((row, at) =>
-    [(at === 0 ? 'true ↓' : names[at - 1]).padStart(margin), ...row.map((cell, column) => cell.padStart(widths[column]))].join('  '),
+    [
+      padText(at === 0 ? 'true ↓' : names[at - 1], margin, 'right'),
+      ...row.map((cell, column) => padText(cell, widths[column], 'right')),
+    ].join('  '),
   )
   return `${scores}\n${' '.repeat(margin)}  predicted →\n${lines.join('\n')}\n`
 }

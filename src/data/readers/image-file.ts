@@ -48,10 +48,13 @@ export async function storedPixels(file: string, size?: readonly [height: number
 const mostExactPixels = 2 ** 20
 const mostDetail = 3
 
-/** The image as a viewer shows it, upright and on a white background, resized for a model. The result has three planes. */
-export async function resizedPixels(file: string, resize: ImageResize): Promise<ColourImage> {
+/**
+ * The image as a viewer shows it, upright and on a white background, resized for a model. The result has three planes.
+ * @param content - The bytes of the image, if `file` is only its name
+ */
+export async function resizedPixels(file: string, resize: ImageResize, content?: Uint8Array): Promise<ColourImage> {
   const sharp = await loadSharp()
-  const bytes = await bytesOf(file)
+  const bytes = content ?? (await bytesOf(file))
   try {
     const image = sharp(bytes, { ...decoding, autoOrient: true })
     const { space, hasAlpha, autoOrient: upright } = await image.metadata()

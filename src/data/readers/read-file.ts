@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
-import { requireOptions } from '../../base/option-checks.ts'
+import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { withOrigin } from '../disk/row-writer.ts'
@@ -10,6 +10,7 @@ import { fileFault, openFault } from '../files/file-fault.ts'
 import { currentParts, isFolder, partFiles, sourceName, trainAndTest } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
+import { remoteKind } from '../remote/remote-source.ts'
 import type { CsvOptions } from './csv-options.ts'
 import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
@@ -21,11 +22,16 @@ import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
-export type ReadFileOptions<R extends ReaderId = ReaderId> = { readonly reader?: R } & ReaderOptions[R]
+export type ReadFileOptions<R extends ReaderId = ReaderId> = {
+  readonly reader?: R
+  /** The SQL whose result is read, for a `postgres://` address. */
+  readonly query?: string
+} & ReaderOptions[R]
 
 /**
  * Reads a file of any known format, or a folder of images. The file may be compressed with gzip or zstd, or be the only member of a zip
  * archive. A pattern or a folder of parts is read like one joined file.
+ * @param path - May also be `-` for standard input, or an address: `https://…`, `s3://…`, or `postgres://…` with `query`
  * @throws {DataError} if the format is unknown or the content is invalid
  */
 export async function readFile<R extends ReaderId = ReaderId>(
@@ -34,7 +40,16 @@ export async function readFile<R extends ReaderId = ReaderId>(
   outer: ReadContext = {},
 ): Promise<Dataset> {
   const [plain, context] = splitContext('readFile', options ?? {}, outer)
-  const { reader: id, ...rest } = plain as { reader?: string } & ReadOptions
+  const { query, ...ofFile } = plain as ReadFileOptions
+  if (query !== undefined || remoteKind(path)) {
+    const { localCopy, requireQuery } = await import('../remote/local-copy.ts')
+    if (query !== undefined) requireKind('readFile', 'query', kinds.text, query)
+    requireQuery([path], query, 'query')
+    using copy = await localCopy(path, { ...context, query })
+    // Workers get their rows from this process, because the copy may be gone by then.
+    return changeDataset(await readFile(copy.path, ofFile, context), { source: undefined })
+  }
+  const { reader: id, ...rest } = ofFile as { reader?: string } & ReadOptions
   const reader = id === undefined ? await findReader(path) : readerById(id)
   if (!reader)
     throw new ConfigError(

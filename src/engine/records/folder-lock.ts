@@ -9,7 +9,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { temporaryName, writeGuards } from '../../base/files/replace-file.ts'
 
 /** The lock file. It exists while a run writes to the folder, and identifies the run's process. */
-const fileName = 'running.json'
+export const lockFile = 'running.json'
 
 /** The lock of another host expires if its heartbeat thread does not refresh it within this time. */
 export const lockExpiresMs = 10_000
@@ -44,7 +44,7 @@ export interface FolderLock extends Disposable {
  * @throws {ConfigError} if another run writes to the folder
  */
 export function lockFolder(dir: string, runsOn: keyof typeof heartbeatAfterMs = 'cluster'): FolderLock {
-  const path = resolve(dir, fileName)
+  const path = resolve(dir, lockFile)
   const holder: Holder = { host: hostname(), pid: process.pid, since: startOf(process.pid), boot: bootId() }
   let own = JSON.stringify(holder)
   while (!tryCreate(path, own)) {
@@ -93,7 +93,7 @@ export function lockFolder(dir: string, runsOn: keyof typeof heartbeatAfterMs = 
 
 /** @returns the text of a lock that a lost driver has left @throws {ConfigError} if another run writes to the folder */
 export function requireUnlocked(dir: string): string | undefined {
-  const path = join(dir, fileName)
+  const path = join(dir, lockFile)
   const found = readText(path)
   if (found === undefined || !isHeld(path, found)) return found
   const { pid = '?', host = '?' } = holderIn(found) ?? {}
@@ -105,7 +105,7 @@ export function requireUnlocked(dir: string): string | undefined {
 
 /** The state of a folder's lock, if it has one. `refreshedAt` is in ms, by the clock of the file system. */
 export function readLock(dir: string): (Partial<Holder> & { isHeld: boolean; refreshedAt: number }) | undefined {
-  const path = join(dir, fileName)
+  const path = join(dir, lockFile)
   const text = readText(path)
   return text === undefined ? undefined : { ...holderIn(text), isHeld: isHeld(path, text), refreshedAt: changedAt(path) }
 }

@@ -7,7 +7,8 @@ import { dirname, join } from 'node:path'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary } from './record.ts'
+import { EventFile, eventFilesIn } from './event-file.ts'
+import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary, type Score } from './record.ts'
 import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/files/replace-file.ts'
 
 /** The files of a record. metrics.jsonl has one row per line. */
@@ -67,6 +68,7 @@ function fileInTheWay(dir: string): string | undefined {
 /** Writes the folder of one run. */
 export class RunFolder {
   readonly dir: string
+  #events: EventFile | undefined
 
   /** Creates the folder. @throws {ConfigError} if it cannot be written */
   constructor(dir: string) {
@@ -93,7 +95,7 @@ export class RunFolder {
       this.keepForeign([...Object.values(files), ...learned, ...this.#foreignCompanions()])
     if (!isThere(files.config)) return
     const models = learned.filter(isThere)
-    const others = [...Object.values(files), ...companions].filter(isThere)
+    const others = [...Object.values(files), ...companions, ...eventFilesIn(this.dir)].filter(isThere)
     if (how === 'remove') {
       for (const name of others) this.#remove(name)
       if (models.length > 0) this.#writeJSON(replacedFile, models)
@@ -149,6 +151,7 @@ export class RunFolder {
   begin(config: RunConfig, earlier: readonly MetricRow[]): void {
     this.#writeJSON(files.config, config)
     this.#writeMetrics(earlier)
+    this.#events = new EventFile(this.dir, config, earlier)
     for (const name of [files.summary, files.ranks, files.traffic, files.trace]) this.#remove(name)
   }
 
@@ -157,6 +160,7 @@ export class RunFolder {
     try {
       for (const guard of writeGuards) guard(join(this.dir, files.metrics))
       appendFileSync(join(this.dir, files.metrics), `${JSON.stringify(row)}\n`)
+      this.#events?.append(row)
     } catch {
       // `finish` writes the row.
     }
@@ -169,6 +173,7 @@ export class RunFolder {
     this.#writeJSON(files.traffic, record.traffic)
     this.#writeJSON(files.trace, { traceEvents: record.trace, displayTimeUnit: 'ms' })
     this.#writeMetrics(record.metrics)
+    this.#events = new EventFile(this.dir, record.config, record.metrics, record.summary)
     this.#writeJSON(files.summary, record.summary)
   }
 
@@ -176,6 +181,15 @@ export class RunFolder {
   addOptions(options: Readonly<Record<string, unknown>>): void {
     const config = readConfig(this.dir)
     if (config) this.#writeJSON(files.config, { ...config, options: { ...config.options, ...options } })
+  }
+
+  /** Adds a score to an existing record. Does nothing if there is no record. */
+  addScore(score: Score): void {
+    const [config, ended] = [readConfig(this.dir), readSummary(this.dir)]
+    if (!config || !ended || !Number.isFinite(score.value)) return
+    const summary = { ...ended, score }
+    this.#events = new EventFile(this.dir, config, readMetrics(this.dir), summary)
+    this.#writeJSON(files.summary, summary)
   }
 
   #remove(name: string): void {

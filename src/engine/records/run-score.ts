@@ -3,7 +3,11 @@ import { formatMetric, metricTitle } from '../../base/text/format.ts'
 import type { RunRecord, RunSummary, Score } from './record.ts'
 
 /** The score that a workload has stored, or else the last evaluation on held-out rows. */
-export function scoreOfRun({ config, summary, metrics }: RunRecord): Pick<RunSummary, 'score' | 'whyUnscored'> {
+export function scoreOfRun({
+  config,
+  summary,
+  metrics,
+}: Pick<RunRecord, 'config' | 'metrics'> & { readonly summary: Partial<RunSummary> }): Pick<RunSummary, 'score' | 'whyUnscored'> {
   if (summary.score) return { score: summary.score }
   if (summary.whyUnscored !== undefined) return { whyUnscored: summary.whyUnscored }
   const scores = metrics.flatMap((row) =>

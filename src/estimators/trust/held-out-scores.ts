@@ -3,6 +3,7 @@ import { take } from '../../data/rows/take.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
+import type { Score } from '../../engine/records/record.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { classTally, valueTally } from './tally.ts'
 
@@ -89,6 +90,11 @@ export function usualTarget({ classes, target }: Pick<Dataset, 'classes' | 'targ
 
 /** The accuracy or R². */
 export const mainScore = (scores: Scores): number => (scores.task === 'classes' ? scores.accuracy : scores.r2)
+
+/** The main score, in the form of a run record. */
+export function recordedScore(scores: Scores): Score {
+  return { name: scores.task === 'classes' ? 'accuracy' : 'r2', better: 'higher', on: 'test', value: mainScore(scores), rows: scores.rows }
+}
 
 /** A classifier computes a score for each row and class, so it gets only enough rows at once for this many scores. */
 const scoresAtOnce = 2 ** 21

@@ -16,6 +16,7 @@ import type { Pipeline } from '../pipeline.ts'
 import { confusionChart } from '../trust/report/classes.ts'
 import { importanceChart } from '../trust/report/findings.ts'
 import { reportPage } from '../trust/report/page.ts'
+import { recordedScore } from '../trust/held-out-scores.ts'
 import { describeRows } from './describe-rows.ts'
 import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
@@ -144,9 +145,10 @@ export class FitFolder {
   }
 
   /** Writes the files of the final model. Unless the second fit has failed, it removes those that are only needed to resume. */
-  finish({ model, scored, modelRows, parts, encoder, search, failure }: Omit<Fitted, 'files'>): FitFiles {
+  finish({ model, scored, modelRows, parts, encoder, search, scores, failure }: Omit<Fitted, 'files'>): FitFiles {
     // The rest of the record describes the fit that was scored.
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...(!search && this.#command()) }))
+    if (scores) this.#tryTo(() => new RunFolder(this.#dir).addScore(recordedScore(scores)))
     describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
     if (search) this.#files.onnx = this.#saveOnnx(model)
     // The checkpoint of a search holds the predictions of every trial.

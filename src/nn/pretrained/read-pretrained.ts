@@ -8,7 +8,7 @@ import type { Built, InputOptions } from './architectures/architecture.ts'
 import type { Origin } from '../onnx/metadata.ts'
 import { architectures } from './architectures/table.ts'
 import { fromOnnx } from './from-onnx.ts'
-import { openModelFolder } from './hub/model-folder.ts'
+import { type ModelFolder, openModelFolder } from './hub/model-folder.ts'
 import { legacyFolder } from './legacy-folder.ts'
 import { readSettings, type Settings, useOnnx } from './settings.ts'
 import { warnOfUnusedSettings } from './unused-settings.ts'
@@ -25,12 +25,26 @@ export interface Pretrained extends Weighted {
   readonly table: Built['table'] & { readonly origin: Origin }
 }
 
+/** A pretrained model with the files that it was read from. */
+export interface PretrainedFiles extends Pretrained {
+  readonly folder: ModelFolder
+  readonly config: Settings
+  /** The `model_type` of `config.json`. */
+  readonly type: string
+  readonly names: Built['names']
+}
+
 /**
  * @param from - `hf:NAME` or a folder
  * @param isLegacy - Whether to read a text encoder as tutti 0.3.0 did
  * @throws {DataError} if a file is missing or damaged, or the architecture is not supported
  */
 export async function readPretrained(from: string, options: PretrainedOptions, isLegacy = false): Promise<Pretrained> {
+  const { model, values, table } = await readPretrainedFiles(from, options, isLegacy)
+  return { model, values, table }
+}
+
+export async function readPretrainedFiles(from: string, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
   const whole = await openModelFolder(from, options)
   const folder = isLegacy ? await legacyFolder(whole) : whole
   const { origin } = folder
@@ -64,7 +78,7 @@ export async function readPretrained(from: string, options: PretrainedOptions, i
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
   if (weights) warnOfOwnClass(config, built)
   warnOfUnusedSettings(folder)
-  return { model: built.model, values, table: { ...built.table, origin } }
+  return { model: built.model, values, table: { ...built.table, origin }, folder, config, type, names: built.names }
 }
 
 /** The files do not show what another class computes. */

@@ -11,6 +11,7 @@ import { GraphBuilder } from '../../nn/graph/builder.ts'
 import { outputNamed } from '../../nn/graph/graph.ts'
 import { joinInputs } from '../../nn/join-inputs.ts'
 import { inputType, Model } from '../../nn/model.ts'
+import { unitsLayer } from '../../nn/replace-head.ts'
 import { shown } from '../../base/option-checks.ts'
 import { alignColumns } from '../../data/preprocessing/align-columns.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
@@ -180,9 +181,6 @@ function modelFor(
   requireTrainable(made)
   return joinInputs(made)
 }
-
-/** The layer that {@link inUnitsOf} adds. */
-export const unitsLayer = 'units'
 
 /**
  * Scales the output of a regression model by the mean and standard deviation of the target, so that targets near 200,000 are as easy to

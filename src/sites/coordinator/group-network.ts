@@ -1,8 +1,8 @@
 /** The workflow of `tutti run --group`: train a network with the defaults of any other table, and score it at the sites. */
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import type { RunRecord, Score } from '../../engine/records/record.ts'
-import { mainScore } from '../../estimators/trust/held-out-scores.ts'
+import type { RunRecord } from '../../engine/records/record.ts'
+import { recordedScore } from '../../estimators/trust/held-out-scores.ts'
 import { describeRows } from '../../estimators/workflow/describe-rows.ts'
 import { rewritten, trainSpec } from '../../experiments/workloads/run.ts'
 import type { OwnWorkload, WorkloadOptions } from '../../experiments/workloads/workload.ts'
@@ -48,6 +48,5 @@ export async function runGroupNetwork(
     return { scores: undefined }
   })
   if (!scores) return record
-  const score: Score = { name: data.classes ? 'accuracy' : 'r2', better: 'higher', on: 'test', value: mainScore(scores), rows: scores.rows }
-  return rewritten({ ...record, summary: { ...record.summary, score } }, options.out)
+  return rewritten({ ...record, summary: { ...record.summary, score: recordedScore(scores) } }, options.out)
 }

@@ -4,7 +4,7 @@ import type { CompareCase, CompareProgress, Comparison } from '../../../experime
 import { errorFromJSON, TuttiError } from '../../../base/errors.ts'
 import { counted } from '../../../base/text/format.ts'
 import { asTyped } from '../../options/as-typed.ts'
-import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
+import { readSettings } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
 import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
@@ -62,7 +62,7 @@ interface CompareFlags extends Readonly<Record<string, unknown>> {
 
 async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
   const api = await apiLayer()
-  const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), compareOptions, flags.config)
+  const fromFile = flags.config === undefined ? {} : await readSettings(flags.config, compareOptions, output)
   const given: CompareSettings = settingsOver(settingsOver({}, fromFile), settingsOf(flags, compareOptions))
   const settings = flags.resume === undefined ? given : extendedComparison(flags.resume, given)
   for (const option of ['environment', 'workloads']) requireNamedModule(option, settings, [given])

@@ -5,6 +5,7 @@ import { CheckpointError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import type { Format } from '../../../experiments/publish/formats.ts'
+import { portableSource } from '../../../data/remote/remote-source.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
 import { settingsOver } from '../../options/run-options.ts'
@@ -19,7 +20,7 @@ function withAbsolutePaths(settings: CompareSettings): CompareSettings {
   return {
     ...settings,
     ...(systems && { systems: systems.map((text) => text.replace(parseSystem(text).name, absolute)) }),
-    ...(data !== undefined && { data: resolve(data) }),
+    ...(data !== undefined && { data: portableSource(data) }),
     ...(model !== undefined && { model: absolute(model) }),
     ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) && { environment: resolve(environment) }),
   }

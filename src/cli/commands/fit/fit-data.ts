@@ -14,7 +14,8 @@ import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.
 import { requireRoom } from '../../../estimators/workflow/fit-one.ts'
 import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
-import { showLoading, checkEarly, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { checkEarly, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { showLoading } from '../../files/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 

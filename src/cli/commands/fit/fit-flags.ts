@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { GroupFlags } from '../../options/group-flags.ts'
 import { resolve } from 'node:path'
+import { remoteKind } from '../../../data/remote/remote-source.ts'
 import { readingOptions, runOptions } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
 
@@ -46,7 +47,7 @@ export const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'sp
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {
   const { data = '', save, system, embed, hostsFrom } = flags
-  const isPath = flags.group === undefined && (existsSync(data) || /[*?[{]/.test(data))
+  const isPath = flags.group === undefined && !remoteKind(data) && (existsSync(data) || /[*?[{]/.test(data))
   return {
     ...flags,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),

@@ -13,6 +13,7 @@ import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
 import { formatCount, formatSeconds } from '../../../base/text/format.ts'
+import { padText, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
@@ -131,10 +132,10 @@ function importanceText({ importances, task, parts }: Fitted): string {
   if (most === undefined)
     return importances.length === 0 ? '' : 'No single column is important: shuffling any one of them does not lower the score.'
   const nameOf = namesInFile(parts.all)
-  const width = Math.max(...shown.map(({ column }) => nameOf(column).length))
+  const width = Math.max(...shown.map(({ column }) => textWidth(nameOf(column))))
   const lines = shown.map(({ column, importance }) => {
     const bar = '█'.repeat(Math.max(1, Math.round((barLength * importance) / most.importance)))
-    return `${nameOf(column).padEnd(width)}  ${importance.toFixed(4)}  ${bar}`
+    return `${padText(nameOf(column), width)}  ${importance.toFixed(4)}  ${bar}`
   })
   const score = task === 'classes' ? 'the accuracy' : 'R²'
   return [`Most important columns (${score} drops by this much if the column is shuffled):`, ...lines].join('\n')

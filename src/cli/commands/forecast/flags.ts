@@ -23,13 +23,13 @@ export function addSeriesFlags(command: Command): Command {
     )
 }
 
-/** Adds the flags of `tutti predict`. */
-export function addForecastFlags(command: Command): Command {
+/** Adds the flags of `tutti predict` and `tutti serve`. */
+export function addForecastFlags(command: Command, writesFiles = true): Command {
   const parseLevel = (text: string): number => parseNumber(text, { min: 0.5, max: 0.99 })
-  return command
+  command
     .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
     .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', argument(parseLevel))
-    .option('--chart <file>', 'for a forecast: draw it in this .svg file')
+  return writesFiles ? command.option('--chart <file>', 'for a forecast: draw it in this .svg file') : command
 }
 
 /** Runs `tutti predict` if its model is a forecaster. @returns whether it is one */

@@ -25,7 +25,9 @@ export interface ReadingFlags {
 
 /** Adds all {@link ReadingFlags} except `--keep`, which each command describes in its own way. */
 export function addReadingFlags(command: Command): Command {
-  const shared = readingOptions.filter(({ name }) => layoutFlags.includes(name)).map((option) => ({ ...option, group: 'Options:' }))
+  const shared = readingOptions
+    .filter(({ name }) => [...layoutFlags, 'query'].includes(name))
+    .map((option) => ({ ...option, group: 'Options:' }))
   return addOptions(command, shared)
     .option('--target <column>', 'target column of CSV files, which is ignored: first, last, a name, or a number from 0')
     .addOption(new Option('--label <column>', 'the older name of --target').hideHelp())

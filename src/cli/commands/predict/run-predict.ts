@@ -1,7 +1,9 @@
 import { basename, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { DataError } from '../../../base/errors.ts'
-import { formatCount } from '../../../base/text/format.ts'
+import { isUnseenCopy } from '../../files/local-copies.ts'
+import { nameOfData } from '../../files/load-data.ts'
+import { counted, formatCount } from '../../../base/text/format.ts'
 import { isDataset } from '../../../data/dataset.ts'
 import type { DataProgress } from '../../../data/read-context.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
@@ -87,6 +89,7 @@ export async function runPredict(
       rows += count
       rowsBefore += count
     }
+    if (isUnseenCopy(file, output)) progress?.note(`read ${counted(rowsBefore, 'row')} from ${nameOfData(file)}`)
   }
   if (rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)

@@ -18,14 +18,16 @@ export const generationFlags = ['tokens', 'temperature', 'topK', 'seed'] as cons
 /** The names of all {@link TextFlags}. */
 export const textFlags = ['text', 'input', 'maxTokens', ...generationFlags] as const
 
-/** Adds the {@link TextFlags}. */
-export function addTextFlags(command: Command): Command {
+/** Adds the {@link TextFlags}. @param readsFiles - Also add those that say where the texts are */
+export function addTextFlags(command: Command, readsFiles = true): Command {
+  if (readsFiles)
+    command
+      .option(
+        '--text <column>',
+        'column with the texts: name, or number from 0 (default: that of training, the only one, or the one named text)',
+      )
+      .option('--input <text>', 'a text to predict instead of files; may be repeated', repeatable(String))
   return command
-    .option(
-      '--text <column>',
-      'column with the texts: name, or number from 0 (default: that of training, the only one, or the one named text)',
-    )
-    .option('--input <text>', 'a text to predict instead of files; may be repeated', repeatable(String))
     .option('--max-tokens <n>', 'read only the first n tokens of a text, or the last n of a prompt', argument(parseCount))
     .option('--tokens <n>', 'most tokens that a language model adds to a prompt (default: 50)', argument(parseCount))
     .option(

@@ -38,7 +38,7 @@ export const addRules: AddCommand = (program, context) => {
     .option('--max-results <n>', 'fail if there are more itemsets or rules than this (default: 1000000)', count)
     .option('--system <id>', 'ar-pfp, ar-count, ar-data or ar-candidate (default: ar-pfp)')
     .option('--set <key=value>', 'option of the system (tutti systems ID lists them); may be repeated', repeatable(parseSetting))
-  addOptions(command, [...readingOptions.filter(({ name }) => ['sheet', 'headerRow', 'encoding'].includes(name)), ...shared])
+  addOptions(command, [...readingOptions.filter(({ name }) => ['query', 'sheet', 'headerRow', 'encoding'].includes(name)), ...shared])
     .optionsGroup('Record and output:')
     .option('--top <n>', 'number of rules to print', count, 20)
     .option('-o, --output <file>', `also write all rules to a table: ${tableEndings}`)

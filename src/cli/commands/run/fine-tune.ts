@@ -7,7 +7,7 @@ import { ConfigError, DataError } from '../../../base/errors.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
 import type { AnySystem } from '../../../systems/define.ts'
-import { nameOfData, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { nameOfData, noteAssumptions, pathOfTable, readUserFile } from '../../files/load-data.ts'
 import { findModelFile, hubHint, isPretrained } from '../../../engine/records/find-model.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
@@ -76,7 +76,8 @@ export async function openTrained({ model: name = '', maxTokens, imageSize }: Ru
 async function readRows({ model, table: { text, image } }: TrainedModel, settings: RunSettings, output: Output): Promise<Dataset> {
   const { predictsTokens } = await import('../../../nn/shorten.ts')
   const { isTextFile, linesOf } = await import('../../files/text-file.ts')
-  const { data: path = '', rows: most = Number.POSITIVE_INFINITY } = settings
+  const { data: source = '', rows: most = Number.POSITIVE_INFINITY } = settings
+  const path = await pathOfTable(source, settings, output)
   const continuesTexts = text && predictsTokens(model) && settings.target === undefined
   if (continuesTexts && isTextFile(path)) {
     const lines: { text: string }[] = []
@@ -86,7 +87,7 @@ async function readRows({ model, table: { text, image } }: TrainedModel, setting
     return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
   }
   const { text: _, ...reading } = settings
-  const rows = await readUserFile(path, { ...reading, ...(continuesTexts && { target: 'none' }), image }, output)
+  const rows = await readUserFile(source, { ...reading, ...(continuesTexts && { target: 'none' }), image }, output)
   if (!image || rows.target) return rows
   throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)
 }

@@ -19,9 +19,10 @@ import { present } from '../../../base/present.ts'
 import { addGroupFlags, type GroupFlags, refuseEpsilon } from '../../options/group-flags.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
-import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
+import { readSettings } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { showLoading, checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
+import { checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
+import { showLoading } from '../../files/show-loading.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
@@ -94,7 +95,7 @@ export const addRun: AddCommand = (program, context) => {
     .addOption(
       new Option('--standby <dir>', 'wait, and take over the run in this shared folder if its driver is lost').conflicts(folderFlags),
     )
-    .option('--out <dir>', 'the run folder (default: runs/TIME-SYSTEM-WORKLOAD)')
+    .option('--out <dir>', 'the run folder, which may be s3://BUCKET/NAME (default: runs/TIME-SYSTEM-WORKLOAD)')
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
@@ -125,7 +126,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const { output, interrupts, endWith } = context
   using stop = interrupts()
   const api = await apiLayer()
-  const settings = await gatherSettings(flags)
+  const settings = await gatherSettings(flags, output)
   if (flags.resumeOrStart && readSummary(flags.out!)?.status === 'done' && hasSettings(flags.out!, settings)) {
     output.note(`the run in ${flags.out} has finished: nothing was left to do`)
     return printRun(readRun(flags.out!), flags.out!, output)
@@ -294,10 +295,10 @@ export async function loadAgain(settings: RunSettings, system: AnySystem, output
 const namedSystem = async ({ system = automatic }: RunSettings) => (system === automatic ? undefined : await systemNamed(system))
 
 /** Flags override the configuration file, which overrides the settings of a resumed run. */
-async function gatherSettings(flags: RunFlags): Promise<RunSettings & GroupFlags> {
+async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSettings & GroupFlags> {
   const from = flags.resume ?? flags.standby
   const resumed = from === undefined ? {} : recallSettings(from)
-  const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), runOptions, flags.config)
+  const fromFile = flags.config === undefined ? {} : await readSettings(flags.config, runOptions, output)
   const given = [fromFile, settingsOf(flags, runOptions)]
   const merged = { ...given.reduce<RunSettings>(settingsOver, resumed), ...present({ group: flags.group, epsilon: flags.epsilon }) }
   // A repeated command keeps the system that its first start has chosen.

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { CheckpointError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
+import { portableSource } from '../../../data/remote/remote-source.ts'
 import { plainModel } from '../../../experiments/workloads/own-defaults.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { settingsFile } from '../../files/record-folder.ts'
@@ -25,7 +26,7 @@ function textOf(settings: RunSettings): string {
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
-    ...(data === undefined || 'group' in settings ? {} : { data: resolve(data) }),
+    ...(data === undefined || 'group' in settings ? {} : { data: portableSource(data) }),
     ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
     ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
   }

@@ -31,7 +31,8 @@ export class StreamDisplay {
   constructor(output: Output, printsPredictions: boolean) {
     const { stdout, stderr, json } = output
     this.#output = output
-    this.#progressOutput = printsPredictions && stdout.isTTY ? new Output(stdout, { write: (text) => stderr.write(text) }, json) : output
+    this.#progressOutput =
+      printsPredictions && stdout.isTTY && !output.isQuiet ? new Output(stdout, { write: (text) => stderr.write(text) }, json) : output
   }
 
   show(event: StreamEvent): void {

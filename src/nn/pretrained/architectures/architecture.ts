@@ -32,6 +32,8 @@ export interface Built {
   readonly model: Model
   /** How the model reads rows, and the names of its classes. */
   readonly table: Omit<TableJSON, 'preparation' | 'origin'>
+  /** Absent for a model that was converted from ONNX. */
+  readonly names?: LayerNames
   /** Reads the values of one parameter. */
   valuesOf(parameter: ParameterSpec): Float32Array
 }

@@ -64,7 +64,7 @@ export const gpt2: Architecture = async (source) => {
 
   const prefix = weights.prefix('transformer.')
   const names: LayerNames = [...bodyNames.map(([ours, theirs]) => [ours, prefix + theirs] as const), ['next', 'lm_head']]
-  return { model: built, table: { text }, valuesOf: readerOf(weights, names) }
+  return { model: built, table: { text }, names, valuesOf: readerOf(weights, names) }
 }
 
 /** @throws {DataError} for a variant that would otherwise load, and then compute something else than it was trained for */
@@ -102,7 +102,7 @@ function readerOf(weights: Weights, names: LayerNames): (parameter: ParameterSpe
 const bandColumns = 64
 
 /** Writes columns of a matrix, starting at `first`, as the rows of `result`. */
-function transposeColumns(matrix: Float32Array, columns: number, first: number, result: Float32Array): Float32Array {
+export function transposeColumns(matrix: Float32Array, columns: number, first: number, result: Float32Array): Float32Array {
   const height = matrix.length / columns
   const count = result.length / height
   for (let left = 0; left < count; left += bandColumns) {

@@ -33,6 +33,7 @@ export function imageNetwork({ name, config, weights }: Source, network: ImageNe
   return {
     model: built,
     table: { image: resize, ...(classes && { classes }) },
+    names,
     valuesOf: (spec) => weights.read(nameInFile(spec.name, names), spec.shape),
   }
 }

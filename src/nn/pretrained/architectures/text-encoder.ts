@@ -73,6 +73,7 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
   return {
     model: built,
     table: { text: { ...text, ...(prompt && { prompt }) }, ...(classes && { classes }) },
+    names,
     valuesOf: (spec) => weights.read(nameInFile(spec.name, names), spec.shape),
   }
 }

@@ -25,7 +25,11 @@ export interface VisionTransformer {
   readonly names: LayerNames
 }
 
+const [classToken, positions] = ['embeddings.classToken', 'embeddings.positions']
+
 const sharedNames: LayerNames = [
+  [classToken, 'embeddings.cls_token'],
+  [positions, 'embeddings.position_embeddings'],
   ['embeddings.patches', 'embeddings.patch_embeddings.projection'],
   ['block*.attention.query', 'encoder.layer.*.attention.attention.query'],
   ['block*.attention.key', 'encoder.layer.*.attention.attention.key'],
@@ -33,8 +37,6 @@ const sharedNames: LayerNames = [
   ['block*.attention.out', 'encoder.layer.*.attention.output.dense'],
   ['norm', 'layernorm'],
 ]
-
-const [classToken, positions] = ['embeddings.classToken', 'embeddings.positions']
 
 /** Without a classifier, the embedding of an image is its class token after the last norm. */
 export function visionTransformer(source: Source, form: VisionTransformer): Built {

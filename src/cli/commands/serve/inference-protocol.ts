@@ -1,0 +1,133 @@
+/**
+ * The REST form of the Open Inference Protocol. Each column is one input. Inputs may be binary, as in Triton, and answers are JSON.
+ * @see https://github.com/kserve/open-inference-protocol
+ */
+import { DataError } from '../../../base/errors.ts'
+import { packageVersion } from '../../../base/files/versions.ts'
+import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
+import type { Routes } from './http-server.ts'
+import { isObject, parseBody } from './request-rows.ts'
+import type { Served } from './served-model.ts'
+
+/** @param sample - A prediction, which shows the outputs of the model */
+export function inferenceRoutes(model: Served, name: string, sample: object | undefined): Routes {
+  const metadata = {
+    name,
+    versions: ['1'],
+    platform: 'tutti',
+    inputs: model.inputs.map((input) => ({ name: input.name, datatype: input.isText ? 'BYTES' : 'FP64', shape: [-1, input.width] })),
+    outputs: (sample ? outputsOf([sample]) : []).map(({ data: _, shape, ...output }) => ({ ...output, shape: [-1, shape[1]] })),
+  }
+  const infer: Routes[string] = async (body, { headers }) => {
+    const end = Number(headers['inference-header-content-length'] ?? body.length)
+    const request = parseBody(body.subarray(0, end))
+    if (!isObject(request) || !Array.isArray(request['inputs'])) throw fault('the request cannot be read', 'an object with inputs', 'none')
+    const { predictions, notes } = await model.answer(rowsOf(request['inputs'], body.subarray(end), model))
+    const id = typeof request['id'] === 'string' ? request['id'] : undefined
+    const parameters = notes.length > 0 ? { notes: notes.join('; ') } : undefined
+    return { model_name: name, model_version: '1', id, parameters, outputs: chosen(outputsOf(predictions), request['outputs']) }
+  }
+  const ofModel = [`/v2/models/${name}`, `/v2/models/${name}/versions/1`].flatMap((path) => [
+    [`GET ${path}`, () => metadata],
+    [`GET ${path}/ready`, () => ({ name, ready: true })],
+    [`POST ${path}/infer`, infer],
+  ])
+  return {
+    'GET /v2': () => ({ name: 'tutti', version: packageVersion(), extensions: [] }),
+    'GET /v2/health/live': () => ({ live: true }),
+    'GET /v2/health/ready': () => ({ ready: true }),
+    ...Object.fromEntries(ofModel),
+  }
+}
+
+const fault = (what: string, expected: string | number, got: string | number): DataError =>
+  new DataError(faultText(`serve: ${what}`, expected, got, 'GET /v2/models/NAME lists the inputs and outputs'))
+
+/** One input with several values in a row may stand for all columns, in their order. */
+function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unknown[] {
+  const isImage = model.inputs.length === 1 && model.inputs[0]!.name === 'image'
+  let rest = binary
+  const columns = inputs.map((input) => {
+    const { name, shape, datatype, data, parameters } = isObject(input) ? input : ({} as Record<string, unknown>)
+    if (typeof name !== 'string' || !Array.isArray(shape) || !shape.every((extent) => Number.isInteger(extent) && extent >= 0))
+      throw fault('an input cannot be read', 'a name and a shape', 'neither, or other types')
+    const size = isObject(parameters) ? parameters['binary_data_size'] : undefined
+    const isBinary = typeof size === 'number' && size >= 0 && size <= rest.length
+    const values = isBinary
+      ? decode(rest.subarray(0, size), String(datatype), isImage)
+      : [data].flat(shape.length > 8 ? 1 : shape.length + 1)
+    if (isBinary) rest = rest.subarray(size)
+    const [rows = 1, length] = [shape[0] as number, shape.reduce((product: number, extent: number) => product * extent, 1)]
+    if ((!isBinary && !Array.isArray(data)) || values.length !== length || (length === 0 && rows > 0))
+      throw fault(`the input ${brief(name)} does not fit its shape`, `${length} values`, isBinary || data ? values.length : 'no data')
+    const width = length / rows
+    return { name, rows, at: (row: number) => (width === 1 ? values[row] : values.slice(row * width, (row + 1) * width)) }
+  })
+  const [first, ...others] = columns
+  const other = others.find(({ rows }) => rows !== first!.rows)
+  if (other) throw fault(`the input ${brief(other.name)} has another number of rows`, first!.rows, other.rows)
+  const isWhole = others.length === 0 && (model.inputs.length === 1 || Array.isArray(first?.at(0)))
+  const rowAt = (row: number): unknown => {
+    if (!isWhole) return Object.fromEntries(columns.map(({ name, at }) => [name, at(row)]))
+    return isImage ? first!.at(row) : model.inputs.length === 1 ? { [model.inputs[0]!.name]: first!.at(row) } : first!.at(row)
+  }
+  return Array.from({ length: first?.rows ?? 0 }, (_, row) => rowAt(row))
+}
+
+const arrayTypes = {
+  ...{ FP32: Float32Array, FP64: Float64Array, INT8: Int8Array, INT16: Int16Array, INT32: Int32Array, INT64: BigInt64Array },
+  ...{ BOOL: Uint8Array, UINT8: Uint8Array, UINT16: Uint16Array, UINT32: Uint32Array, UINT64: BigUint64Array },
+}
+
+function decode(bytes: Buffer, datatype: string, keepsBytes: boolean): unknown[] {
+  if (datatype === 'BYTES') {
+    const texts: unknown[] = []
+    // Each text has its length in front, in four bytes.
+    for (let at = 0, end = 0; at < bytes.length; at = end) {
+      end = at + 4 + (at + 4 <= bytes.length ? bytes.readUInt32LE(at) : 0)
+      if (end > bytes.length) throw fault('a binary text is incomplete', `${end} bytes`, bytes.length)
+      texts.push(keepsBytes ? bytes.subarray(at + 4, end) : bytes.toString('utf8', at + 4, end))
+    }
+    return texts
+  }
+  if (!Object.hasOwn(arrayTypes, datatype)) throw fault('unknown datatype', `BYTES, ${Object.keys(arrayTypes).join(', ')}`, brief(datatype))
+  const Type = arrayTypes[datatype as keyof typeof arrayTypes]
+  const values = new Type(Uint8Array.from(bytes).buffer, 0, Math.floor(bytes.length / Type.BYTES_PER_ELEMENT))
+  return Array.from(values as Iterable<number | bigint>, (value) => (datatype === 'BOOL' ? value !== 0 : numberOf(value)))
+}
+
+/** A long integer is an id, which must keep its digits. */
+const numberOf = (value: number | bigint): number | string =>
+  typeof value === 'bigint' && !Number.isSafeInteger(Number(value)) ? String(value) : Number(value)
+
+interface OutputTensor {
+  readonly name: string
+  readonly datatype: string
+  readonly shape: readonly [number, number]
+  readonly data: readonly unknown[]
+}
+
+/** Each field of a prediction is one output. `classes` gives `class` and `probability`, and the `group` of a forecast gives its columns. */
+function outputsOf(predictions: readonly object[]): OutputTensor[] {
+  const columns = new Map<string, unknown[]>()
+  function add(name: string, value: unknown): void {
+    if (Array.isArray(value)) for (const each of value) add(name, each)
+    else if (isObject(value)) for (const [key, each] of Object.entries(value)) add(key, each)
+    else if (columns.has(name)) columns.get(name)!.push(value)
+    else columns.set(name, [value])
+  }
+  add('', predictions)
+  return Array.from(columns, ([name, data]) => {
+    const datatype = data.some((value) => typeof value === 'string') ? 'BYTES' : 'FP64'
+    return { name, datatype, shape: [predictions.length, data.length / predictions.length], data }
+  })
+}
+
+function chosen(outputs: readonly OutputTensor[], wanted: unknown): readonly OutputTensor[] {
+  if (!Array.isArray(wanted) || wanted.length === 0) return outputs
+  return [...new Set(wanted.map((each) => (isObject(each) ? each['name'] : undefined)))].map((name) => {
+    const found = outputs.find((output) => output.name === name)
+    if (found) return found
+    throw fault('unknown output', listed(outputs.map((output) => output.name)), typeof name === 'string' ? brief(name) : 'no name')
+  })
+}

@@ -1,0 +1,49 @@
+import { argument, parseCount, parseInteger } from '../../terminal/parse.ts'
+import type { AddCommand } from '../../terminal/context.ts'
+import { addForecastFlags } from '../forecast/flags.ts'
+import type { Asked } from '../predict/answering.ts'
+import { addTextFlags } from '../predict/text-flags.ts'
+
+/** The flags of `tutti serve`. */
+export interface ServeFlags extends Omit<Asked, 'batchSize'> {
+  readonly host: string
+  readonly port: number
+  readonly name: string
+  readonly horizon?: number
+  readonly level?: number
+}
+
+const examples = `
+Examples:
+  tutti serve runs/best --port 8080
+  curl localhost:8080/predict -d '[{"age": 67, "plan": "family"}]'
+
+POST /predict takes a list of rows, and answers as tutti predict --json does. GET / shows an example for the model.
+The routes below /v2 are those of the Open Inference Protocol, which the clients of KServe and Triton use.
+The server has no TLS and no logins, so put a proxy in front of it. SIGTERM and Ctrl-C finish the open requests.`
+
+const parsePort = (text: string): number => parseInteger(text, { min: 0, max: 65_535 })
+
+/** `tutti serve` answers HTTP requests with a saved model. */
+export const addServe: AddCommand = (program, context) => {
+  const command = program
+    .command('serve')
+    .summary('predict over HTTP')
+    .description('Serves a saved model over HTTP, with the same answers as tutti predict.')
+    .argument('<model>', 'a run folder, a model file or a pretrained model, as for tutti predict')
+    .option('--port <n>', 'port to listen on; 0 takes a free one', argument(parsePort), 8080)
+    .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
+    .option('--name <name>', 'name of the model in /v2/models/NAME', 'model')
+    .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
+    .option('--probability-of <class>', 'also answer with the probability of this class')
+    .option('--values', 'answer with the raw outputs, even for a classifier')
+    .option('--image-size <pixels>', 'side of the images of a pretrained model (default: set by the model)', argument(parseCount))
+  addForecastFlags(addTextFlags(command, false), false)
+    .option('--json', 'print the address as JSON when the server is ready')
+    .addHelpText('after', examples)
+    .action(async (from: string, flags: ServeFlags) => {
+      const typed = Object.keys(flags).filter((name) => command.getOptionValueSource(name) === 'cli')
+      // This module is imported late, so that `--help` is fast.
+      await (await import('./run-serve.ts')).runServe(from, { ...flags, typed }, context)
+    })
+}

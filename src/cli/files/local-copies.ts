@@ -1,0 +1,51 @@
+/** The local copies of the remote tables and models that a command reads. They last until the command ends. */
+import { shownAddress } from '../../base/text/address.ts'
+import type { CopyOptions, LocalCopy } from '../../data/remote/local-copy.ts'
+import { portableSource, remoteKind, remoteName } from '../../data/remote/remote-source.ts'
+import type { Output } from '../terminal/output.ts'
+import { showLoading } from './show-loading.ts'
+
+interface Known {
+  /** The addresses as the user gave them, by their forms without secrets. */
+  readonly addresses: Map<string, string>
+  readonly copies: Map<string, LocalCopy>
+}
+
+/** Each command has its own output. */
+const ofCommands = new WeakMap<Output, Known>()
+
+function knownTo(output: Output): Known {
+  if (!ofCommands.has(output)) ofCommands.set(output, { addresses: new Map(), copies: new Map() })
+  return ofCommands.get(output)!
+}
+
+/** Returns an address without its secrets, so that no record or message can get them. {@link localPath} still logs in with them. */
+export function withSecretsAside(source: string, output: Output): string {
+  if (remoteKind(source) === undefined) return source
+  const shown = portableSource(source)
+  if (shown !== source) knownTo(output).addresses.set(shown, source)
+  return shown
+}
+
+/** The path of a local file, or of the copy of a remote one. Standard input can be read only once, so a second call gets the same copy. */
+export async function localPath(source: string, options: Pick<CopyOptions, 'query' | 'only'>, output: Output): Promise<string> {
+  if (remoteKind(source) === undefined) return source
+  const { addresses, copies } = knownTo(output)
+  const { localCopy } = await import('../../data/remote/local-copy.ts')
+  const copy =
+    copies.get(source) ??
+    (await showLoading(output, remoteName(source), (onProgress) => localCopy(addresses.get(source) ?? source, { ...options, onProgress })))
+  copies.set(source, copy)
+  if (source !== '-') output.aliases.set(copy.path, shownAddress(source).replace(/\/+$/, ''))
+  return copy.path
+}
+
+/** Whether a path is the copy of a pipe or of a query. The user cannot see how many rows these have. */
+export function isUnseenCopy(path: string, output: Output): boolean {
+  return [...knownTo(output).copies].some(([source, copy]) => copy.path === path && ['stdin', 'postgres'].includes(remoteKind(source)!))
+}
+
+export function removeCopies(output: Output): void {
+  for (const copy of knownTo(output).copies.values()) copy[Symbol.dispose]()
+  ofCommands.delete(output)
+}

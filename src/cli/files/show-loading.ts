@@ -1,0 +1,16 @@
+import { formatBytes, formatCount } from '../../base/text/format.ts'
+import type { DataProgress } from '../../data/read-context.ts'
+import type { Output } from '../terminal/output.ts'
+import { createProgress } from '../terminal/progress.ts'
+
+/** Shows the phases of loading a dataset (download, verify, read, generate) on one bar while `load` runs. */
+export async function showLoading<T>(
+  output: Output,
+  name: string,
+  load: (onProgress: (event: DataProgress) => void) => Promise<T>,
+): Promise<T> {
+  using progress = createProgress(output, { title: name, total: 0, unit: '' })
+  return await load(({ phase, name: part, done, total, unit }) => {
+    progress.update(done, `${phase} ${part}, ${unit === 'bytes' ? formatBytes(done) : `${formatCount(done)} rows`}`, total)
+  })
+}

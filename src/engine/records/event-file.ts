@@ -1,0 +1,107 @@
+/** Writes the metrics of a run as an event file of TensorBoard: protobuf messages in the frames of TFRecord. */
+import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFile } from '../../base/files/replace-file.ts'
+import type { MetricRow, RunConfig, RunSummary } from './record.ts'
+
+export const eventFilesIn = (dir: string): string[] => readdirSync(dir).filter((name) => /^events\.out\.tfevents\.\d+\.tutti$/.test(name))
+
+/** The event file of one run. It never throws, because a run must not fail for its curves. */
+export class EventFile {
+  readonly #config: RunConfig
+  #path: string | undefined
+
+  /** Makes the file in `dir` contain exactly these rows, and the score of `summary`. */
+  constructor(dir: string, config: RunConfig, rows: readonly MetricRow[], summary?: RunSummary) {
+    this.#config = config
+    try {
+      const first = frame([time(config, 0), field(3, Buffer.from('brain.Event:2'))])
+      const wanted = Buffer.concat([first, ...rows.map((row) => this.#eventOf(row)), ...this.#scoreOf(summary)])
+      const names = eventFilesIn(dir)
+      const written = names.length === 1 ? readFileSync(join(dir, names[0]!)) : undefined
+      if (written?.equals(wanted.subarray(0, written.length))) {
+        this.#path = join(dir, names[0]!)
+        appendFileSync(this.#path, wanted.subarray(written.length))
+        return
+      }
+      // A running TensorBoard reads only what is appended, or files with later names.
+      const later = names.map((name) => Number(name.split('.')[3]) + 1)
+      const path = join(dir, `events.out.tfevents.${Math.max(Math.floor(startOf(config)), ...later)}.tutti`)
+      for (const name of names) rmSync(join(dir, name), { force: true })
+      replaceFile(path, wanted)
+      this.#path = path
+    } catch {
+      // metrics.jsonl has the same rows, and its failure is reported.
+    }
+  }
+
+  append(row: MetricRow): void {
+    try {
+      if (this.#path !== undefined) appendFileSync(this.#path, this.#eventOf(row))
+    } catch {
+      // The end of the run writes the file again.
+    }
+  }
+
+  #eventOf(row: MetricRow): Buffer {
+    const { metric } = this.#config
+    if (row.kind === 'evaluation')
+      return this.#event(row.step, row.time, { [`${row.split}/loss`]: row.loss, [`${row.split}/${metric.name}`]: row.metric })
+    // Only networks have a learning rate. Other systems report their main metric as `loss`.
+    const name = row.acting ? 'return' : row.learningRate === undefined && !isNetwork(this.#config) ? `step ${metric.name}` : 'loss'
+    const others = { 'train/learning rate': row.learningRate, 'acting/return': row.acting?.trainingReturn }
+    return this.#event(row.step, row.time, { [`train/${name}`]: row.loss, ...others, 'acting/policy lag': row.acting?.policyLag })
+  }
+
+  #scoreOf(summary: RunSummary | undefined): Buffer[] {
+    const score = summary?.score
+    return score ? [this.#event(summary.steps, summary.trainSeconds, { [`final/${score.on} ${score.name}`]: score.value })] : []
+  }
+
+  #event(step: number, seconds: number, scalars: Readonly<Record<string, number | undefined>>): Buffer {
+    const values = Object.entries(scalars).flatMap(([tag, value]) => {
+      if (!Number.isFinite(value)) return []
+      const float = Buffer.from([0x15, 0, 0, 0, 0])
+      float.writeFloatLE(value!, 1)
+      return field(1, Buffer.concat([field(1, Buffer.from(tag)), float]))
+    })
+    return frame([time(this.#config, seconds), Buffer.from([0x10, ...varint(step)]), field(5, Buffer.concat(values))])
+  }
+}
+
+const isNetwork = ({ options }: RunConfig): boolean => options['optimizer'] !== undefined
+
+const startOf = ({ startedAt }: RunConfig): number => Date.parse(startedAt) / 1000
+
+/** The time of an event follows the train clock, so TensorBoard's relative axis shows the training time. */
+function time(config: RunConfig, seconds: number): Buffer {
+  const bytes = Buffer.alloc(9, 0x09)
+  bytes.writeDoubleLE(startOf(config) + seconds, 1)
+  return bytes
+}
+
+function varint(value: number): number[] {
+  return value < 128 ? [value] : [128 + (value % 128), ...varint(Math.floor(value / 128))]
+}
+
+const field = (number: number, bytes: Buffer): Buffer => Buffer.concat([Buffer.from([8 * number + 2, ...varint(bytes.length)]), bytes])
+
+function frame(fields: readonly Buffer[]): Buffer {
+  const event = Buffer.concat(fields)
+  const bytes = Buffer.alloc(event.length + 16)
+  bytes.writeUInt32LE(event.length, 0)
+  bytes.writeUInt32LE(maskedChecksum(bytes.subarray(0, 8)), 8)
+  bytes.set(event, 12)
+  bytes.writeUInt32LE(maskedChecksum(event), 12 + event.length)
+  return bytes
+}
+
+/** CRC-32C, which is not the checksum of zlib. TFRecord rotates it and adds a constant. */
+function maskedChecksum(bytes: Uint8Array): number {
+  let sum = -1
+  for (const byte of bytes) {
+    sum ^= byte
+    for (let bit = 0; bit < 8; bit++) sum = (sum >>> 1) ^ (0x82f63b78 & -(sum & 1))
+  }
+  return (((~sum >>> 15) | (~sum << 17)) + 0xa282ead8) >>> 0
+}

@@ -1,0 +1,113 @@
+/** Finds past runs, also unfinished and damaged ones, and tells how they differ. */
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { ConfigError } from '../../base/errors.ts'
+import { objectIn } from '../../base/files/object-in.ts'
+import { readText } from '../../base/memory/machine.ts'
+import { readLock } from './folder-lock.ts'
+import { type MetricRow, type RunSummary, recordVersion, type Score } from './record.ts'
+import { readConfig, readMetrics, readSummary } from './run-folder.ts'
+import { scoreOfRun } from './run-score.ts'
+
+/** One run. Without a whole record, it has only its folder and its status. */
+export interface ListedRun {
+  readonly dir: string
+  /** `killed` means that the run has neither ended nor a living driver. */
+  readonly status: RunSummary['status'] | 'running' | 'killed' | 'damaged'
+  readonly system?: string
+  readonly workload?: string
+  readonly workers?: number
+  readonly steps?: number
+  readonly score?: Score | undefined
+  readonly trainSeconds?: number
+  readonly startedAt?: string
+}
+
+export const isRunFolder = (dir: string): boolean =>
+  existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
+
+/** Forecasts and some estimators write no record. */
+const hasOnlyModel = (dir: string): boolean =>
+  !existsSync(join(dir, 'config.json')) && ['model.safetensors', 'report.html'].every((name) => existsSync(join(dir, name)))
+
+/** A comparison keeps its runs two levels below `runs/`, and a suite four. */
+const deepest = 4
+
+/** The runs in these folders and below them, oldest first. @throws {ConfigError} if one of the folders does not exist */
+export function listRuns(folders: readonly string[]): ListedRun[] {
+  const missing = folders.find((dir) => !statSync(dir, { throwIfNoEntry: false })?.isDirectory())
+  if (missing !== undefined) throw new ConfigError(`runs: ${missing} is not a folder — expected a run folder, or a folder with runs`)
+  const runs = [...new Set(folders.flatMap((dir) => runFoldersIn(dir, deepest)))].map(describeRun)
+  return runs.sort((a, b) => Number((a.startedAt ?? '') > (b.startedAt ?? '')) - Number((a.startedAt ?? '') < (b.startedAt ?? '')))
+}
+
+function runFoldersIn(dir: string, depth: number): string[] {
+  try {
+    if (isRunFolder(dir)) return [dir]
+    const inner = depth === 0 ? [] : readdirSync(dir, { withFileTypes: true }).filter((entry) => !entry.isFile())
+    return inner.flatMap(({ name }) => (/^(\.|earlier$|node_modules$)/.test(name) ? [] : runFoldersIn(join(dir, name), depth - 1)))
+  } catch {
+    // The folder belongs to another user, or is a link to a file.
+    return []
+  }
+}
+
+function describeRun(dir: string): ListedRun {
+  if (hasOnlyModel(dir)) return { dir, status: 'done', startedAt: statSync(join(dir, 'report.html')).mtime.toISOString() }
+  try {
+    const [config, summary] = [readConfig(dir), readSummary(dir)]
+    const isDamaged = summary?.status === undefined && existsSync(join(dir, 'summary.json'))
+    if (config?.recordVersion !== recordVersion || typeof config.system !== 'string' || isDamaged) return { dir, status: 'damaged' }
+    const metrics: readonly MetricRow[] = summary?.score ? [] : readMetrics(dir)
+    // A fit has more to do after its record has ended.
+    const hasEnded = summary !== undefined && (summary.status !== 'done' || !existsSync(join(dir, 'fit.json')))
+    const status = readLock(dir)?.isHeld ? 'running' : hasEnded ? summary.status : summary ? 'interrupted' : 'killed'
+    const value = config.options['source'] === undefined ? undefined : summary?.finalMetric
+    const ofStream = typeof value === 'number' ? ({ ...config.metric, on: 'prequential', value } as const) : undefined
+    const { score = ofStream } = scoreOfRun({ config, metrics, summary: summary ?? {} })
+    const { steps = metrics.at(-1)?.step ?? 0, trainSeconds = metrics.at(-1)?.time ?? 0 } = summary ?? {}
+    const { system, workload, workers, startedAt } = config
+    return { dir, status, system, workload, workers, steps, score, trainSeconds, startedAt }
+  } catch {
+    return { dir, status: 'damaged' }
+  }
+}
+
+/** An option with its value in each run. The value is null if a run does not have the option. */
+export interface Difference {
+  readonly option: string
+  readonly values: readonly unknown[]
+}
+
+/** The options in which runs differ. Nested ones have names such as `optimizer.learningRate`. */
+export function differences(dirs: readonly string[]): Difference[] {
+  const all = dirs.map((dir) => new Map(flattened(optionsOf(dir))))
+  return [...new Set(all.flatMap((options) => [...options.keys()]))]
+    .map((option) => ({ option, values: all.map((options) => options.get(option) ?? null) }))
+    .filter(({ values }) => new Set(values.map((value) => JSON.stringify(value))).size > 1)
+}
+
+function optionsOf(dir: string): object {
+  const { system, workload, origin, fabric, workers, hosts, seed, rows, globalBatchSize, ...config } = readConfig(dir) ?? {}
+  const {
+    options = {},
+    systemOptions,
+    givenHash,
+    dataHash,
+    version,
+    machine,
+  } = config as Partial<NonNullable<ReturnType<typeof readConfig>>>
+  const { fit, comparison: _, ...training } = options
+  const flags = (fit as { flags?: object } | undefined)?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? '')
+  const { data, query, target, model, estimator, adapt, freeze, split, ignore } = (flags ?? {}) as Record<string, unknown>
+  return {
+    ...{ system, workload, origin, data, query, target, model, estimator, adapt, freeze, split, ignore, rows },
+    ...{ dataHash: String(givenHash ?? dataHash).slice(0, 12), fabric, workers, hosts, seed, globalBatchSize },
+    ...{ ...training, systemOptions, version, cpu: machine?.cpu },
+  }
+}
+
+function flattened(value: unknown, name = ''): [string, unknown][] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return [[name, value]]
+  return Object.entries(value).flatMap(([key, inner]) => flattened(inner, name === '' ? key : `${name}.${key}`))
+}

@@ -1,0 +1,123 @@
+/** Finds the class of Python that computes exactly what a fine-tuned model computes, and names the parameters for it. */
+import { ConfigError } from '../../../base/errors.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
+import { merge } from '../../adapt.ts'
+import type { TrainedModel } from '../../inference/trained-model.ts'
+import type { Model } from '../../model.ts'
+import { replaceHead, unitsLayer } from '../../replace-head.ts'
+import { stepsOf } from '../../shorten.ts'
+import { nameInFile } from '../architectures/architecture.ts'
+import { type PretrainedFiles, type PretrainedOptions, readPretrainedFiles } from '../read-pretrained.ts'
+
+/** By `model_type`: the start of the names of its classes, and the prefix of the body in a class with a head. */
+const families: Readonly<Record<string, readonly [name: string, prefix: string]>> = {
+  bert: ['Bert', 'bert.'],
+  distilbert: ['DistilBert', 'distilbert.'],
+  roberta: ['Roberta', 'roberta.'],
+  'xlm-roberta': ['XLMRoberta', 'roberta.'],
+  mpnet: ['MPNet', 'mpnet.'],
+  gpt2: ['GPT2', 'transformer.'],
+  vit: ['ViT', 'vit.'],
+  dinov2: ['Dinov2', 'dinov2.'],
+  resnet: ['ResNet', 'resnet.'],
+}
+
+/** tutti's new head for texts reads a pooled embedding. No class of transformers does that, but sentence-transformers does. */
+export type Task = 'SequenceClassification' | 'ImageClassification' | 'CausalLM' | 'sentences'
+
+export interface Matrix {
+  readonly shape: readonly number[]
+  readonly values: Float32Array
+}
+
+export interface PythonModel {
+  readonly task: Task
+  /** The start of the names of its classes, such as `Bert`. */
+  readonly family: string
+  readonly className: string
+  readonly base: PretrainedFiles
+  /** The model with merged adapters. */
+  readonly plain: ReturnType<typeof merge>
+  /** The weight and the bias of the head, by those names. Undefined without a head. */
+  readonly head: Readonly<Record<'weight' | 'bias', Matrix>> | undefined
+  /** The name of one of tutti's parameters in the class. */
+  nameOf(parameter: string): string
+}
+
+export const cannotExport = (what: string, expected: string, got: string, fix = 'export it as .onnx'): ConfigError =>
+  new ConfigError(faultText(`export: ${what}`, expected, got, fix))
+
+/**
+ * @param from - The pretrained model that `trained` began as, which has the settings and the tokenizer
+ * @throws {ConfigError} if Python would compute anything else
+ */
+export async function pythonModel(trained: TrainedModel, from: string, options: PretrainedOptions): Promise<PythonModel> {
+  const { text, image } = trained.table
+  const base = await readPretrainedFiles(from, { ...options, ...(text && { maxTokens: stepsOf(trained.model) }) })
+  const { type, names } = base
+  if (!names || !Object.hasOwn(families, type))
+    throw cannotExport('transformers has no class for this model', `one of ${Object.keys(families).join(', ')}, with safetensors`, type)
+  if (JSON.stringify(image) !== JSON.stringify(base.table.image))
+    throw cannotExport('the images have another size', 'that of the pretrained model', image?.size.join(' × ') ?? 'no images')
+  const { column: _, ...tokenizer } = text ?? {}
+  if (
+    text &&
+    !Object.entries({ ...base.table.text, ...tokenizer }).every(([key, value]) => value === Reflect.get(base.table.text ?? {}, key))
+  )
+    throw cannotExport(`${from} has another tokenizer`, 'that of training', 'other settings', 'name the right model with --base')
+
+  const plain = merge(trained)
+  const outputs = plain.model.parameters.find(({ name }) => name === 'head.weight')?.shape[0]
+  const facts = { padding: text?.padding, isPretrained: true }
+  const expected = [base.model, ...(outputs === undefined ? [] : [replaceHead(base, outputs, 1, facts).model])]
+  if (!expected.some((model) => formOf(model) === formOf(plain.model)))
+    throw cannotExport(
+      `the layers differ from those of ${from}`,
+      'the same, except for the head',
+      'others',
+      'check --base, or export .onnx',
+    )
+
+  const has = (layer: string): boolean => plain.model.graph.nodes.some((node) => node.layer === layer)
+  if (type === 'gpt2' && outputs !== undefined)
+    throw cannotExport('the head reads the mean of the tokens', 'the last token, as in GPT2ForSequenceClassification', 'the mean')
+  if (image && outputs === undefined) throw cannotExport('the model has no head', 'a classifier of images', 'an embedding')
+  if (has('truncate')) throw cannotExport('the embedding is truncated', 'no truncate_dim', 'one')
+  const task = type === 'gpt2' ? 'CausalLM' : image ? 'ImageClassification' : has('pooler') ? 'SequenceClassification' : 'sentences'
+  const [family, prefix] = families[type]!
+  return {
+    task,
+    family,
+    className: family + (task === 'sentences' ? 'Model' : task === 'CausalLM' ? 'LMHeadModel' : `For${task}`),
+    base,
+    plain,
+    // DINOv2's classifier also reads the mean of the patches, which a new head does not.
+    head: outputs === undefined ? undefined : headOf(plain, type === 'dinov2' ? 2 * base.config.count('hidden_size') : undefined),
+    nameOf(parameter) {
+      // A name with `dense` is already that of Python.
+      const name = parameter.includes('.dense.') ? parameter : nameInFile(parameter, names)
+      if (/^(head|pooler|next)\.\w+$/.test(parameter)) return name
+      return (task === 'sentences' ? '' : prefix) + (name.startsWith(prefix) ? name.slice(prefix.length) : name)
+    },
+  }
+}
+
+/** All that a graph computes, without the units of its targets and without its ids. */
+function formOf({ graph, parameters }: Model): string {
+  const nodes = graph.nodes.filter(({ layer }) => layer !== unitsLayer).map(({ op, attrs }) => [op, Object.entries(attrs).sort()])
+  return JSON.stringify([nodes, parameters.map(({ name, shape }) => `${name} ${shape.join()}`).sort()])
+}
+
+/** A head for values is followed by the deviation and the mean of the targets, which this multiplies into it. */
+function headOf({ model, values }: PythonModel['plain'], width: number | undefined): NonNullable<PythonModel['head']> {
+  const [std, mean] = model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
+  const [given, outputs] = [values['head.weight']!, values['head.bias']!.length]
+  const own = given.length / outputs
+  const weight = new Float32Array(outputs * (width ?? own))
+  for (let row = 0; row < outputs; row++) {
+    const scaled = given.subarray(row * own, (row + 1) * own).map((value) => value * (std?.[row] ?? 1))
+    weight.set(scaled, row * (width ?? own))
+  }
+  const bias = values['head.bias']!.map((value, row) => value * (std?.[row] ?? 1) + (mean?.[row] ?? 0))
+  return { weight: { shape: [outputs, width ?? own], values: weight }, bias: { shape: [outputs], values: bias } }
+}

@@ -1,0 +1,121 @@
+/** The tensors of a fine-tuned model in the layouts of transformers and of peft. */
+import { concatenate } from '../../../base/memory/concatenate.ts'
+import { adapterScale, hasAdapters, isOfHead } from '../../adapt.ts'
+import type { TrainedModel } from '../../inference/trained-model.ts'
+import { transposeColumns } from '../architectures/gpt2.ts'
+import { Weights } from '../weights.ts'
+import { cannotExport, type Matrix, type PythonModel } from './python-model.ts'
+
+type Tensors = Record<string, Matrix>
+
+/** Groups parameters by their name in Python. GPT-2 has one tensor for the query, the key and the value. */
+function groupedBy(names: readonly string[], nameOf: (name: string) => string): Map<string, string[]> {
+  const groups = new Map<string, string[]>()
+  const place = (name: string): number => ['query', 'key', 'value'].indexOf(name.split('.')[2]!)
+  for (const name of names.toSorted((a, b) => place(a) - place(b))) groups.set(nameOf(name), [...(groups.get(nameOf(name)) ?? []), name])
+  return groups
+}
+
+/** The rows of several parameters, one below the other. */
+function stacked({ model, values }: PythonModel['plain'], names: readonly string[]): Matrix {
+  const [rows, ...rest] = model.parameters.find(({ name }) => name === names[0])!.shape
+  const parts = names.map((name) => values[name]!)
+  return { shape: [rows! * names.length, ...rest], values: parts.length === 1 ? parts[0]! : concatenate(Float32Array, parts) }
+}
+
+/** sentence-transformers has its head in another file. */
+function headTensors({ head, task, nameOf }: PythonModel, prefix = ''): Tensors {
+  if (!head || task === 'sentences') return {}
+  return { [prefix + nameOf('head.weight')]: head.weight, [prefix + nameOf('head.bias')]: head.bias }
+}
+
+/** The content of `model.safetensors`. */
+export async function modelTensors(python: PythonModel): Promise<Tensors> {
+  const { plain, nameOf, task } = python
+  const body = plain.model.parameters.map(({ name }) => name).filter((name) => !isOfHead(name))
+  const tensors: Tensors = {}
+  for (const [name, parts] of groupedBy(body, nameOf)) {
+    const { shape, values } = stacked(plain, parts)
+    const isTransposed = task === 'CausalLM' && /^block\d+\.(attention|ffn).*\.weight$/.test(parts[0]!)
+    if (isTransposed) tensors[name] = { shape: shape.toReversed(), values: transposeColumns(values, shape[1]!, 0, values.slice()) }
+    else tensors[name] = { shape: /^embeddings\.(classToken|positions)$/.test(parts[0]!) ? [1, ...shape] : shape, values }
+    // PyTorch expects this counter beside the statistics of a batch norm.
+    if (name.endsWith('.running_var'))
+      tensors[name.replace(/running_var$/, 'num_batches_tracked')] = { shape: [], values: new Float32Array(1) }
+  }
+  return { ...tensors, ...headTensors(python), ...(await unusedTensors(python)) }
+}
+
+/** Some classes have parameters that predictions never use, but they warn if the file lacks them. */
+async function unusedTensors({ base, task, nameOf }: PythonModel): Promise<Tensors> {
+  const names =
+    task === 'sentences' ? ['pooler.dense.weight', 'pooler.dense.bias'] : base.type === 'dinov2' ? ['embeddings.mask_token'] : []
+  if (names.length === 0) return {}
+  using weights = (await Weights.open(base.folder))!
+  await weights.settle()
+  const found = names.flatMap((name) => {
+    const inFile = weights.prefix(`${base.type}.`) + name
+    const shape = weights.shapeOf(inFile)
+    return shape ? [[nameOf(name), { shape, values: weights.read(inFile, shape) }] as const] : []
+  })
+  return Object.fromEntries(found)
+}
+
+/**
+ * The content of `adapter_model.safetensors`, and the settings of `adapter_config.json` that describe it.
+ * @throws {ConfigError} unless only the adapters and the head differ from the pretrained model
+ */
+export function adapterTensors(trained: TrainedModel, python: PythonModel): { readonly tensors: Tensors; readonly settings: object } {
+  const { base, nameOf, task } = python
+  if (!hasAdapters(trained.model)) throw cannotExport('the model has no adapters', 'a run with --adapt', 'none', 'leave out --adapter')
+  // An adapter names its layers, and peft silently skips those that it does not find.
+  if (base.type === 'vit' || base.type === 'dinov2')
+    throw cannotExport(
+      'the layers have other names in each version of transformers',
+      'a ResNet or a model for texts',
+      base.type,
+      'leave out --adapter',
+    )
+  const changed = Object.entries(base.values).find(
+    ([name, own]) => !isOfHead(name) && !own.every((value, at) => value === trained.values[name]![at]),
+  )
+  if (changed)
+    throw cannotExport(
+      'the adapters belong to other weights',
+      'those of the pretrained model',
+      `another ${changed[0]}`,
+      'leave out --adapter',
+    )
+
+  const layers = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
+  const tensors = headTensors(python, 'base_model.model.')
+  const [ranks, alphas]: [Record<string, number>, Record<string, number>] = [{}, {}]
+  for (const [module, parts] of groupedBy(layers, (layer) => nameOf(`${layer}.weight`).replace(/\.weight$/, ''))) {
+    if (module.endsWith('c_attn') && parts.length < 3)
+      throw cannotExport('GPT-2 has one layer for the query, key and value', 'adapters on all three', 'fewer', 'leave out --adapter')
+    const [down, up] = ['down', 'up'].map((factor) =>
+      stacked(
+        trained,
+        parts.map((layer) => `${layer}.adapter.${factor}`),
+      ),
+    ) as [Matrix, Matrix]
+    tensors[`base_model.model.${module}.lora_A.weight`] = down
+    tensors[`base_model.model.${module}.lora_B.weight`] = blockDiagonal(up, parts.length)
+    ranks[module] = down.shape[0]!
+    alphas[module] = down.shape[0]! * adapterScale(trained.model)
+  }
+  const [r, alpha] = [Object.values(ranks)[0]!, Object.values(alphas)[0]!]
+  const others = (all: Record<string, number>) => Object.fromEntries(Object.entries(all).filter(([module]) => ranks[module] !== r))
+  const head = python.head && task !== 'sentences' ? [nameOf('head.weight').replace(/\.weight$/, '')] : null
+  const layout = { target_modules: Object.keys(ranks), modules_to_save: head, fan_in_fan_out: task === 'CausalLM' }
+  return { tensors, settings: { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas), ...layout } }
+}
+
+/** Moves each of the stacked matrices into its own columns, so that it multiplies only its own part of the other factor. */
+function blockDiagonal({ shape, values }: Matrix, blocks: number): Matrix {
+  const [rows, rank, ...rest] = shape as [number, number, ...number[]]
+  const result = new Float32Array(blocks * values.length)
+  for (let row = 0; row < rows; row++)
+    result.set(values.subarray(row * rank, (row + 1) * rank), (row * blocks + Math.floor((row * blocks) / rows)) * rank)
+  return { shape: [rows, blocks * rank, ...rest], values: result }
+}

@@ -1,0 +1,133 @@
+/** Python computes the outputs of tutti with every exported architecture. */
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { loadModel, loadPretrained, TrainedModel } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
+import { picture, tinyModel } from '../pretrained/image-fixtures.ts'
+import { largestDifference } from '../pretrained/largest-difference.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { installed } from './programs.ts'
+
+const home = tempFolder('export')
+const python = installed('transformers/bin/python')
+const texts = ['a good film', `the film ${'is not good and '.repeat(30)}`]
+
+// The tiny RoBERTa has the tokenizer of BERT, which its own class in Python would change.
+cpSync(tinyModel('roberta'), join(home, 'roberta'), { recursive: true })
+writeFileSync(join(home, 'roberta/tokenizer_config.json'), '{"tokenizer_class":"PreTrainedTokenizerFast"}')
+const folderOf = (base: string): string => (base === 'roberta' ? join(home, base) : tinyModel(base))
+
+/** Saves a model whose trained parameters have all changed. */
+async function changed(name: string, change: (model: TrainedModel) => TrainedModel, base: string): Promise<string> {
+  const { model, values, table } = change(await loadPretrained(folderOf(base)))
+  const moved = model.parameters.map(({ name: key, update = 'optimizer' }) => [
+    key,
+    values[key]!.map((value, at) => value + (update === 'optimizer' ? 0.05 * Math.sin(at * at + key.length) : 0)),
+  ])
+  new TrainedModel(model, Object.fromEntries(moved), table).save(join(home, `${name}.onnx`))
+  return join(home, `${name}.onnx`)
+}
+
+const exported = (file: string, name: string, base: string, ...more: string[]) =>
+  tutti('export', file, '-o', join(home, name), '--base', folderOf(base), '--json', ...more)
+
+const classifiers = [
+  'bert',
+  'mpnet',
+  'bert-classifier',
+  'distilbert',
+  'roberta',
+  'vit',
+  'dinov2',
+  'dinov2-classifier',
+  'resnet',
+  'resnet-body',
+]
+const cases = [...classifiers, 'gpt2', 'bert embedding']
+  .flatMap((kind) => ['whole', 'merged', 'adapter'].map((how) => `${kind} ${how}`))
+  .filter((name) => !/^(vit|dino).* adapter/.test(name))
+
+describe.skipIf(!python)('Python computes the same', () => {
+  const ours: Record<string, number[]> = {}
+  let theirs: Record<string, { outputs: number[] }>
+  beforeAll(async () => {
+    const folders = []
+    for (const name of cases) {
+      const base = name.split(' ')[0]!
+      const headed = (model: TrainedModel) => (/gpt2|embedding/.test(name) ? model : model.replaceHead(5))
+      // Rank 9 is reduced in the narrow layers of the tiny models.
+      const file = await changed(name, (model) => (name.endsWith('whole') ? headed(model) : headed(model).adapt({ rank: 9 })), base)
+      const { stdout, stderr } = await exported(file, name, base, ...(name.endsWith('adapter') ? ['--adapter'] : []))
+      expect(stderr).toBe('')
+      ours[name] = await outputsOf(loadModel(file))
+      folders.push({ name, ...JSON.parse(stdout) })
+    }
+    const values = join(home, 'values')
+    await tutti(
+      'run',
+      '--model',
+      tinyModel('distilbert'),
+      '--data',
+      'examples/customers.csv',
+      '--target',
+      'age',
+      '--text',
+      'plan',
+      '--steps',
+      '3',
+      '--out',
+      values,
+    )
+    ours['values'] = await outputsOf(loadModel(values))
+    folders.push({ name: 'values', ...JSON.parse((await exported(values, 'values folder', 'distilbert')).stdout) })
+    const how = {
+      input: JSON.stringify({ texts, picture, cases: folders }),
+      env: { ...process.env, HF_HUB_OFFLINE: '1' },
+      maxBuffer: 2 ** 28,
+    }
+    theirs = JSON.parse(execFileSync(python!, ['tests/connections/exported-outputs.py'], { ...how, stdio: 'pipe' }).toString())
+  })
+
+  async function outputsOf(opened: TrainedModel): Promise<number[]> {
+    await using model = opened
+    if (model.table.text?.end === undefined) return [...(await model.predict(model.table.image ? [picture] : texts)).values]
+    return [
+      ...(await model.predict(Int32Array.from({ length: (model.model.inputs['tokens'] as { shape: number[] }).shape[0] }, (_, at) => at)))
+        .values,
+    ]
+  }
+
+  it.each([...cases, 'values'])('%s', (name) => {
+    // These pretrained models lack an unused pooler, or the head that the adapter then adds.
+    expect(theirs[name]).toMatchObject({
+      missing: /^mpnet|resnet-body adapter/.test(name) ? [expect.stringMatching(/pooler|classifier/)] : [],
+    })
+    expect(theirs[name]!.outputs).toHaveLength(ours[name]!.length)
+    expect(largestDifference(theirs[name]!.outputs, ours[name]!)).toBeLessThan(1e-4)
+  })
+})
+
+it.each<[string, (model: TrainedModel) => TrainedModel, string, string[], RegExp]>([
+  ['gpt2', (model) => model.replaceHead(2), 'gpt2', [], /the head reads the mean of the tokens/],
+  ['timm-resnet', (model) => model, 'timm-resnet', [], /transformers has no class/],
+  ['bert', (model) => model, 'bert-classifier', [], /the layers differ|another tokenizer/],
+  ['bert', (model) => model, 'bert', ['--adapter'], /has no adapters/],
+  ['vit', (model) => model.adapt({ rank: 2 }), 'vit', ['--adapter'], /other names in each version/],
+])('refuses a model from %s', async (own, change, base, flags, line) => {
+  const { exitCode, stderr } = await exported(await changed('refused', change, own), 'refused', base, ...flags)
+  expect([exitCode, existsSync(join(home, 'refused'))]).toEqual([2, false])
+  expect(stderr).toMatch(line)
+})
+
+it('refuses adapters on changed weights, and a folder with files', async () => {
+  const file = join(home, 'twice.onnx')
+  loadModel(await changed('once', (model) => model, 'bert'))
+    .adapt({ rank: 2 })
+    .save(file)
+  expect((await exported(file, 'twice', 'bert', '--adapter')).stderr).toContain('the adapters belong to other weights')
+  expect((await exported(file, 'twice', 'bert')).exitCode).toBe(0)
+  expect(JSON.parse(readFileSync(join(home, 'twice/config.json'), 'utf8')).architectures).toEqual(['BertModel'])
+  expect((await exported(file, 'twice', 'bert')).stderr).toContain('expected a new or empty folder')
+})

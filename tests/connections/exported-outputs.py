@@ -1,0 +1,41 @@
+"""Loads exported folders with the lines that tutti printed, and prints their outputs and the weights that they lacked."""
+import json
+import logging
+import sys
+
+import torch
+from PIL import Image
+from transformers import AutoTokenizer
+from transformers.models.auto.image_processing_auto import AutoImageProcessor
+
+job = json.load(sys.stdin)
+messages = []
+handler = logging.Handler()
+handler.emit = lambda record: messages.append(record.getMessage())
+logging.getLogger("transformers").addHandler(handler)
+
+
+def outputs_of(model, folder):
+    if hasattr(model, "encode"):
+        return model.encode(job["texts"]).flatten().tolist()
+    if model.main_input_name == "pixel_values":
+        return model(**AutoImageProcessor.from_pretrained(folder)(Image.open(job["picture"]), return_tensors="pt")).logits.flatten().tolist()
+    if model.config.model_type == "gpt2":
+        return model(torch.arange(model.config.n_positions)[None]).logits.flatten().tolist()
+    tokenizer = AutoTokenizer.from_pretrained(folder)
+    logits = [model(**tokenizer(text, truncation=True, return_tensors="pt")).logits for text in job["texts"]]
+    return torch.cat([each.flatten() for each in logits]).tolist()
+
+
+results = {}
+for case in job["cases"]:
+    messages.clear()
+    scope = {}
+    try:
+        exec("\n".join(case["python"]), scope)
+        with torch.no_grad():
+            outputs = outputs_of(scope["model"].eval(), case["file"])
+        results[case["name"]] = {"outputs": outputs, "missing": [text for text in messages if "MISSING" in text or "UNEXPECTED" in text]}
+    except Exception as error:
+        results[case["name"]] = {"error": repr(error)}
+print(json.dumps(results))

@@ -1,0 +1,99 @@
+/** Starts the real programs that tutti connects to, on the loopback. `npm run test:all` installs them; without one, its tests are skipped. */
+import { execFileSync, type SpawnOptions, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { vi } from 'vitest'
+import { freePorts } from '../rabbitmq.ts'
+
+/** The path of a program in `.build/`, or undefined if it is missing. */
+export function installed(path: string): string | undefined {
+  const file = fileURLToPath(new URL(`../../.build/${path}`, import.meta.url))
+  if (!existsSync(file) && process.env['TUTTI_TESTS'] !== 'quick') console.log(`skipped: tests that need .build/${path}`)
+  return existsSync(file) ? file : undefined
+}
+
+/** Starts a server, and waits until `isReady` resolves to true. Returns the function that ends it. */
+export async function startProgram(command: string[], options: SpawnOptions, isReady: () => Promise<boolean> | boolean) {
+  // The shell ends its process group when its input closes, so nothing is left even if the test process is killed.
+  const script = 'exec 3<&0; ("$@"; kill -KILL 0) & read -r line <&3; kill -KILL 0'
+  const group = spawn('sh', ['-c', script, 'sh', ...command], { ...options, detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
+  const closed = once(group, 'close')
+  await vi.waitUntil(
+    async () =>
+      Promise.resolve()
+        .then(isReady)
+        .catch(() => false),
+    { timeout: 120_000, interval: 200 },
+  )
+  return async (): Promise<void> => {
+    group.stdin!.destroy()
+    await closed
+  }
+}
+
+const versions = existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql') : []
+export const postgresPrograms = versions
+  .map((version) => `/usr/lib/postgresql/${version}/bin`)
+  .findLast((dir) => existsSync(`${dir}/initdb`))
+
+/** Its user `ann` has the password `se#cret`. */
+export async function startPostgres() {
+  // PostgreSQL does not run as root, and its user may not be able to enter TMPDIR.
+  const user = process.getuid!() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
+  const dir = mkdtempSync(join(user ? '/tmp' : tmpdir(), 'tutti-postgres-'))
+  if (user) chownSync(dir, user.uid, user.gid)
+  const [port] = await freePorts(1)
+  const how = { ...user, cwd: dir, env: { PATH: process.env['PATH'], LANG: 'C.UTF-8', PGPASSWORD: 'se#cret' } }
+  const call = (name: string, args: string[], input = '') =>
+    execFileSync(`${postgresPrograms}/${name}`, args, { ...how, input, stdio: 'pipe' })
+  writeFileSync(join(dir, 'password'), 'se#cret')
+  call('initdb', ['-D', 'data', '-A', 'scram-sha-256', '-U', 'ann', '--pwfile=password', '--no-sync'])
+  const sql = (text: string, input?: string) =>
+    call('psql', ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'ann', '-Atc', text, 'postgres'], input)
+  const settings = ['listen_addresses=127.0.0.1', `port=${port}`, 'unix_socket_directories=', 'fsync=off', 'shared_memory_type=mmap']
+  const server = [`${postgresPrograms}/postgres`, '-D', 'data', ...settings.flatMap((each) => ['-c', each])]
+  const end = await startProgram(server, how, () => sql('select 1').length > 0)
+  async function stop(): Promise<void> {
+    call('pg_ctl', ['-D', 'data', '-m', 'immediate', 'stop'])
+    await end()
+    rmSync(dir, { recursive: true, force: true })
+  }
+  return { port: port!, sql, stop }
+}
+
+/** Starts SeaweedFS with the bucket `lake`, and points the S3 clients of this process and its children to it. */
+export async function startS3(weed: string, dir: string) {
+  const identity = (name: string, actions: string[]) => ({ name, credentials: [{ accessKey: name, secretKey: 'made-up' }], actions })
+  const identities = [identity('writer', ['Admin', 'Read', 'Write', 'List']), identity('reader', ['Read', 'List'])]
+  writeFileSync(
+    join(dir, 's3.json'),
+    JSON.stringify({ identities: [...identities, { name: 'anonymous', actions: ['Read:open', 'List:open'] }] }),
+  )
+  const ports = await freePorts(8)
+  const portFlags = ['s3', 'master', 'volume', 'filer'].flatMap((part, at) => [
+    `-${part}.port=${ports[at]}`,
+    `-${part}.port.grpc=${ports[at + 4]}`,
+  ])
+  const flags = ['-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false', '-master.volumeSizeLimitMB=256', '-volume.max=30']
+  Object.assign(process.env, {
+    ...{ AWS_ENDPOINT_URL: `http://127.0.0.1:${ports[0]}`, AWS_ACCESS_KEY_ID: 'writer', AWS_SECRET_ACCESS_KEY: 'made-up' },
+    ...{ AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: join(dir, 'none'), AWS_SHARED_CREDENTIALS_FILE: join(dir, 'none') },
+    AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
+  })
+  for (const name of Object.keys(process.env))
+    if (/^AWS_(PROFILE|SESSION|CONTAINER|WEB_|ROLE|ENDPOINT_URL_)/.test(name)) delete process.env[name]
+  const { S3 } = await import('@aws-sdk/client-s3')
+  const client = new S3({ region: 'us-east-1', forcePathStyle: true, maxAttempts: 1 })
+  const put = (Key: string, Body: string | Buffer, Bucket = 'lake') => client.putObject({ Bucket, Key, Body })
+  const command = [weed, 'server', `-dir=${dir}`, ...flags, '-s3', '-s3.config=s3.json', '-s3.port.iceberg=0', ...portFlags]
+  const stop = await startProgram(command, { cwd: dir, env: { PATH: process.env['PATH'] } }, async () => {
+    await client.createBucket({ Bucket: 'lake' }).catch(() => undefined)
+    return (await put('ready', 'yes')).ETag !== undefined
+  })
+  const keys = async (Prefix: string) =>
+    ((await client.listObjectsV2({ Bucket: 'lake', Prefix })).Contents ?? []).map(({ Key }) => Key!.slice(Prefix.length))
+  return { port: ports[0]!, client, put, keys, stop }
+}

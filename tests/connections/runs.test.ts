@@ -1,0 +1,67 @@
+/** The event files in a real TensorBoard, and `tutti runs`. */
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { readRun } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
+import { freePorts } from '../rabbitmq.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { installed, startProgram } from './programs.ts'
+
+const runs = tempFolder('runs')
+const [first, second] = [join(runs, 'first'), join(runs, 'second')]
+const train = (...more: string[]) => tutti('run', '--data', 'examples/customers.csv', '--steps', '20', ...more)
+const eventFiles = (dir: string) => readdirSync(dir).filter((name) => name.startsWith('events.out.tfevents.'))
+
+beforeAll(async () => {
+  await train('--out', first)
+  await train('--out', second, '--learning-rate', '0.01')
+})
+
+describe('tutti runs', () => {
+  it('shows the options in which two runs differ', async () => {
+    const { differences } = JSON.parse((await tutti('runs', first, second, '--json')).stdout)
+    expect(differences).toEqual([{ option: 'optimizer.learningRate', values: [0.005, 0.01] }])
+    expect((await tutti('runs', first, second)).stdout).toMatch(/second +done +solo +customers +1 +20 +accuracy \d/)
+  })
+
+  it('lists fits, and unfinished and damaged runs', async () => {
+    const dir = join(runs, 'others')
+    for (const name of ['killed', 'running', 'damaged']) cpSync(first, join(dir, name), { recursive: true })
+    for (const name of ['killed', 'running']) rmSync(join(dir, name, 'summary.json'))
+    writeFileSync(join(dir, 'running/running.json'), '{"host":"other","pid":1}')
+    writeFileSync(join(dir, 'damaged/config.json'), '{')
+    mkdirSync(join(dir, 'no run'))
+    const fitted = await tutti('fit', 'examples/customers.csv', '--estimator', 'logistic-regression', '--out', join(dir, 'done'), '--json')
+    const listed = JSON.parse((await tutti('runs', dir, '--json')).stdout).runs
+    expect(listed).toMatchObject(['damaged', 'killed', 'running', 'done'].map((status) => ({ dir: join(dir, status), status })))
+    expect(listed[1]).toMatchObject({ steps: 20, score: { name: 'accuracy' } })
+    expect(fitted.stdout).toContain(String(listed[3].score.value))
+    expect(await tutti('runs', join(dir, 'nothing'))).toMatchObject({ exitCode: 2 })
+  })
+})
+
+const tensorBoard = installed('clients/bin/tensorboard')
+
+it.skipIf(!tensorBoard)('TensorBoard shows the metrics of a run, also after it is resumed or replaced', slow, async () => {
+  const [port] = await freePorts(1)
+  const pointsOf = async (tag: string) => {
+    const response = await fetch(`http://127.0.0.1:${port}/data/plugin/scalars/scalars?run=first&tag=${tag}`)
+    return ((await response.json()) as number[][]).map(([, step, value]) => [step, value])
+  }
+  const command = [tensorBoard!, '--logdir', runs, '--host', '127.0.0.1', '--port', `${port}`, '--reload_interval', '1']
+  onTestFinished(await startProgram(command, {}, async () => (await pointsOf('train/loss')).length > 0))
+  async function expectSameAsRecord(): Promise<void> {
+    const { metrics } = readRun(first)
+    const scores = metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, Math.fround(row.metric)]] : []))
+    const losses = metrics.flatMap((row) => (row.kind === 'step' ? [[row.step, Math.fround(row.loss)]] : []))
+    await expect.poll(() => Promise.all([pointsOf('test/accuracy'), pointsOf('train/loss')]), { timeout: 30_000 }).toEqual([scores, losses])
+    expect(eventFiles(first)).toHaveLength(1)
+  }
+  await expectSameAsRecord()
+  await tutti('run', '--resume', first, '--steps', '300')
+  await expectSameAsRecord()
+  await train('--out', first, '--force', '--seed', '2')
+  await expectSameAsRecord()
+})

@@ -1,0 +1,191 @@
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { request } from 'node:http'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { tutti } from '../cli/run-command.ts'
+import { picture, tinyModel } from '../pretrained/image-fixtures.ts'
+import { fc } from '../property.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { installed } from './programs.ts'
+
+const home = tempFolder('serve')
+const file = 'examples/customers.csv'
+const [names, ...cells] = readFileSync(file, 'utf8')
+  .trim()
+  .split('\n')
+  .map((line) => line.split(','))
+const typed = (text: string) => (text === '' ? null : Number.isNaN(Number(text)) ? text : Number(text))
+const rows = cells.map((row) => Object.fromEntries(row.map((text, at) => [names![at], typed(text)])))
+
+async function serve(...args: string[]) {
+  const child = spawn(process.execPath, ['dist/cli/main.js', 'serve', ...args, '--port', '0', '--json'], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
+  const { url, error } = JSON.parse(String((await once(child.stdout, 'data'))[0]))
+  expect(error).toBeUndefined()
+  async function post(body: unknown, path = '/predict', headers = {}) {
+    const isRaw = typeof body === 'string' || body instanceof Buffer
+    const response = await fetch(url + path, { method: 'POST', body: isRaw ? body : JSON.stringify(body), headers })
+    return { status: response.status, ...((await response.json()) as ReturnType<typeof JSON.parse>) }
+  }
+  return { child, url, post }
+}
+
+async function made(name: string, ...args: string[]): Promise<string> {
+  const { exitCode, stderr } = await tutti(...args, '--out', join(home, name))
+  expect(exitCode, stderr).toBe(0)
+  return join(home, name)
+}
+
+const predicted = async (...args: string[]) => JSON.parse((await tutti('predict', ...args, '--json')).stdout).predictions
+
+function write(name: string, text: string): string {
+  writeFileSync(join(home, name), text)
+  return join(home, name)
+}
+
+describe('a served pipeline', () => {
+  let [model, server] = [] as unknown as [string, Awaited<ReturnType<typeof serve>>]
+  beforeAll(async () => {
+    model = await made('logistic', 'fit', file, '--estimator', 'logistic-regression')
+    server = await serve(model)
+  })
+  afterAll(() => void server.child.kill('SIGKILL'))
+
+  it('answers as tutti predict does, for many rows and for each one alone', async () => {
+    const expected = await predicted(model, file)
+    expect(server.url).toContain('//127.0.0.1:')
+    expect(await server.post(rows)).toMatchObject({ status: 200, rows: 1200, predictions: expected, notes: [] })
+    const alone = await Promise.all(rows.slice(0, 40).map((row) => server.post(row)))
+    expect(alone.flatMap(({ predictions }) => predictions)).toEqual(expected.slice(0, 40))
+  })
+
+  it('names new categories, and has an example that works', async () => {
+    expect((await server.post([{ ...rows[0], region: 'moon' }])).notes).toEqual([
+      expect.stringContaining('region has the new category moon'),
+    ])
+    const { example } = (await (await fetch(server.url)).json()) as { example: unknown }
+    expect((await server.post(example)).status).toBe(200)
+  })
+
+  const { age: _, ...withoutAge } = rows[0]
+  it.each<[string, unknown, number, RegExp, string?]>([
+    ['a missing column', [rows[0], withoutAge], 400, /row 1 lacks age/],
+    ['a list as a value', [{ ...rows[0], age: [1] }], 400, /row 0 has a wrong value for age/],
+    ['a huge number', [{ ...rows[0], age: 1e300 }], 400, /row 0 has a wrong value for age/],
+    ['a text for a number', [{ ...rows[0], age: 'old' }], 400, /expected a number, as in training, got 'old'/],
+    ['no rows', [], 400, /no rows/],
+    ['broken JSON', '[{', 400, /expected JSON/],
+    ['deep nesting', '['.repeat(1e5) + ']'.repeat(1e5), 400, /row 0|body/],
+    ['a large body', Buffer.alloc(2 ** 24 + 1, 32), 413, /at most 16/],
+    ['an unknown path', [], 404, /unknown path/, '/v2/models/other/infer'],
+    ['a wrong method', [], 405, /expected GET/, '/v2/health/live'],
+    ['a wrong shape', { inputs: [{ name: 'age', shape: [1e9, 1], data: [1] }] }, 400, /does not fit its shape/, '/v2/models/model/infer'],
+  ])('refuses %s in one line', async (_name, body, status, line, path) => {
+    expect(await server.post(body, path)).toEqual({ status, error: expect.stringMatching(line) })
+  })
+
+  it('answers any JSON with 200 or 400, and then as before', slow, async () => {
+    const before = await server.post(rows[0])
+    const input = fc.record({ name: fc.constantFrom(...names!), shape: fc.array(fc.nat(2)), datatype: fc.string(), data: fc.jsonValue() })
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(...names!), fc.jsonValue(), fc.array(input), async (name, value, inputs) => {
+        const bodies = [JSON.stringify(value), [{ ...rows[0], [name]: value }], { inputs }, { inputs: [value], outputs: value }]
+        const answers = await Promise.all(bodies.map((body, at) => server.post(body, at < 2 ? '/predict' : '/v2/models/model/infer')))
+        for (const { status } of answers) expect([200, 400]).toContain(status)
+      }),
+      { numRuns: 200 },
+    )
+    expect(await server.post(rows[0])).toEqual(before)
+  })
+
+  const python = installed('clients/bin/python')
+  it.skipIf(!python)('answers tritonclient in both of its modes', slow, async () => {
+    const { stdout } = await promisify(execFile)(python!, ['tests/connections/triton-client.py', new URL(server.url).host, file])
+    const expected = await predicted(model, file)
+    expect(JSON.parse(stdout)).toEqual([expected, expected])
+  })
+
+  it('refuses a port that is in use, and a flag of another kind of model', async () => {
+    expect((await tutti('serve', model, '--port', new URL(server.url).port)).stderr).toContain('EADDRINUSE (choose another --port)')
+    expect((await tutti('serve', model, '--horizon', '3')).stderr).toContain('--horizon does not apply')
+  })
+
+  it('finishes an open request after SIGTERM', async () => {
+    const open = request(`${server.url}/predict`, { method: 'POST', headers: { expect: '100-continue' } })
+    await once(open, 'continue')
+    const ended = once(server.child, 'exit')
+    server.child.kill('SIGTERM')
+    await expect.poll(() => fetch(server.url).catch(() => 'closed'), { timeout: 20_000 }).toBe('closed')
+    const [response] = await once(open.end(JSON.stringify(rows[0])), 'response')
+    expect([await json(response), await ended]).toMatchObject([{ rows: 1 }, [0, null]])
+  })
+})
+
+describe('every kind of model answers as tutti predict does', slow, () => {
+  async function expectSame(model: string, body: unknown, input: string[], flags: string[] = []) {
+    const server = await serve(model, ...flags)
+    onTestFinished(() => void server.child.kill())
+    const expected = (await predicted(model, ...input, ...flags)).map(({ kept: _, ...answer }: { kept: unknown }) => answer)
+    expect(await server.post(body)).toMatchObject({ status: 200, predictions: expected })
+    return { ...server, expected }
+  }
+
+  it.each([
+    ['network', ['run', '--data', file, '--steps', '20'], ['--top', '2', '--probability-of', 'no']],
+    ['search', ['fit', file, '--trials', '2', '--estimator', 'logistic-regression,hist-gradient-boosting'], []],
+    ['regression', ['fit', file, '--target', 'monthly', '--estimator', 'ridge'], []],
+    ['clusters', ['fit', file, '--estimator', 'k-means'], []],
+    ['stream', ['stream', file], []],
+  ])('%s', async (name, args, flags) => void (await expectSame(await made(name, ...args), rows, [file], flags)))
+
+  it('an ONNX file of an estimator', async () => {
+    await made('exported', 'fit', file, '--estimator', 'decision-tree', '--save', join(home, 'tree.onnx'))
+    await expectSame(join(home, 'tree.onnx'), rows, [file])
+  })
+
+  it('a table with dates, booleans, codes and amounts', async () => {
+    const records = Array.from({ length: 200 }, (_, n) => ({
+      ...{ day: `2026-0${1 + (n % 9)}-1${n % 7}`, isNew: n % 3 === 0, code: ['007', '12', 'A'][n % 5] ?? '12' },
+      ...{ price: `$${n % 11}.50`, y: (n % 9) + (n % 3) + (n % 5) + 0.5 },
+    }))
+    const table = write('odd.csv', [Object.keys(records[0]!), ...records.map((row) => Object.values(row))].join('\n'))
+    await expectSame(await made('odd', 'fit', table, '--estimator', 'ridge', '--task', 'values', '--numeric', 'price'), records, [table])
+  })
+
+  it('a policy', async () => {
+    const model = await made('policy', 'run', '--environment', 'cart-pole', '--system', 'rl-ppo', '--steps', '1')
+    const { post, expected } = await expectSame(model, [[0, 0, 0.1, 0.5]], [write('pole.csv', '0,0,0.1,0.5\n')])
+    const { outputs } = await post(
+      { inputs: [{ name: 'x', shape: [1, 4], datatype: 'FP32', data: [0, 0, 0.1, 0.5] }] },
+      '/v2/models/model/infer',
+    )
+    expect(outputs[0]).toMatchObject({ name: 'class', shape: [1, 1], data: [expected[0].classes[0].class] })
+  })
+
+  it('a forecast, also after newer rows', async () => {
+    const days = Array.from({ length: 100 }, (_, n) => ({
+      day: new Date(Date.UTC(2026, 0, 1 + n)).toISOString().slice(0, 10),
+      units: n % 7,
+    }))
+    const table = (name: string, some: typeof days) => write(name, ['day,units', ...some.map((row) => Object.values(row))].join('\n'))
+    const model = await made('forecast', 'fit', table('days.csv', days.slice(0, 90)), '--time', 'day', '--horizon', '3', '--trials', '1')
+    const { post } = await expectSame(model, days.slice(90), [table('newer.csv', days.slice(90))])
+    expect((await post([])).predictions).toEqual(await predicted(model))
+  })
+
+  it.each(['bert', 'distilbert', 'gpt2'])('the text model %s', async (name) => {
+    await expectSame(tinyModel(name), [{ text: 'a good film' }], ['--input', 'a good film'], name === 'gpt2' ? ['--tokens', '3'] : [])
+  })
+
+  it('a model for images, which never opens a file that a request names', async () => {
+    const { post, expected } = await expectSame(tinyModel('resnet'), [readFileSync(picture, 'base64')], [picture])
+    expect((await post(readFileSync(picture), '/predict', { 'content-type': 'image/png' })).predictions).toEqual(expected)
+    expect((await post([picture])).status).toBe(400)
+  })
+})

@@ -1,0 +1,194 @@
+/** Tables from a pipe, a web server and PostgreSQL. */
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { data, LogisticRegression, Pipeline } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
+import { startRelay } from '../sites/relay.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { postgresPrograms, startPostgres } from './programs.ts'
+
+const home = tempFolder('remote-tables')
+const scratch = join(home, 'scratch')
+mkdirSync(scratch)
+Object.assign(process.env, { XDG_CACHE_HOME: join(home, 'cache'), TUTTI_SCRATCH: scratch, NO_PROXY: '127.0.0.1', no_proxy: '127.0.0.1' })
+const file = 'examples/customers.csv'
+const csv = readFileSync(file)
+const model = join(home, 'model')
+const logistic = ['--target', 'stays', '--estimator', 'logistic-regression']
+const textsIn = (dir: string): string =>
+  readdirSync(dir)
+    .filter((name) => /\.(json|html)$/.test(name))
+    .map((name) => readFileSync(join(dir, name), 'utf8'))
+    .join()
+
+beforeAll(async () => void expect((await tutti('fit', file, ...logistic, '--out', model)).exitCode).toBe(0))
+
+describe('standard input', slow, () => {
+  const piped = (input: Buffer | string, ...args: string[]) =>
+    spawnSync(process.execPath, ['dist/cli/main.js', ...args], { input, encoding: 'utf8' })
+
+  it('gives the model and the predictions of the file, and says how many rows it had', async () => {
+    const out = join(home, 'piped')
+    expect(piped(csv, 'fit', '--data', '-', ...logistic, '--out', out).stderr).toContain('read 1,200 rows from stdin')
+    const { stdout, stderr } = piped(gzipSync(csv), 'predict', out, '-')
+    expect([stdout, stderr]).toEqual([(await tutti('predict', model, file)).stdout, 'read 1,200 rows from stdin\n'])
+    expect(readdirSync(scratch)).toEqual([])
+  })
+
+  it('is refused if it is empty', () => {
+    expect(piped('', 'data', 'show', '-')).toMatchObject({ status: 2, stderr: expect.stringContaining('standard input is empty') })
+  })
+})
+
+describe('a web server', () => {
+  let listener: RequestListener
+  const server = createServer((request, response) => listener(request, response))
+  const at = (path: string, login = '') => `http://${login}127.0.0.1:${(server.address() as AddressInfo).port}/${path}`
+  beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'))
+  afterAll(() => void server.close().closeAllConnections())
+
+  it('is asked again, but sends a file with the same ETag only once', async () => {
+    const [statuses, now] = [[] as number[], { tag: '"1"', body: csv }]
+    listener = ({ headers }, response) => {
+      statuses.push(headers['if-none-match'] === now.tag ? 304 : 200)
+      response.writeHead(statuses.at(-1)!, { etag: now.tag }).end(statuses.at(-1) === 200 ? now.body : undefined)
+    }
+    const { hash } = await data.readFile(file)
+    for (const _ of [1, 2]) expect((await data.readFile(at('export?format=csv'))).hash).toBe(hash)
+    Object.assign(now, { tag: '"2"', body: 'a,b\n1,2\n' })
+    expect((await data.readFile(at('export?format=csv'))).rows).toBe(1)
+    expect(statuses).toEqual([200, 304, 200])
+  })
+
+  it('gets the login and the signature, which no record or error has', async () => {
+    listener = ({ headers, url }, response) => {
+      const isKnown = headers.authorization === `Basic ${btoa('ann:se#cret')}` && url!.endsWith('X-Amz-Signature=secret&v=2')
+      response.writeHead(isKnown ? 200 : 403).end(csv)
+    }
+    const [out, address] = [join(home, 'signed'), at('my.csv?X-Amz-Signature=secret&v=2', 'ann:se%23cret@')]
+    expect((await tutti('fit', address, ...logistic, '--out', out)).exitCode).toBe(0)
+    expect(textsIn(out)).toContain(at('my.csv?v=2'))
+    const refused = await tutti('data', 'show', at('my.csv?token=secret', 'ann:secret@'), '--json')
+    expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/^tutti: .*my.csv cannot be read .*HTTP 403.*\n$/) })
+    expect(textsIn(out) + refused.stdout + refused.stderr).not.toMatch(/cret/)
+  })
+
+  it('never gives parts of two versions after a broken connection', slow, async () => {
+    let requests = 0
+    listener = ({ headers }, response) => {
+      if (++requests === 1)
+        return void response.writeHead(200, { etag: '"old"' }).write('x,y\n9,9\n', () => setTimeout(() => response.destroy(), 100))
+      expect(headers).toMatchObject({ range: 'bytes=8-', 'if-range': '"old"' })
+      response.writeHead(200, { etag: '"new"' }).end(csv)
+    }
+    expect((await data.readFile(at('changing.csv'))).rows).toBe(1200)
+  })
+
+  it('is refused if it sends a page', async () => {
+    listener = (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('\n<!DOCTYPE html><p>Sign in, please')
+    await expect(data.readFile(at('blob/my.csv'))).rejects.toThrow(/got a web page \(use the link to the raw file/)
+  })
+
+  it.each([
+    ['predict', model, 'TABLE'],
+    ['evaluate', model, 'TABLE', '--out', join(home, 'scores.html')],
+    ['explain', model, 'TABLE', '--background', 'TABLE'],
+    ['stream', 'TABLE', '--out', join(home, 'stream')],
+    ['rules', '--data', 'TABLE', '--min-support', '0.2'],
+    ['run', '--data', 'TABLE', '--steps', '2', '--out', join(home, 'run')],
+    ['compare', '--data', 'TABLE', '--systems', 'solo', '--workers', '1', '--steps', '2', '--out', join(home, 'compared')],
+  ])('serves tutti %s', slow, async (...args) => {
+    listener = (_, response) => response.end(csv)
+    const { exitCode, stderr } = await tutti(...args.map((each) => (each === 'TABLE' ? at('my.csv') : each)))
+    expect(exitCode, stderr).toBe(0)
+  })
+
+  it('gives rows that workers can train on after the copy is gone', slow, async () => {
+    listener = (_, response) => response.end(csv)
+    const rows = await data.readFile(at('gone.csv'), { target: 'stays' })
+    expect(await (await new Pipeline(['auto', new LogisticRegression()]).fit(rows, { workers: 2 })).score(rows)).toBeGreaterThan(0.8)
+  })
+})
+
+it.each([
+  [['fit', file, '--query', 'select 1'], /--query applies only to a database/],
+  [['predict', model, file, '--query', 'select 1'], /--query applies only to a database/],
+  [['fit', 'postgres://ann:secret@127.0.0.1:1/shop'], /there is no query/],
+  [['data', 'show', 'postgres://ann:12/secret@127.0.0.1:1/shop', '--query', 'select 1'], /percent-encode/],
+])('refuses %j', async (args, line) => {
+  const { exitCode, stderr } = await tutti(...args)
+  expect([exitCode, stderr.includes('secret')]).toEqual([2, false])
+  expect(stderr).toMatch(line)
+})
+
+describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
+  let server: Awaited<ReturnType<typeof startPostgres>>
+  const address = (login = 'ann:se%23cret', port = server.port) => `postgresql://${login}@127.0.0.1:${port}/postgres`
+  const all = 'select * from customers order by customer; -- all rows'
+  beforeAll(async () => {
+    server = await startPostgres()
+    server.sql('create table customers (customer text, age int, region text, plan text, monthly numeric, calls int, stays text)')
+    server.sql('copy customers from stdin (format csv, header)', csv.toString())
+  })
+  afterAll(() => server.stop())
+
+  it('gives the rows of the file', async () => {
+    expect((await data.readFile(address(), { query: all })).hash).toBe((await data.readFile(file)).hash)
+    const { stdout, stderr } = await tutti('predict', model, address(), '--query', all)
+    expect([stdout, stderr]).toEqual([(await tutti('predict', model, file)).stdout, 'read 1,200 rows from postgres\n'])
+  })
+
+  it('reads booleans, money, dates and quoted names', async () => {
+    const query = `select n % 2 = 0 as "is ""even""", (1000 * n)::money as price, date '2026-01-01' + n as day, n, n from generate_series(1, 40) n`
+    const rows = await data.readFile(address(), { query, target: 'none' })
+    const path = join(home, 'same.csv')
+    const day = (n: number) => new Date(Date.UTC(2026, 0, 1 + n)).toISOString().slice(0, 10)
+    const lines = Array.from({ length: 40 }, (_, at) => at + 1).map((n) => `${n % 2 === 0},${1000 * n},${day(n)},${n},${n}\n`)
+    writeFileSync(path, `"is ""even""",price,day,n,n\n${lines.join('')}`)
+    const same = await data.readFile(path, { target: 'none' })
+    expect([rows.featureNames, rows.hash]).toEqual([same.featureNames, same.hash])
+  })
+
+  it('resumes with PGPASSWORD, but not after the rows have changed', async () => {
+    const out = join(home, 'resumed')
+    expect((await tutti('run', '--data', address(), '--query', all, '--steps', '4', '--out', out)).exitCode).toBe(0)
+    expect(textsIn(out)).not.toMatch(/cret/)
+    expect((await tutti('run', '--resume', out, '--steps', '8')).stderr).toMatch(/asks for a password \(put the password into PGPASSWORD/)
+    vi.stubEnv('PGPASSWORD', 'se#cret')
+    expect((await tutti('run', '--resume', out, '--steps', '8')).exitCode).toBe(0)
+    server.sql("update customers set age = age + 1 where customer = 'C10000'")
+    expect(await tutti('run', '--resume', out, '--steps', '12')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('resume: ') })
+    vi.unstubAllEnvs()
+  })
+
+  const many = 'from generate_series(1, 200000) n'
+  it.each([
+    ['select * from nothing', /relation "nothing" does not exist/],
+    ['select * from customers where false', /returned no rows/],
+    [`select n, 1 / (150000 - n) ${many}`, /division by zero/],
+    [`select n, case when n = 150000 then pg_terminate_backend(pg_backend_pid()) end ${many}`, /terminat/],
+    ['select 1) as x; drop table customers; select * from (select 1', /multiple commands/],
+    ['select * from customers for update', /read-only transaction/],
+  ])('gives one line for %s', async (query, reason) => {
+    const { exitCode, stderr } = await tutti('fit', address(), '--query', query, '--estimator', 'ridge', '--out', join(home, 'never'))
+    expect([exitCode, stderr.split('\n').length]).toEqual([2, 2])
+    expect(stderr).toMatch(reason)
+    expect(readdirSync(scratch)).toEqual([])
+  })
+
+  it('gives one line for a wrong password and for a cut connection', async () => {
+    await expect(data.readFile(address('ann:wrong'), { query: all })).rejects.toThrow(/^(?!.*wrong).*password authentication failed/)
+    using relay = await startRelay(server.port)
+    relay.onBytes = () => relay.bytes > 500_000 && relay.cut()
+    await expect(data.readFile(address(undefined, relay.port), { query: `select n, n ${many}` })).rejects.toThrow(
+      /^postgres: .* cannot be read/,
+    )
+  })
+})

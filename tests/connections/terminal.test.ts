@@ -1,0 +1,83 @@
+/** What a terminal with 80 columns shows. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Command } from 'commander'
+import { eastAsianWidth } from 'get-east-asian-width'
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
+import { createProgram, runCli } from '../../dist/cli/program.js'
+import { tutti } from '../cli/run-command.ts'
+import { tempFolder } from '../temp-folder.ts'
+
+const home = tempFolder('terminal')
+const table = join(home, '顧客.csv')
+const lines = Array.from(
+  { length: 120 },
+  (_, n) => `${n % 50},${['東京都千代田区丸の内一丁目', '大阪府大阪市北区梅田', '北海道'][n % 3]},${n % 50 > 20 ? '継続' : '解約'}`,
+)
+writeFileSync(table, `お客様の年齢を満年齢で表した値,住所,状態\n${lines.join('\n')}`)
+
+const { isTTY, columns } = process.stdout
+beforeAll(() => void Object.assign(process.stdout, { isTTY: true, columns: 80 }))
+afterAll(() => void Object.assign(process.stdout, { isTTY, columns }))
+afterEach(() => vi.unstubAllEnvs())
+
+async function inTerminal(...args: string[]): Promise<string> {
+  let text = ''
+  const sink = { isTTY: true, columns: 80, write: (more: string) => (text += more) }
+  await runCli(args, { stdout: sink, stderr: sink, endNow() {} })
+  return text
+}
+
+/** A line keeps what follows its last return to the first column, or its last erasure. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the codes of the terminal
+const screenOf = (text: string): string[] =>
+  text.split('\n').map((line) => line.replace(/.*(\r|\x1b\[(1G|2K))/, '').replaceAll(/\x1b\[[\d?]*\w/g, ''))
+const widthOf = (line: string): number => [...line].reduce((sum, character) => sum + eastAsianWidth(character.codePointAt(0)!), 0)
+const tooWide = (text: string): string[] => screenOf(text).filter((line) => widthOf(line) > 80 && !line.includes(home))
+
+it('has room for the help of every command', async () => {
+  const namesOf = (command: Command): string[][] => [
+    [],
+    ...command.commands.flatMap((inner) => namesOf(inner).map((names) => [inner.name(), ...names])),
+  ]
+  for (const names of namesOf(createProgram({ output: {} } as never))) expect(tooWide(await inTerminal(...names, '--help'))).toEqual([])
+  expect(await inTerminal('--help')).toMatch(/:\n {2}fit .*\n {2}run .*\n {2}predict /)
+})
+
+it.each([
+  ['systems'],
+  ['systems', 'fl-dp'],
+  ['workloads'],
+  ['data'],
+  ['environment'],
+  ['data', 'show', table],
+  ['systems', '--family', 'x'],
+])('has room for tutti %s', async (...args) => expect(tooWide(await inTerminal(...args))).toEqual([]))
+
+it('aligns Japanese names, and leaves no bar', async () => {
+  const text = await inTerminal('fit', table, '--estimator', 'decision-tree', '--out', join(home, 'fit'))
+  expect(tooWide(text)).toEqual([])
+  const screen = screenOf(text)
+  expect(screen.filter((line) => /░| left\b/.test(line))).toEqual([])
+  expect(new Set(screen.filter((line) => /^ +(継続|解約|accuracy) .* \d\.\d\d /.test(line)).map(widthOf)).size).toBe(1)
+})
+
+it('colours errors and warnings, unless NO_COLOR is set', async () => {
+  vi.stubEnv('TERM', 'xterm')
+  vi.stubEnv('NO_COLOR', '')
+  expect(await inTerminal('systems', 'x')).toContain('\x1b[31mtutti: ')
+  expect(await inTerminal('fit', table, '--estimator', 'decision-tree', '--out', join(home, 'warned'))).toContain('\x1b[33mwarning: ')
+  vi.stubEnv('NO_COLOR', '1')
+  expect(await inTerminal('systems', 'x')).not.toContain('\x1b')
+})
+
+it('gets only the result with --quiet', async () => {
+  const flags = ['fit', table, '--estimator', 'decision-tree', '--quiet', '--out', join(home, 'quiet')]
+  expect(await tutti(...flags)).toMatchObject({ stdout: expect.stringContaining('accuracy'), stderr: '' })
+  expect((await tutti(...flags)).stderr).toContain('contains a finished run')
+})
+
+it('lists one family of systems', async () => {
+  const listed = JSON.parse((await tutti('systems', '--family', 'federated', '--json')).stdout)
+  expect(listed.map(({ id }: { id: string }) => id)).toEqual(['fl-fedavg', 'fl-fedprox', 'fl-secagg', 'fl-dp'])
+})
