@@ -39,7 +39,7 @@ describe('the command line', () => {
     [['export', 'x.onnx'], "required option '-o, --output <file>' not specified"],
     [['import'], "'-o, --output <file>' not specified (add --help"],
     [['export', 'x.onnx', '-o', 'y.safetensors', '--names', 'x'], "'--names <naming>': expected one of tutti, hugging-face, got 'x'"],
-    [['export', 'x.onnx', '-o', 'y.pt'], 'expected a file ending in .onnx or .safetensors, got y.pt'],
+    [['export', 'x.onnx', '-o', 'y.pt'], 'expected a file ending in .onnx or .safetensors, or a folder that ends in /, got y.pt'],
     [['export', 'no-such-run', '-o', 'y.onnx'], 'no-such-run does not exist'],
   ])('ends %j with code 2 and one line', async (args, line) => {
     const { exitCode, stdout, stderr } = await tutti(...args)

@@ -94,8 +94,11 @@ describe.skipIf(!python)('Python computes the same', () => {
     await using model = opened
     if (model.table.text?.end === undefined) return [...(await model.predict(model.table.image ? [picture] : texts)).values]
     return [
-      ...(await model.predict(Int32Array.from({ length: (model.model.inputs['tokens'] as { shape: number[] }).shape[0] }, (_, at) => at)))
-        .values,
+      ...(
+        await model.predict(
+          Int32Array.from({ length: (model.model.inputs['tokens'] as { shape: readonly number[] }).shape[0] }, (_, at) => at),
+        )
+      ).values,
     ]
   }
 

@@ -67,7 +67,7 @@ describe('a served pipeline', () => {
 
   it('names new categories, and has an example that works', async () => {
     expect((await server.post([{ ...rows[0], region: 'moon' }])).notes).toEqual([
-      expect.stringContaining('region has the new category moon'),
+      expect.stringContaining("region has the new category 'moon'"),
     ])
     const { example } = (await (await fetch(server.url)).json()) as { example: unknown }
     expect((await server.post(example)).status).toBe(200)

@@ -113,7 +113,7 @@ describe('a web server', () => {
   it('gives rows that workers can train on after the copy is gone', slow, async () => {
     listener = (_, response) => response.end(csv)
     const rows = await data.readFile(at('gone.csv'), { target: 'stays' })
-    expect(await (await new Pipeline(['auto', new LogisticRegression()]).fit(rows, { workers: 2 })).score(rows)).toBeGreaterThan(0.8)
+    expect((await new Pipeline(['auto', new LogisticRegression()]).fit(rows, { workers: 2 })).score(rows)).toBeGreaterThan(0.8)
   })
 })
 

@@ -1,6 +1,7 @@
 /** What a terminal with 80 columns shows. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import type { Command } from 'commander'
 import { eastAsianWidth } from 'get-east-asian-width'
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
@@ -29,9 +30,10 @@ async function inTerminal(...args: string[]): Promise<string> {
 }
 
 /** A line keeps what follows its last return to the first column, or its last erasure. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the codes of the terminal
 const screenOf = (text: string): string[] =>
-  text.split('\n').map((line) => line.replace(/.*(\r|\x1b\[(1G|2K))/, '').replaceAll(/\x1b\[[\d?]*\w/g, ''))
+  text
+    .split('\n')
+    .map((line) => stripVTControlCharacters(['\r', '\x1b[1G', '\x1b[2K'].reduce((rest, code) => rest.split(code).at(-1)!, line)))
 const widthOf = (line: string): number => [...line].reduce((sum, character) => sum + eastAsianWidth(character.codePointAt(0)!), 0)
 const tooWide = (text: string): string[] => screenOf(text).filter((line) => widthOf(line) > 80 && !line.includes(home))
 

@@ -68,7 +68,8 @@ export async function pathOfTable(source: string, { query }: Pick<FileSettings, 
 /** Reads the user's table. */
 export async function readUserFile(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const path = await pathOfTable(source, settings, output)
-  const { findReader, readFile } = await import('../../data/readers/read-file.ts')
+  const { findReader } = await import('../../data/readers/find-reader.ts')
+  const { readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
   const { image, isLegacy, fixesColumns } = settings

@@ -5,7 +5,8 @@ import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { startsWithRecord } from './json.ts'
 import { type NumpyOptions, numpyRows } from './numpy.ts'
 import { parquetRows } from './parquet.ts'
-import { findReader, type ReadFileOptions } from './read-file.ts'
+import { findReader } from './find-reader.ts'
+import type { ReadFileOptions } from './read-file.ts'
 
 export { sourceBytes } from '../files/part-files.ts'
 

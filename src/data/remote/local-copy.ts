@@ -11,7 +11,7 @@ import { scratchFolder } from '../disk/scratch-file.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { tryDownload, unwritable } from '../files/download.ts'
 import type { ReadContext } from '../read-context.ts'
-import { findReader } from '../readers/read-file.ts'
+import { findReader } from '../readers/find-reader.ts'
 import { CopyFolder, cacheVariable, listVersions, shortHash, versionsOf } from './copy-folder.ts'
 import { portableSource, remoteKind, remoteName, urlOf } from './remote-source.ts'
 
