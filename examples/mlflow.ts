@@ -16,7 +16,7 @@ async function call(path: string, body: object | Buffer, method = 'POST') {
     body: body instanceof Buffer ? new Uint8Array(body) : JSON.stringify(body),
   })
   if (!response.ok) throw new Error(`${path}: ${await response.text()}`)
-  return JSON.parse(await response.text())
+  return JSON.parse((await response.text()) || '{}')
 }
 
 const { config, summary, metrics } = readRun(dir)
@@ -33,7 +33,7 @@ const params = settings.map(([key, value]) => ({ key, value: typeof value === 's
 await call('mlflow/runs/log-batch', { run_id, params })
 
 const all = metrics.map((row) => {
-  const [key, value] = row.kind === 'step' ? ['train/loss', row.loss] : [`${row.split}/${config.metric.name}`, row.metric]
+  const [key, value] = row.kind === 'step' ? [options['optimizer'] ? 'train/loss' : `step/${config.metric.name}`, row.loss] : [`${row.split}/${config.metric.name}`, row.metric]
   return { key: key.replaceAll(/[^\w/ .-]/g, '_'), value, step: row.step, timestamp: Math.round(start + 1000 * row.time) }
 })
 if (summary.score) all.push({ key: `final/${summary.score.name}`, value: summary.score.value, step: summary.steps, timestamp: start })

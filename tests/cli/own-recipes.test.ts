@@ -19,7 +19,8 @@ async function expectSameRun(out: string, ...flags: string[]): Promise<void> {
   const other = `${out}-command`
   const { exitCode, stderr } = await tutti('run', ...flags, '--out', other)
   expect(exitCode, stderr).toBe(0)
-  expect([...readdirSync(out), 'command.json'].sort()).toEqual(readdirSync(other).sort())
+  const namesIn = (dir: string): string[] => readdirSync(dir).map((name) => name.replace(/\d+/, 'TIME'))
+  expect([...namesIn(out), 'command.json'].sort()).toEqual(namesIn(other).sort())
   const { workload, system, programHash, options } = readRun(other).config
   expect(readRun(out).config).toMatchObject({ workload, system, programHash, options })
   expect(readFileSync(join(out, 'model.onnx')).equals(readFileSync(join(other, 'model.onnx')))).toBe(true)

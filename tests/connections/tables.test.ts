@@ -156,6 +156,14 @@ describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
     expect([rows.featureNames, rows.hash]).toEqual([same.featureNames, same.hash])
   })
 
+  it.each([
+    ['select n "1", 2 * n "2"', ['1', '2']],
+    ["select 'a;' || n % 3 as word", ['word']],
+  ])('guesses neither the header nor the delimiter of %s', async (select, featureNames) => {
+    const rows = await data.readFile(address(), { query: `${select} from generate_series(1, 50) n`, target: 'none' })
+    expect(rows).toMatchObject({ rows: 50, featureNames })
+  })
+
   it('resumes with PGPASSWORD, but not after the rows have changed', async () => {
     const out = join(home, 'resumed')
     expect((await tutti('run', '--data', address(), '--query', all, '--steps', '4', '--out', out)).exitCode).toBe(0)

@@ -19,9 +19,14 @@ const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
 const sampledFields = 200_000
 
+/** The first line of a file that tutti has made from a query. Its delimiter and its header are known, so they are not guessed. */
+export const knownLayout = '#tutti:commas+header\n'
+
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
-export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | undefined {
+export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {
   const { bytes } = head
+  const isKnown = Buffer.from(bytes.subarray(0, knownLayout.length)).toString('latin1') === knownLayout
+  const options: CsvOptions = isKnown ? { ...asked, delimiter: ',', headerRow: 2 } : asked
   const { headerRow = 0 } = options
   // An editor may have added one LF to the end of a file whose lines end with CR.
   const hasLineFeeds = bytes.subarray(0, bytes.at(-2) === 13 ? undefined : -1).includes(10)
@@ -29,7 +34,7 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
   const assumed: Assumption[] = []
   const declared = /^"?sep=(.)"?[\r\n]/.exec(Buffer.from(bytes.subarray(0, 16)).toString('latin1'))?.[1]
   const given = options.delimiter === 'auto' ? undefined : options.delimiter
-  const quote = areSingleQuoted(head) ? "'" : '"'
+  const quote = !isKnown && areSingleQuoted(head) ? "'" : '"'
   const delimiter = given ?? declared ?? findDelimiter(head, newline, quote, headerRow)
   const syntax = { newline, delimiter, quote, point: '.' }
   const first = head.records(syntax, comparedRecords + headerRow).filter(({ line }) => line >= headerRow)

@@ -48,7 +48,7 @@ export async function localCopy(source: string, options: CopyOptions): Promise<L
     throw new ConfigError('data: standard input is a terminal — expected rows from a pipe, as in cat my.csv | tutti …')
   const rows = kind === 'stdin' ? process.stdin : (await import('./postgres.ts')).queryAsCsv(source, options.query!, options.signal)
   return await inNewFolder(scratchFolder(), 'TUTTI_SCRATCH', async (folder) => {
-    const path = join(folder.path, remoteName(source))
+    const path = join(folder.path, remoteName(source) + (kind === 'stdin' ? '' : '.csv'))
     if ((await write(rows, path, options)) > 0) return { path: await withEnding(path) }
     throw new DataError('data: standard input is empty — expected a table (check the command that writes to the pipe)')
   })

@@ -50,7 +50,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unkn
   const columns = inputs.map((input) => {
     const { name, shape, datatype, data, parameters } = isObject(input) ? input : ({} as Record<string, unknown>)
     if (typeof name !== 'string' || !Array.isArray(shape) || !shape.every((extent) => Number.isInteger(extent) && extent >= 0))
-      throw fault('an input cannot be read', 'a name and a shape', 'neither, or other types')
+      throw fault('an input cannot be read', 'a name, and a shape without negative numbers', 'something else')
     const size = isObject(parameters) ? parameters['binary_data_size'] : undefined
     const isBinary = typeof size === 'number' && size >= 0 && size <= rest.length
     const values = isBinary
@@ -58,7 +58,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unkn
       : [data].flat(shape.length > 8 ? 1 : shape.length + 1)
     if (isBinary) rest = rest.subarray(size)
     const [rows = 1, length] = [shape[0] as number, shape.reduce((product: number, extent: number) => product * extent, 1)]
-    if ((!isBinary && !Array.isArray(data)) || values.length !== length || (length === 0 && rows > 0))
+    if ((!isBinary && data === undefined) || values.length !== length || (length === 0 && rows > 0))
       throw fault(`the input ${brief(name)} does not fit its shape`, `${length} values`, isBinary || data ? values.length : 'no data')
     const width = length / rows
     return { name, rows, at: (row: number) => (width === 1 ? values[row] : values.slice(row * width, (row + 1) * width)) }
