@@ -92,6 +92,7 @@ describe.skipIf(!weed)('S3', () => {
     child.kill('SIGKILL')
     await ended
     expect(await s3.keys('runs/a/')).not.toContain('running.json')
+    expect((await tutti('runs', 's3://lake/runs')).stdout).toContain('unfinished')
     expect((await tutti(...flags, '--out', 's3://lake/runs/a')).stderr).toContain('contains a run')
 
     const resumed = await tutti('run', '--resume', 's3://lake/runs/a', '--json')
@@ -113,6 +114,8 @@ describe.skipIf(!weed)('S3', () => {
     expect((await fitInto('s3://lake/fit')).exitCode).toBe(2)
     expect((await fitInto('s3://lake/fit', '--resume-or-start')).stderr).toContain('nothing was left to do')
     expect((await fitInto('s3://lake/fit', '--force')).exitCode).toBe(0)
+    await s3.put('begun/command.json', '{}')
+    expect((await fitInto('s3://lake/begun', '--resume-or-start')).exitCode).toBe(0)
     expect((await fitInto('s3://lake/sales', '--force')).stderr).toContain('files that are not those of a run')
   })
 
@@ -124,7 +127,8 @@ describe.skipIf(!weed)('S3', () => {
   it('names the local folder if the last upload fails', async () => {
     using relay = await throughRelay()
     relay.onBytes = () => relay.bytes > 8000 && relay.cut()
-    const { exitCode, stderr } = await fitInto('s3://lake/cut')
+    const { exitCode, stdout, stderr } = await fitInto('s3://lake/cut', '--json')
+    expect(JSON.parse(stdout).error.code).toBe('STORAGE')
     expect([exitCode, existsSync(join(/the run is in (.*)\n$/.exec(stderr)![1]!, 'model.safetensors'))]).toEqual([1, true])
   })
 })

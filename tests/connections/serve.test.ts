@@ -61,6 +61,7 @@ describe('a served pipeline', () => {
     const expected = await predicted(model, file)
     expect(server.url).toContain('//127.0.0.1:')
     expect(await server.post(rows)).toMatchObject({ status: 200, rows: 1200, predictions: expected, notes: [] })
+    expect((await server.post({ instances: rows })).predictions).toEqual(expected)
     const alone = await Promise.all(rows.slice(0, 40).map((row) => server.post(row)))
     expect(alone.flatMap(({ predictions }) => predictions)).toEqual(expected.slice(0, 40))
   })
@@ -79,13 +80,14 @@ describe('a served pipeline', () => {
     ['a list as a value', [{ ...rows[0], age: [1] }], 400, /row 0 has a wrong value for age/],
     ['a huge number', [{ ...rows[0], age: 1e300 }], 400, /row 0 has a wrong value for age/],
     ['a text for a number', [{ ...rows[0], age: 'old' }], 400, /expected a number, as in training, got 'old'/],
+    ['too many rows', Array(100_001).fill(0), 400, /too many rows/],
     ['no rows', [], 400, /no rows/],
     ['broken JSON', '[{', 400, /expected JSON/],
     ['deep nesting', '['.repeat(1e5) + ']'.repeat(1e5), 400, /row 0|body/],
     ['a large body', Buffer.alloc(2 ** 24 + 1, 32), 413, /at most 16/],
     ['an unknown path', [], 404, /unknown path/, '/v2/models/other/infer'],
     ['a wrong method', [], 405, /expected GET/, '/v2/health/live'],
-    ['a wrong shape', { inputs: [{ name: 'age', shape: [1e9, 1], data: [1] }] }, 400, /does not fit its shape/, '/v2/models/model/infer'],
+    ['a wrong shape', { inputs: [{ name: 'age', shape: [1e4, 1e5], data: [1] }] }, 400, /does not fit its shape/, '/v2/models/model/infer'],
   ])('refuses %s in one line', async (_name, body, status, line, path) => {
     expect(await server.post(body, path)).toEqual({ status, error: expect.stringMatching(line) })
   })
@@ -137,7 +139,7 @@ describe('every kind of model answers as tutti predict does', slow, () => {
   }
 
   it.each([
-    ['network', ['run', '--data', file, '--steps', '20'], ['--top', '2', '--probability-of', 'no']],
+    ['network', ['run', '--data', file, '--steps', '20'], ['--top', '2', '--probability-of', 'no', '--batch-size', '16']],
     ['search', ['fit', file, '--trials', '2', '--estimator', 'logistic-regression,hist-gradient-boosting'], []],
     ['regression', ['fit', file, '--target', 'monthly', '--estimator', 'ridge'], []],
     ['clusters', ['fit', file, '--estimator', 'k-means'], []],
@@ -156,6 +158,12 @@ describe('every kind of model answers as tutti predict does', slow, () => {
     }))
     const table = write('odd.csv', [Object.keys(records[0]!), ...records.map((row) => Object.values(row))].join('\n'))
     await expectSame(await made('odd', 'fit', table, '--estimator', 'ridge', '--task', 'values', '--numeric', 'price'), records, [table])
+  })
+
+  it('categories that look like numbers', async () => {
+    const table = write('sizes.csv', `size,y\n${'1.0,1.5\n2.5,7.5\nXL,4.5\n'.repeat(30)}`)
+    const model = await made('sizes', 'fit', table, '--estimator', 'ridge', '--task', 'values', '--categorical', 'size')
+    await expectSame(model, [{ size: 1 }], [write('size.csv', 'size\n1.0\n')])
   })
 
   it('a policy', async () => {

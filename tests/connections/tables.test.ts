@@ -91,6 +91,12 @@ describe('a web server', () => {
     expect((await data.readFile(at('changing.csv'))).rows).toBe(1200)
   })
 
+  it('keeps the tables of two signed links apart', async () => {
+    listener = ({ url, headers }, response) =>
+      response.writeHead(headers['if-none-match'] ? 304 : 200, { etag: '"1"' }).end(`x,y\n${'1,2\n'.repeat(Number(url!.at(-1)))}`)
+    for (const rows of [1, 2]) expect((await data.readFile(at(`t.csv?key=${rows}`))).rows).toBe(rows)
+  })
+
   it('is refused if it sends a page', async () => {
     listener = (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('\n<!DOCTYPE html><p>Sign in, please')
     await expect(data.readFile(at('blob/my.csv'))).rejects.toThrow(/got a web page \(use the link to the raw file/)
@@ -158,8 +164,10 @@ describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
 
   it.each([
     ['select n "1", 2 * n "2"', ['1', '2']],
+    ['select nullif(n % 5, 0) as gaps', ['gaps']],
+    ['select nullif(n % 5, 0) as a, nullif(n % 5, 0) as b', ['a', 'b']],
     ["select 'a;' || n % 3 as word", ['word']],
-  ])('guesses neither the header nor the delimiter of %s', async (select, featureNames) => {
+  ])('keeps the header and all rows of %s', async (select, featureNames) => {
     const rows = await data.readFile(address(), { query: `${select} from generate_series(1, 50) n`, target: 'none' })
     expect(rows).toMatchObject({ rows: 50, featureNames })
   })
@@ -174,6 +182,16 @@ describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
     server.sql("update customers set age = age + 1 where customer = 'C10000'")
     expect(await tutti('run', '--resume', out, '--steps', '12')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('resume: ') })
     vi.unstubAllEnvs()
+  })
+
+  it('continues a stream from its address', async () => {
+    const out = join(home, 'continued')
+    await tutti('stream', address(), '--query', all, '--rows', '500', '--out', out)
+    vi.stubEnv('PGPASSWORD', 'se#cret')
+    const { stdout, stderr } = await tutti('stream', '--resume', out)
+    vi.unstubAllEnvs()
+    expect([stderr.includes('1,200 rows'), stdout.trim().split('\n').length], stderr).toEqual([true, 701])
+    expect(textsIn(out) + readFileSync(join(out, 'checkpoint', readdirSync(join(out, 'checkpoint')).at(-1)!), 'latin1')).not.toMatch(/cret/)
   })
 
   const many = 'from generate_series(1, 200000) n'

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { slowExcept } from '../slow.ts'
 import { createProgram } from '../../dist/cli/program.js'
 import { commandsIn, pages, pagesBelow, root } from './pages.ts'
 
@@ -77,7 +78,7 @@ describe('generated pages', () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
   })
 
-  it.each(['layers', 'measured', 'options', 'suite'])('the pages that docs-%s writes are up to date', (name) => {
+  it.each(['layers', 'measured', 'options', 'suite'])('the pages that docs-%s writes are up to date', slowExcept(1), (name) => {
     const { status, stderr } = spawnSync(process.execPath, [join(root, `scripts/docs-${name}.mjs`), '--check'], { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
   })

@@ -1,7 +1,7 @@
 /** A run between sites survives faults, and ends with the predictions of an unbroken run. Each site has its own process. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -67,6 +67,19 @@ describe('a run between sites', slow, () => {
     await once(child, 'close')
     start(1)
   }
+
+  it('is not continued if the checkpoints of the sites have learned from different totals', async () => {
+    const how = saving()
+    const stop = new AbortController()
+    const onEvent = ({ type }: tutti.RunEvent) => void (type === 'checkpoint' && stop.abort())
+    await boosting({ ...how, onEvent, signal: stop.signal } as How).catch(() => {})
+    const runs = join(local.sites[0].dir, 'runs')
+    const hashes = readdirSync(runs, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('totals.hash'))
+    expect(hashes).not.toEqual([])
+    for (const name of hashes) writeFileSync(join(runs, name), 'other totals')
+    await expect(boosting({ out: how.out, resume: how.out })).rejects.toThrow(/another request/)
+    rmSync(runs, { recursive: true })
+  })
 
   it.each([
     ['gbt-hist', 'a killed site', boosting, killSite],

@@ -58,7 +58,7 @@ export const addExport: AddCommand = (program, { output }) => {
       if (format !== '.safetensors' && names !== 'tutti')
         throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file or a folder, got ${names}`)
       const { loadModel } = await import('../../nn/inference/trained-model.ts')
-      const trained = isFile ? loadModel(source) : await openPretrained(from, {}, output)
+      const trained = isFile ? asNetwork(() => loadModel(source)) : await openPretrained(from, {}, output)
       if (format === 'folder') return await toFolder(trained, source, target, { adapter, base: isFile ? base : from }, output)
       const { bytes, parameters } = await convert(trained, target, format, names)
       if (names === 'hugging-face' && trained.origin)
@@ -66,6 +66,15 @@ export const addExport: AddCommand = (program, { output }) => {
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
+}
+
+function asNetwork(load: () => TrainedModel): TrainedModel {
+  try {
+    return load()
+  } catch (error) {
+    if (error instanceof Error) error.message = error.message.replace('open it with load', 'other programs can use that file as it is')
+    throw error
+  }
 }
 
 async function toFolder(trained: TrainedModel, source: string, dir: string, options: FolderExport, output: Output): Promise<void> {

@@ -22,7 +22,9 @@ export const addRuns: AddCommand = (program, { output }) => {
     .action(async (given: string[]) => {
       const { differences, isRunFolder, listRuns } = await import('../../engine/records/list-runs.ts')
       const folders = given.length > 0 ? given : ['runs'].filter((dir) => existsSync(dir))
-      const runs = listRuns(folders)
+      // S3 has no lock that shows whether a driver is alive.
+      const isUnknown = ({ dir, status }: ListedRun): boolean => status === 'killed' && output.aliased(dir) !== dir
+      const runs = listRuns(folders).map((run): ListedRun => (isUnknown(run) ? { ...run, status: 'unfinished' } : run))
       const differing = runs.length > 1 && folders.every(isRunFolder) ? differences(runs.map(({ dir }) => dir)) : undefined
       const names = runs.map(({ dir }) => shownText((folders.length === 1 && relative(folders[0]!, dir)) || output.aliased(dir)))
       output.result({ runs, differences: differing }, () => {
@@ -39,7 +41,7 @@ function formatRuns(runs: readonly ListedRun[], names: readonly string[]): strin
     { title: 'run', value: ({ name }) => name },
     { title: 'status', value: ({ status }) => status },
     { title: 'system', value: ({ system }) => system },
-    { title: 'data', value: ({ workload }) => workload && shownText(String(workload).replace(/.*\//, '')) },
+    { title: 'data', value: ({ workload }) => workload && shownText(String(workload).replace(/.*\//, '')), isOptional: true },
     { title: 'workers', value: ({ workers }) => count(workers), align: 'right' },
     { title: 'steps', value: ({ steps }) => count(steps), align: 'right', isOptional: true },
     { title: 'score', value: ({ score }) => score && scoreText(score).replace(/^(test|prequential) /, '') },

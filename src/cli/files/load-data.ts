@@ -8,8 +8,7 @@ import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
 import { withTableFlagsIn } from '../options/table-flags.ts'
 import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
-import { counted } from '../../base/text/format.ts'
-import { isUnseenCopy, localPath } from './local-copies.ts'
+import { localPath, noteRowsRead } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
 
@@ -85,13 +84,14 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
-  return showLoading(output, basename(path), async (onProgress) => {
+  const dataset = await showLoading(output, basename(path), async (onProgress) => {
     const read = await readFile(path, options, { onProgress })
-    if (isUnseenCopy(path, output)) output.note(`read ${counted(read.rows, 'row')} from ${nameOfData(path)}`)
     return image ? (await import('../../nn/pretrained/image-rows.ts')).asModelImages(read, image, { onProgress }) : read
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
+  noteRowsRead(path, dataset.rows, output)
+  return dataset
 }
 
 /** The flags that say how the cells of a table are read, as options of a reader. */

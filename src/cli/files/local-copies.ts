@@ -1,5 +1,6 @@
 /** The local copies of the remote tables and models that a command reads. They last until the command ends. */
 import { shownAddress } from '../../base/text/address.ts'
+import { counted } from '../../base/text/format.ts'
 import type { CopyOptions, LocalCopy } from '../../data/remote/local-copy.ts'
 import { portableSource, remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import type { Output } from '../terminal/output.ts'
@@ -36,13 +37,14 @@ export async function localPath(source: string, options: Pick<CopyOptions, 'quer
     copies.get(source) ??
     (await showLoading(output, remoteName(source), (onProgress) => localCopy(addresses.get(source) ?? source, { ...options, onProgress })))
   copies.set(source, copy)
-  if (source !== '-') output.aliases.set(copy.path, shownAddress(source).replace(/\/+$/, ''))
+  output.aliases.set(copy.path, source === '-' ? 'stdin' : shownAddress(source).replace(/\/+$/, ''))
   return copy.path
 }
 
-/** Whether a path is the copy of a pipe or of a query. The user cannot see how many rows these have. */
-export function isUnseenCopy(path: string, output: Output): boolean {
-  return [...knownTo(output).copies].some(([source, copy]) => copy.path === path && ['stdin', 'postgres'].includes(remoteKind(source)!))
+/** Prints the number of rows of a pipe or a query, because the user has no file in which to count them. */
+export function noteRowsRead(path: string, rows: number, output: Output): void {
+  const [source = ''] = [...knownTo(output).copies].find(([, copy]) => copy.path === path) ?? []
+  if (['stdin', 'postgres'].includes(remoteKind(source) ?? '')) output.note(`read ${counted(rows, 'row')} from ${remoteName(source)}`)
 }
 
 export function removeCopies(output: Output): void {

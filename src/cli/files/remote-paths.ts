@@ -1,6 +1,5 @@
 /** Replaces the addresses among the arguments of a command with local paths, so that the command itself needs to know only those. */
 import type { Command } from 'commander'
-import { ConfigError } from '../../base/errors.ts'
 import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import type { RemoteFolder } from '../../engine/records/remote-folder.ts'
 import type { Output } from '../terminal/output.ts'
@@ -11,7 +10,7 @@ import { showLoading } from './show-loading.ts'
 const saveTheirTable = ['run', 'fit', 'compare']
 
 /** The names of the arguments and options that take tables. */
-const tables = ['data', 'file', 'files', 'id|file', 'source', 'background']
+const tables = ['data', 'file', 'files', 'id|file', 'background']
 
 const withoutCheckpoints = /^(?!checkpoint\/|earlier\/|refit-checkpoint\/|trace\.json)/
 
@@ -19,7 +18,7 @@ const withoutCheckpoints = /^(?!checkpoint\/|earlier\/|refit-checkpoint\/|trace\
 const folders: Readonly<Record<string, RegExp>> = {
   model: withoutCheckpoints,
   from: withoutCheckpoints,
-  runs: /(^|\/)(config\.json|summary\.json|metrics\.jsonl|command\.json|fit\.json)$/,
+  runs: /(^|\/)((config|summary|command|fit|leaderboard|profile)\.json|metrics\.jsonl)$/,
 }
 
 /** One path among the arguments or options of a command. */
@@ -49,22 +48,22 @@ const hasOption = (command: Command, flag: string): boolean => command.options.s
 
 /** Fetches the tables and models that a command reads. @returns the addresses that the command fetches itself */
 export async function fetchInputs(command: Command, output: Output): Promise<readonly string[]> {
-  const options = command.opts<{ query?: string; follow?: boolean }>()
+  const options = command.opts<{ query?: string }>()
   const slots = slotsOf(command).filter(({ path }) => remoteKind(path) !== undefined)
-  // A stream reads standard input while it arrives.
-  const isTable = ({ name, path }: Slot) => hasOption(command, '--query') && tables.includes(name) && !(name === 'source' && path === '-')
+  const isTable = ({ name }: Slot) => hasOption(command, '--query') && tables.includes(name)
   const remoteTables = slots.filter(isTable)
+  // The library opens the source of a stream, and saves its address.
+  if (command.name() === 'stream') return slots.map(({ path }) => path)
   if (saveTheirTable.includes(command.name())) {
     for (const { path, set } of remoteTables) set(withSecretsAside(path, output))
     return remoteTables.map(({ path }) => withSecretsAside(path, output))
   }
-  const { query, follow } = options
+  const { query } = options
   delete options.query
   if (remoteTables.length > 0 || query !== undefined) {
     const { requireQuery } = await import('../../data/remote/local-copy.ts')
     const paths = remoteTables.map(({ path }) => path)
     requireQuery(paths, query, '--query')
-    if (follow) throw new ConfigError('--follow: an address cannot be followed — expected a local file, or rows on standard input')
   }
   for (const { name, path, set } of slots)
     if (Object.hasOwn(folders, name) && /^(s3|http)$/.test(remoteKind(path)!)) set(await localPath(path, { only: folders[name]! }, output))
@@ -83,15 +82,20 @@ export async function openRemoteFolder(command: Command, output: Output): Promis
   if (!isOnS3(address)) return undefined
   const { RemoteFolder } = await import('../../engine/records/remote-folder.ts')
   const goesOn = resume === address || resume === 'auto' || options.resume === true || options.resumeOrStart === true
-  const how = { mayExist: goesOn || options.force === true, onWarning: (text: string) => output.note(`warning: ${text}`) }
+  const how = { mayExist: goesOn || options.force === true, onWarning: (text: string) => output.fail(`warning: ${text}`) }
   const folder = await showLoading(output, remoteName(address), (onProgress) => RemoteFolder.open(address, { ...how, onProgress }))
   if (out !== undefined) options.out = folder.dir
   if (resume === address) options.resume = folder.dir
   output.aliases.set(folder.dir, address)
+  const print = output.holdDocument()
   return {
     async finish() {
       output.aliases.delete(folder.dir)
-      await folder.finish()
+      await folder.finish().catch((error: unknown) => {
+        print(false)
+        throw error
+      })
+      print(true)
     },
   }
 }

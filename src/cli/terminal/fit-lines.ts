@@ -5,8 +5,8 @@ import { fillLines, textWidth } from '../../base/text/text-width.ts'
 /** The indentation of a line, with a title such as `model     `. */
 const lead = /^ *(\S.{0,26}? {2,})?/
 
-/** A command that the user may copy stays on one line. */
-const word = /(?<=(: |\(|with |run ))(tutti|npm) [a-z][^;(),]*(?<! )\S*|\S+/g
+/** A command that the user may copy stays on one line, and so does a number with its unit. */
+const word = /(?<=(: |\(|with |run ))(tutti|npm) [a-z][^;(),]*(?<! )\S*|\S*\d (%|m?s\b|[KMG]iB)\S*|\S+/g
 
 /** Wraps one line at spaces. Its continuation starts below its text. */
 export function fitLine(line: string, columns: number): string {

@@ -25,6 +25,7 @@ export class Output {
   /** The addresses that are printed instead of the paths of their local copies. */
   readonly aliases = new Map<string, string>()
   #hasResult = false
+  #held: string[] | undefined
   #indent: number | undefined = 2
 
   constructor(stdout: TextSink, stderr: TextSink, json: boolean) {
@@ -56,8 +57,22 @@ export class Output {
   result(value: unknown, text: () => string): void {
     if (this.#hasResult) throw new Error('a command has one result')
     this.#hasResult = true
-    if (this.json) this.stdout.write(`${this.aliased(JSON.stringify(value, replaceSpecial, this.#indent))}\n`)
-    else this.stdout.write(`${forReader(this.aliased(text()), this.stdout)}\n`)
+    const printed = this.json
+      ? this.aliased(JSON.stringify(value, replaceSpecial, this.#indent))
+      : forReader(this.aliased(text()), this.stdout)
+    if (this.json && this.#held) this.#held.push(printed)
+    else this.stdout.write(`${printed}\n`)
+  }
+
+  /** Keeps the JSON document back, because more work may still fail. The result prints it, or drops it to make room for the error. */
+  holdDocument(): (isPrinted: boolean) => void {
+    const held: string[] = []
+    this.#held = held
+    return (isPrinted) => {
+      this.#held = undefined
+      if (isPrinted) for (const text of held) this.stdout.write(`${text}\n`)
+      else if (this.json) this.#hasResult = false
+    }
   }
 
   /** For commands that print events: an error then takes one line of JSON too. */

@@ -60,7 +60,7 @@ const totalOf = (widths: readonly number[]): number => widths.reduce((sum, size)
 const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:%|m?s|[KMG]iB)(?:\s|,|$))/)
 
 /** A longer word is split if the table is too wide otherwise. */
-const longestWord = 20
+const longestWord = 30
 
 /** Computes the column widths. Shrinks the widest columns until the table fits, and splits words only as a last resort. */
 function narrowed(texts: readonly (readonly string[])[], most: number): number[] {

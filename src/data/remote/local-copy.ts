@@ -105,7 +105,9 @@ const longestTag = 150
 
 async function fromHttp(address: string, context: ReadContext): Promise<LocalCopy> {
   const [url, name] = [urlOf(address), remoteName(address)]
-  const versions = versionsOf(portableSource(address))
+  const versions = versionsOf(url.href)
+  // A signed link differs in each use, so its copies would fill the cache.
+  const isSigned = new URL(portableSource(address)).search !== url.search
   const [known] = listVersions(versions)
   const headers: Record<string, string> = known ? { 'if-none-match': Buffer.from(known.slice(2), 'base64url').toString() } : {}
   // `fetch` refuses an address with a login.
@@ -121,9 +123,10 @@ async function fromHttp(address: string, context: ReadContext): Promise<LocalCop
     headers['if-range'] = validator === null || response.headers.has('content-encoding') ? '"unknown"' : validator
   }
   const isWebPage = () => /^text\/html/i.test(last?.headers.get('content-type') ?? '')
-  return await inNewFolder(versions, cacheVariable, async (folder) => {
+  const [parent, movedBy] = isSigned ? [scratchFolder(), 'TUTTI_SCRATCH'] : [versions, cacheVariable]
+  return await inNewFolder(parent, movedBy, async (folder) => {
     const path = join(folder.path, name)
-    const transfer = { ...context, name, movedBy: cacheVariable, headers, onResponse, faultOf: () => Promise.resolve(undefined) }
+    const transfer = { ...context, name, movedBy, headers, onResponse, faultOf: () => Promise.resolve(undefined) }
     const [reason] = (await tryDownload([url.href], path, transfer)) ?? []
     if (known && last?.status === 304) return cached(join(versions, known))
     const fault = (got: string, fix: string) =>
@@ -132,7 +135,7 @@ async function fromHttp(address: string, context: ReadContext): Promise<LocalCop
     if (isWebPage() && /^\s*</.test(new TextDecoder().decode(await readHead(path, 1024))))
       throw fault('a web page', 'use the link to the raw file, which must need no sign-in')
     const tag = last?.headers.get('etag') ?? ''
-    const version = tag !== '' && tag.length <= longestTag ? `v-${Buffer.from(tag).toString('base64url')}` : undefined
+    const version = !isSigned && tag !== '' && tag.length <= longestTag ? `v-${Buffer.from(tag).toString('base64url')}` : undefined
     return { path: await withEnding(path), version }
   })
 }

@@ -25,8 +25,14 @@ export async function* queryAsCsv(address: string, query: string, signal: AbortS
     const rows = `(${query.replace(/;[\s;]*(--[^\n']*\s*)*$/, '')}\n) as result`
     // The extended protocol refuses several statements.
     const { fields } = await client.query({ text: `select * from ${rows} limit $1`, values: [0] })
-    const columns = fields.map(({ name, dataTypeID }, at) => `c${at}${casts[dataTypeID] ?? ''} as ${escapeIdentifier(name)}`)
-    const select = `select ${columns.join()} from ${rows} (${fields.map((_, at) => `c${at}`).join()})`
+    const aliases = fields.map((_, at) => `c${at}`).join()
+    const columns = fields.map(({ name, dataTypeID }, at) => {
+      const value = `c${at}${casts[dataTypeID] ?? ''}`
+      // Readers skip a row whose fields are all empty, so its first field gets a word for a missing value.
+      const isEmpty = fields.length === 1 ? `coalesce(c0::text, '') = ''` : `row(${aliases}) is null`
+      return `${at === 0 ? `case when ${isEmpty} then 'NULL' else ${value}::text end` : value} as ${escapeIdentifier(name)}`
+    })
+    const select = `select ${columns.join()} from ${rows} (${aliases})`
     yield Buffer.from(knownLayout)
     const copy = client.query(copyTo(`copy (${select}) to stdout (format csv, header)`))
     yield* copy
@@ -66,7 +72,11 @@ function faultOf(address: string, error: unknown): string {
   const lacksPassword = /client password must be/.test(message)
   const isLogin = lacksPassword || code.startsWith('28')
   const isQuery = /^(0A|2[25]|42)/.test(code)
-  const fix = isLogin ? 'put the password into PGPASSWORD or ~/.pgpass' : isQuery ? 'check the query, which must be one select' : 'check the address and the server'
+  const fix = isLogin
+    ? 'put the password into PGPASSWORD or ~/.pgpass'
+    : isQuery
+      ? 'give one query that only reads, such as select * from TABLE'
+      : 'check the address and the server'
   const reason = lacksPassword ? 'the server asks for a password' : message || code
   return shownText(withoutSecrets(`postgres: ${shownAddress(address)} cannot be read — ${reason} (${hint ?? fix})`))
 }

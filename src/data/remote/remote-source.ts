@@ -24,6 +24,12 @@ export function urlOf(address: string): URL {
   throw new ConfigError(faultText('data: the address cannot be read', 'SCHEME://USER:PASSWORD@HOST/NAME', shownAddress(address), fix))
 }
 
+/** On the web, any long value may be a token. */
+function isSecret(parameter: string, kind: RemoteKind): boolean {
+  const isToken = kind === 'http' && /^(code|auth\w*|jwt|session\w*|pass)=|=.{24}/i.test(parameter)
+  return isToken || withoutSecrets(`x://?${parameter}`) !== `x://?${parameter}`
+}
+
 /** The form of a source that may be saved: an absolute path, or an address without passwords and signatures. */
 export function portableSource(source: string): string {
   const kind = remoteKind(source)
@@ -33,7 +39,7 @@ export function portableSource(source: string): string {
   const kept = url.search
     .slice(1)
     .split('&')
-    .filter((pair) => pair !== '' && withoutSecrets(`x://?${pair}`) === `x://?${pair}`)
+    .filter((pair) => pair !== '' && !isSecret(pair, kind))
   // Records drop everything before an "@", but a resumed run needs the name of the user.
   if (kind === 'postgres' && url.username !== '') kept.push(`user=${url.username}`)
   return `${url.protocol}//${url.host}${url.pathname}${kept.length > 0 ? '?' : ''}${kept.join('&')}`

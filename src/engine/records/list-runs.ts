@@ -5,15 +5,15 @@ import { ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { readLock } from './folder-lock.ts'
-import { type MetricRow, type RunSummary, recordVersion, type Score } from './record.ts'
+import { anySteps, type MetricRow, type RunConfig, type RunSummary, recordVersion, type Score } from './record.ts'
 import { readConfig, readMetrics, readSummary } from './run-folder.ts'
 import { scoreOfRun } from './run-score.ts'
 
 /** One run. Without a whole record, it has only its folder and its status. */
 export interface ListedRun {
   readonly dir: string
-  /** `killed` means that the run has neither ended nor a living driver. */
-  readonly status: RunSummary['status'] | 'running' | 'killed' | 'damaged'
+  /** `killed` means that the run has neither ended nor a living driver. On S3, that cannot be told from `running`: both are `unfinished`. */
+  readonly status: RunSummary['status'] | 'running' | 'killed' | 'unfinished' | 'damaged'
   readonly system?: string
   readonly workload?: string
   readonly workers?: number
@@ -27,8 +27,9 @@ export const isRunFolder = (dir: string): boolean =>
   existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
 
 /** Forecasts and some estimators write no record. */
-const hasOnlyModel = (dir: string): boolean =>
-  !existsSync(join(dir, 'config.json')) && ['model.safetensors', 'report.html'].every((name) => existsSync(join(dir, name)))
+const hasOnlyModel = (dir: string): boolean => !existsSync(join(dir, 'config.json')) && descriptionIn(dir) !== undefined
+
+const descriptionIn = (dir: string) => ['leaderboard.json', 'profile.json'].map((name) => join(dir, name)).find((path) => existsSync(path))
 
 /** A comparison keeps its runs two levels below `runs/`, and a suite four. */
 const deepest = 4
@@ -53,7 +54,7 @@ function runFoldersIn(dir: string, depth: number): string[] {
 }
 
 function describeRun(dir: string): ListedRun {
-  if (hasOnlyModel(dir)) return { dir, status: 'done', startedAt: statSync(join(dir, 'report.html')).mtime.toISOString() }
+  if (hasOnlyModel(dir)) return { dir, status: 'done', startedAt: statSync(descriptionIn(dir)!).mtime.toISOString() }
   try {
     const [config, summary] = [readConfig(dir), readSummary(dir)]
     const isDamaged = summary?.status === undefined && existsSync(join(dir, 'summary.json'))
@@ -81,29 +82,30 @@ export interface Difference {
 
 /** The options in which runs differ. Nested ones have names such as `optimizer.learningRate`. */
 export function differences(dirs: readonly string[]): Difference[] {
-  const all = dirs.map((dir) => new Map(flattened(optionsOf(dir))))
+  const flags = dirs.map(flagsOf)
+  // A search or a script records no flags, which is no difference.
+  const all = dirs.map((dir, at) => new Map(flattened({ ...(!flags.includes(undefined) && flags[at]), ...optionsOf(dir) })))
   return [...new Set(all.flatMap((options) => [...options.keys()]))]
     .map((option) => ({ option, values: all.map((options) => options.get(option) ?? null) }))
     .filter(({ values }) => new Set(values.map((value) => JSON.stringify(value))).size > 1)
 }
 
+/** The flags that say what was learned. The record has the others as options. */
+function flagsOf(dir: string): object | undefined {
+  const fit = readConfig(dir)?.options?.['fit'] as { readonly flags?: Record<string, unknown> } | undefined
+  const flags = fit?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? '')
+  const names = ['data', 'query', 'target', 'model', 'estimator', 'adapt', 'freeze', 'split', 'ignore']
+  return flags && Object.fromEntries(names.map((name) => [name, (flags as Record<string, unknown>)[name]]))
+}
+
 function optionsOf(dir: string): object {
-  const { system, workload, origin, fabric, workers, hosts, seed, rows, globalBatchSize, ...config } = readConfig(dir) ?? {}
-  const {
-    options = {},
-    systemOptions,
-    givenHash,
-    dataHash,
-    version,
-    machine,
-  } = config as Partial<NonNullable<ReturnType<typeof readConfig>>>
-  const { fit, comparison: _, ...training } = options
-  const flags = (fit as { flags?: object } | undefined)?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? '')
-  const { data, query, target, model, estimator, adapt, freeze, split, ignore } = (flags ?? {}) as Record<string, unknown>
+  const config: Partial<RunConfig> = readConfig(dir) ?? {}
+  const { system, workload, origin, rows, fabric, workers, hosts, seed, globalBatchSize, systemOptions, version } = config
+  const { fit: _, comparison: __, maxSteps, ...training } = config.options ?? {}
   return {
-    ...{ system, workload, origin, data, query, target, model, estimator, adapt, freeze, split, ignore, rows },
-    ...{ dataHash: String(givenHash ?? dataHash).slice(0, 12), fabric, workers, hosts, seed, globalBatchSize },
-    ...{ ...training, systemOptions, version, cpu: machine?.cpu },
+    ...{ system, workload, origin, rows, dataHash: (config.givenHash ?? config.dataHash)?.slice(0, 12) },
+    ...{ fabric, workers, hosts, seed, globalBatchSize, ...training, maxSteps: maxSteps === anySteps ? undefined : maxSteps },
+    ...{ systemOptions, version, cpu: config.machine?.cpu },
   }
 }
 

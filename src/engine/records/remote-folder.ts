@@ -23,6 +23,7 @@ import type { ReadContext } from '../../data/read-context.ts'
 import { remoteName } from '../../data/remote/remote-source.ts'
 import { S3Place } from '../../data/remote/s3.ts'
 import { lockFile } from './folder-lock.ts'
+import { runFileNames } from './run-folder.ts'
 
 const lookEveryMs = 500
 /** Curves grow with every step, so they alone cause an upload only after this time. */
@@ -30,8 +31,8 @@ const curvesEveryMs = 30_000
 const isCurve = (name: string): boolean => /(^|\/)(metrics\.jsonl|events\.out\.tfevents\..*)$/.test(name)
 /** These files declare others complete, so they are uploaded last, in this order. */
 const seals = ['latest.json', 'summary.json']
-/** A folder that has none of these files is not that of a run. */
-const marks = ['metrics.jsonl', 'fit.json', 'model.safetensors', 'comparison.json', 'results.json', 'config.json']
+/** A folder that has none of these names is not that of a run. */
+const marks = [...runFileNames, 'comparison.json', 'results.json']
 
 export interface RemoteFolderOptions extends ReadContext {
   /** Whether the folder may already have a run, which is then downloaded. */
@@ -55,7 +56,7 @@ export class RemoteFolder {
     if (address.includes('*')) throw new ConfigError(`out: ${address} is a pattern — expected the name of one folder`)
     const place = await S3Place.open(address)
     const objects = (await place.list()).filter(({ name }) => !isTemporary(name))
-    if (objects.length > 0 && !objects.some(({ name }) => marks.includes(name)))
+    if (objects.length > 0 && !objects.some(({ name }) => marks.includes(name.split('/')[0]!)))
       throw new ConfigError(`out: ${address} has files that are not those of a run — expected a new folder (choose another --out)`)
     if (objects.length > 0 && !mayExist)
       throw new ConfigError(`out: ${address} contains a run — expected a new folder (use --resume, another --out, or --force)`)

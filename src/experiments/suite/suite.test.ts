@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { slow } from '../../../tests/slow.ts'
 import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
 import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
 import { systems } from '../../systems/index.ts'
@@ -98,7 +99,7 @@ it('thins a long curve without changing the time to its target', () => {
   expect(timeToScore(slim(row), 0.9)).toBe(timeToScore(row, 0.9))
 })
 
-it('calls a model the same only if it is that of the baseline', () => {
+it('calls a model the same only if it is that of the baseline', slow, () => {
   const { tables } = buildSuiteReport(readParts(['benchmarks/suite'])).sections.find(({ name }) => name === 'systems')!
   const same = tables.flatMap(({ rows }) => rows.map((cells) => JSON.stringify(cells))).filter((row) => row.includes('same model'))
   const isSame = (id: string) => same.some((row) => row.includes(`"${id}"`))

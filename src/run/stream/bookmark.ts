@@ -1,5 +1,6 @@
 /** The driver's part of a checkpoint. Rank 0 saves it with the model, so both always describe the same row. */
 import { join, resolve } from 'node:path'
+import { portableSource, remoteKind } from '../../data/remote/remote-source.ts'
 import { isBrokerUrl, withoutLogins } from '../../fabric/broker/broker-url.ts'
 import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
@@ -32,7 +33,7 @@ export interface Bookmark {
 /** The options that decide the columns and the model, so a resumed run cannot change them. */
 const fixed = ['target', 'task', 'keep', 'maxCategories', 'window', 'onDrift', ...readingNames] as const
 
-/** The options that a resumed run remembers. A URL is left out, because it may contain a password. */
+/** The options that a resumed run remembers. The URL of a broker is left out, and an address has no password. */
 export function rememberedOf(spec: StreamSpec, systemId: string): StreamSpec {
   const { source, output, format, rows, signal, onEvent, onPrediction, out, overwrite, resume, faults, ...plain } = spec
   return {
@@ -40,7 +41,7 @@ export function rememberedOf(spec: StreamSpec, systemId: string): StreamSpec {
     system: systemId,
     ...(spec.hostsFrom !== undefined && { hostsFrom: resolve(spec.hostsFrom) }),
     ...(spec.systemOptions && { systemOptions: withoutLogins(spec.systemOptions) }),
-    ...(typeof source === 'string' && !isBrokerUrl(source) && { source: source === '-' ? source : resolve(source) }),
+    ...(typeof source === 'string' && !isBrokerUrl(source) && { source: portableSource(source) }),
     ...(typeof output === 'string' && { output: resolve(output), ...(format && { format }) }),
   }
 }
@@ -62,13 +63,14 @@ export function resumedSpec(given: StreamSpec, { spec: saved }: Bookmark): Strea
   const changed = fixed.find((name) => given[name] !== undefined && JSON.stringify(given[name]) !== JSON.stringify(saved[name]))
   if (changed)
     throw new ConfigError(`resume: ${changed} differs from the first part — expected the same value (leave it out, or start a new stream)`)
-  const { follow, queue, output, format, ...always } = saved
+  const { follow, queue, query, output, format, ...always } = saved
   const { source } = given
   const isFile = typeof source === 'string' && resolve(source) === saved.source
   return {
     ...always,
     ...(follow && (source === undefined || isFile) && { follow }),
     ...(queue !== undefined && typeof source === 'string' && isBrokerUrl(source) && { queue }),
+    ...(query !== undefined && (source === undefined || remoteKind(String(source)) === 'postgres') && { query }),
     ...(given.output === undefined && output !== undefined && { output, ...(format && { format }) }),
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
     out: given.out ?? (given.resume as string),

@@ -43,7 +43,7 @@ export const readingNames = [
 /** The options of `stream`. A resumed run remembers all that are plain data, except `rows` and the URL of a broker. */
 export interface StreamSpec extends Omit<SpreadOptions, 'memory' | 'passes'>, Pick<CsvOptions, (typeof readingNames)[number]> {
   /**
-   * The path of a CSV or JSON Lines file, `-` for standard input, the URL of an AMQP broker, a Node stream, or any iterable of objects,
+   * The path or address of a CSV or JSON Lines file, `-` for standard input, the URL of an AMQP broker, a Node stream, or any iterable of objects,
    * arrays, lines or bytes.
    */
   readonly source?: string | RowIterable
@@ -51,6 +51,8 @@ export interface StreamSpec extends Omit<SpreadOptions, 'memory' | 'passes'>, Pi
   readonly follow?: boolean
   /** The queue to read, if the source is a broker. */
   readonly queue?: string
+  /** The SQL whose result is read, if the source is a `postgres://` address. */
+  readonly query?: string
   /** The column to predict: a name, a number from 0, or `none` (default: the last column, or `none` for clusters and anomalies). */
   readonly target?: string | number
   /** The kind of prediction (default: what suits the target and the system). */
@@ -137,6 +139,7 @@ export const streamChecks: KnownOptions = {
   },
   follow: kinds.flag,
   queue: kinds.text,
+  query: kinds.text,
   target: csvOptions['target']!,
   task: oneOf(...Object.keys(taskNames)),
   keep: csvOptions['ignore']!,

@@ -12,6 +12,7 @@ import { type KeptRow, keptRows, nextRows } from '../predict/kept-columns.ts'
 import { RowWarnings } from '../predict/row-warnings.ts'
 import type { Explaining } from './explaining.ts'
 import { rowPictures } from './pictures.ts'
+import { noteRowsRead } from '../../files/local-copies.ts'
 import { readBlocks } from './read-blocks.ts'
 import { methodText, rowText } from './wording.ts'
 
@@ -34,6 +35,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
     total = Math.min(limit, total + block.rows)
     if (hasMore) break
   }
+  if (!hasMore) noteRowsRead(file, total, output)
 
   const kept = flags.keep && keptRows(file, flags.keep, rowOptions(flags), {})
   const rows: FileRow[] = []

@@ -1,9 +1,8 @@
 import { basename, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { DataError } from '../../../base/errors.ts'
-import { isUnseenCopy } from '../../files/local-copies.ts'
-import { nameOfData } from '../../files/load-data.ts'
-import { counted, formatCount } from '../../../base/text/format.ts'
+import { noteRowsRead } from '../../files/local-copies.ts'
+import { formatCount } from '../../../base/text/format.ts'
 import { isDataset } from '../../../data/dataset.ts'
 import type { DataProgress } from '../../../data/read-context.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
@@ -89,7 +88,8 @@ export async function runPredict(
       rows += count
       rowsBefore += count
     }
-    if (isUnseenCopy(file, output)) progress?.note(`read ${counted(rowsBefore, 'row')} from ${nameOfData(file)}`)
+    progress?.close()
+    noteRowsRead(file, rowsBefore, output)
   }
   if (rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)

@@ -11,8 +11,10 @@ import { formatBytes } from '../../../base/text/format.ts'
 export type Routes = Readonly<Record<string, (body: Buffer, request: IncomingMessage) => unknown>>
 
 const mostBodyBytes = 2 ** 24
-/** The bodies of all open requests together. */
-const mostOpenBytes = 16 * mostBodyBytes
+/** The bodies of all open requests together. A small one is accepted anyway, so that large ones cannot lock it out. */
+const [mostOpenBytes, smallBytes] = [16 * mostBodyBytes, 2 ** 18]
+/** The time in which a whole request must arrive. */
+const sendingMs = 70_000
 /** After a signal, clients have this long to finish their requests. Kubernetes kills a process after 30 s. */
 const closingMs = 25_000
 /** Load balancers keep a connection for 60 s, and report an error if the server closes it first. */
@@ -52,7 +54,10 @@ export async function startServer(
     if (!server.listening) response.setHeader('connection', 'close')
     response.writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }).end(text)
   }
-  const server = createServer({ keepAliveTimeout: keepAliveMs }, (request, response) => void handle(request, response).catch(onFault))
+  const server = createServer(
+    { keepAliveTimeout: keepAliveMs, requestTimeout: sendingMs },
+    (request, response) => void handle(request, response).catch(onFault),
+  )
   await once(server.listen(port, host), 'listening').catch(({ code }: NodeJS.ErrnoException) => {
     const fix = code === 'EADDRINUSE' || code === 'EACCES' ? 'choose another --port' : 'check --host'
     throw new ConfigError(`serve: cannot listen on ${host}:${port} — expected a free port of this machine, got ${code} (${fix})`)
@@ -91,7 +96,7 @@ function readBody(request: IncomingMessage, own: { bytes: number }, open: { byte
     function onData(piece: Buffer): void {
       own.bytes += piece.length
       open.bytes += piece.length
-      if (own.bytes <= mostBodyBytes && open.bytes <= mostOpenBytes) return void pieces.push(piece)
+      if (own.bytes <= (open.bytes <= mostOpenBytes ? mostBodyBytes : smallBytes)) return void pieces.push(piece)
       request.off('data', onData)
       pieces.length = 0
       reject(own.bytes > mostBodyBytes ? tooLarge() : new Refusal(503, 'serve: too many large requests are open (try again)'))

@@ -6,7 +6,7 @@ import { DataError } from '../../../base/errors.ts'
 import { packageVersion } from '../../../base/files/versions.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Routes } from './http-server.ts'
-import { isObject, parseBody } from './request-rows.ts'
+import { isObject, parseBody, requireFewRows } from './request-rows.ts'
 import type { Served } from './served-model.ts'
 
 /** @param sample - A prediction, which shows the outputs of the model */
@@ -43,21 +43,27 @@ export function inferenceRoutes(model: Served, name: string, sample: object | un
 const fault = (what: string, expected: string | number, got: string | number): DataError =>
   new DataError(faultText(`serve: ${what}`, expected, got, 'GET /v2/models/NAME lists the inputs and outputs'))
 
+/** A request may have this many inputs that the model does not use. */
+const spareInputs = 1000
+
 /** One input with several values in a row may stand for all columns, in their order. */
 function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unknown[] {
   const isImage = model.inputs.length === 1 && model.inputs[0]!.name === 'image'
+  const most = model.inputs.length + spareInputs
+  if (inputs.length > most) throw fault('there are too many inputs', `at most ${most}`, inputs.length)
   let rest = binary
   const columns = inputs.map((input) => {
     const { name, shape, datatype, data, parameters } = isObject(input) ? input : ({} as Record<string, unknown>)
     if (typeof name !== 'string' || !Array.isArray(shape) || !shape.every((extent) => Number.isInteger(extent) && extent >= 0))
       throw fault('an input cannot be read', 'a name, and a shape without negative numbers', 'something else')
+    const [rows = 1, length] = [shape[0] as number, shape.reduce((product: number, extent: number) => product * extent, 1)]
+    requireFewRows(rows)
     const size = isObject(parameters) ? parameters['binary_data_size'] : undefined
     const isBinary = typeof size === 'number' && size >= 0 && size <= rest.length
     const values = isBinary
       ? decode(rest.subarray(0, size), String(datatype), isImage)
       : [data].flat(shape.length > 8 ? 1 : shape.length + 1)
     if (isBinary) rest = rest.subarray(size)
-    const [rows = 1, length] = [shape[0] as number, shape.reduce((product: number, extent: number) => product * extent, 1)]
     if ((!isBinary && data === undefined) || values.length !== length || (length === 0 && rows > 0))
       throw fault(`the input ${brief(name)} does not fit its shape`, `${length} values`, isBinary || data ? values.length : 'no data')
     const width = length / rows
@@ -73,6 +79,8 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unkn
   }
   return Array.from({ length: first?.rows ?? 0 }, (_, row) => rowAt(row))
 }
+
+const mostValues = 2 ** 22
 
 const arrayTypes = {
   ...{ FP32: Float32Array, FP64: Float64Array, INT8: Int8Array, INT16: Int16Array, INT32: Int32Array, INT64: BigInt64Array },
@@ -92,6 +100,7 @@ function decode(bytes: Buffer, datatype: string, keepsBytes: boolean): unknown[]
   }
   if (!Object.hasOwn(arrayTypes, datatype)) throw fault('unknown datatype', `BYTES, ${Object.keys(arrayTypes).join(', ')}`, brief(datatype))
   const Type = arrayTypes[datatype as keyof typeof arrayTypes]
+  if (bytes.length > mostValues * Type.BYTES_PER_ELEMENT) throw fault('an input is too large', `at most ${mostValues} values`, 'more')
   const values = new Type(Uint8Array.from(bytes).buffer, 0, Math.floor(bytes.length / Type.BYTES_PER_ELEMENT))
   return Array.from(values as Iterable<number | bigint>, (value) => (datatype === 'BOOL' ? value !== 0 : numberOf(value)))
 }

@@ -4,7 +4,7 @@ import { nearestName } from '../../../base/nearest-name.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { makeDataset } from '../../../data/make-dataset.ts'
-import { type Cell, type ColumnInfo, meaningOf, missingTexts, type Table } from '../../../data/preprocessing/table.ts'
+import { type Cell, type ColumnInfo, isNumber, meaningOf, missingTexts, type Table } from '../../../data/preprocessing/table.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 
@@ -26,6 +26,21 @@ function withoutBareNaN(text: string): string {
     if (found === '"') isInText = !isInText
     return found === 'NaN' && !isInText ? 'null' : found
   })
+}
+
+const mostRows = 100_000
+
+/** A small body can describe millions of rows, whose answers would take gigabytes. */
+export function requireFewRows(rows: number): void {
+  if (rows > mostRows)
+    throw new DataError(faultText('serve: there are too many rows', `at most ${mostRows}`, rows, 'send several requests'))
+}
+
+/** The rows of a body: a list, a single row, or a list in an object such as `{ "instances": […] }`. */
+export function rowsIn(body: unknown, columns: readonly { readonly name: string }[]): readonly unknown[] {
+  const [only, ...others] = isObject(body) ? Object.entries(body) : []
+  if (only && others.length === 0 && Array.isArray(only[1]) && !columns.some(({ name }) => name === only[0])) return only[1]
+  return Array.isArray(body) ? body : [body]
 }
 
 export function badRow(row: number, what: string, expected: string, got: unknown, fix = 'GET / shows an example'): DataError {
@@ -79,6 +94,17 @@ export function tableReader(
 ): (rows: readonly unknown[], start: number) => Dataset {
   const names = columns.map(({ name }) => name)
   const missing = columns.map((column) => missingTexts([column]))
+  // JSON does not tell 1.0 from 1, so a number finds its category by value. The plain spelling comes last, and wins.
+  const plainness = (word: string): number => Number(String(Number(word)) === word)
+  const numbered = columns.map(
+    ({ words = [] }) =>
+      new Map(
+        words
+          .filter(isNumber)
+          .sort((a, b) => plainness(a) - plainness(b))
+          .map((word) => [Number(word), word]),
+      ),
+  )
   const described = { name: 'the request', featureNames: isNamed ? names : undefined, dates: columns.map(({ date }) => date ?? null) }
   return (rows, start) => {
     const values = new (dtype === 'float32' ? Float32Array : Float64Array)(rows.length * columns.length)
@@ -89,7 +115,9 @@ export function tableReader(
       const cell = cellIn(value, column, row)
       const text = Number.isNaN(cell) ? '' : String(cell ?? '').trim()
       if (text === '' || missing[at]!.includes(text)) return Number.NaN
-      const number = words ? words.push(text.normalize()) - 1 : meaningOf(text, column)
+      const number = words
+        ? words.push((typeof cell === 'number' ? numbered[at]!.get(cell) : undefined) ?? text.normalize()) - 1
+        : meaningOf(text, column)
       if (Math.abs(number) <= largest) return number
       throw badRow(row, `has a wrong value for ${column.name}`, `${column.date ? 'a date' : 'a number'}, as in training`, `'${text}'`)
     }

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
 import { type Routes, startServer } from './http-server.ts'
 import { inferenceRoutes } from './inference-protocol.ts'
-import { parseBody } from './request-rows.ts'
+import { parseBody, rowsIn } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
 import { openServed } from './served-model.ts'
 
@@ -17,7 +17,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: model.example }),
     async 'POST /predict'(body, { headers }) {
       const given = headers['content-type']?.startsWith('image/') ? [body] : parseBody(body)
-      const { predictions, notes } = await model.answer(Array.isArray(given) ? given : [given])
+      const { predictions, notes } = await model.answer(rowsIn(given, model.inputs))
       return { model: model.name, rows: predictions.length, predictions, notes }
     },
     ...inferenceRoutes(model, flags.name, first?.predictions[0]),

@@ -5,7 +5,7 @@ import type { Asked } from '../predict/answering.ts'
 import { addTextFlags } from '../predict/text-flags.ts'
 
 /** The flags of `tutti serve`. */
-export interface ServeFlags extends Omit<Asked, 'batchSize'> {
+export interface ServeFlags extends Asked {
   readonly host: string
   readonly port: number
   readonly name: string
@@ -34,6 +34,7 @@ export const addServe: AddCommand = (program, context) => {
     .option('--port <n>', 'port to listen on; 0 takes a free one', argument(parsePort), 8080)
     .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
     .option('--name <name>', 'name of the model in /v2/models/NAME', 'model')
+    .option('--batch-size <n>', 'rows that a network computes at once; fewer are padded', argument(parseCount), 16)
     .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
     .option('--probability-of <class>', 'also answer with the probability of this class')
     .option('--values', 'answer with the raw outputs, even for a classifier')

@@ -1,4 +1,5 @@
 /** Opens any saved model for rows that come as JSON. */
+import { setImmediate } from 'node:timers/promises'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { forgetWarnings } from '../../../base/warn.ts'
 import type { Dataset } from '../../../data/dataset.ts'
@@ -12,7 +13,7 @@ import { openPredicting } from '../predict/open-model.ts'
 import type { AnyRows } from '../predict/row-blocks.ts'
 import { generationFlags } from '../predict/text-flags.ts'
 import { UnseenWords } from '../predict/unseen-words.ts'
-import { badRow, cellIn, isObject, numberIn, tableReader, valuesIn } from './request-rows.ts'
+import { badRow, cellIn, isObject, numberIn, requireFewRows, tableReader, valuesIn } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
 
 /** A column, or all numbers of a row if they have no names. */
@@ -34,35 +35,31 @@ export interface Served extends AsyncDisposable {
 export async function openServed(from: string, flags: ServeFlags, output: Output): Promise<Served> {
   const source = isPretrained(from) ? undefined : findModelToUse('serve', from)
   const forecaster = source === undefined ? undefined : await openForecaster('serve', source)
-  const asked = { ...flags, batchSize: 16 }
-  const refuse = (names: readonly string[], kind: string): void => refuseFlags(asked, names, from, kind, 'another model')
+  const refuse = (names: readonly string[], kind: string): void => refuseFlags(flags, names, from, kind, 'another model')
   if (forecaster) {
-    refuse(['top', 'values', 'probabilityOf', 'imageSize', 'maxTokens', ...generationFlags], 'a model of single rows')
-    return inTurn(await servedForecaster(forecaster, flags))
+    refuse(['top', 'values', 'probabilityOf', 'batchSize', 'imageSize', 'maxTokens', ...generationFlags], 'a model of single rows')
+    return await servedForecaster(forecaster, flags)
   }
   refuse(['horizon', 'level'], 'a model of tutti fit --time')
-  const model = await openPredicting(source ?? from, asked, output)
+  const model = await openPredicting(source ?? from, flags, output)
   if (!model.table.text) refuse(['maxTokens', ...generationFlags], 'a pretrained text model')
   if (!model.table.image) refuse(['imageSize'], 'a pretrained image model')
-  const served = inTurn(servedRows(model, formOf(model)))
+  const served = servedRows(model, formOf(model))
   const [first] = (await served.answer(served.example).catch(() => undefined))?.predictions ?? []
   if (first && !('probabilityOf' in first)) refuse(['probabilityOf'], 'a classifier with a probability for each class')
   return served
 }
 
-/** A model has one set of buffers, so requests wait for each other. */
-function inTurn(served: Served): Served {
+/** A model has one set of buffers, so its calls wait for each other. */
+function inTurn(): <Result>(work: () => Promise<Result>) => Promise<Result> {
   let last: Promise<unknown> = Promise.resolve()
-  let requests = 0
-  return {
-    ...served,
-    answer(rows) {
-      // Warnings are remembered, so that each is printed once, and some quote the rows.
-      if (++requests % 10_000 === 0) forgetWarnings()
-      const answered = last.then(() => served.answer(rows))
-      last = answered.catch(() => {})
-      return answered
-    },
+  let calls = 0
+  return (work) => {
+    // Warnings are remembered, so that each is printed once, and some quote the rows.
+    if (++calls % 10_000 === 0) forgetWarnings()
+    const result = last.then(work)
+    last = result.catch(() => {})
+    return result
   }
 }
 
@@ -86,7 +83,7 @@ function formOf(model: Predicting): Form {
   return {
     inputs: needed.map(({ name, words, date }) => ({ name, isText: (words ?? date) !== undefined, width: 1 })),
     example: [Object.fromEntries(needed.map(({ name, words, date }) => [name, date ? exampleDate(date) : words ? (words[0] ?? '') : 0]))],
-    blockRows: Math.min(4096, Math.ceil(2 ** 22 / model.input.width)),
+    blockRows: Math.min(1024, Math.ceil(2 ** 22 / model.input.width)),
     convert: tableReader(needed, fitted),
   }
 }
@@ -105,7 +102,7 @@ function textForm(name: string, generates: boolean): Form {
     inputs: [{ name, isText: true, width: 1 }],
     example: ['a short text'],
     // The random numbers of a generated text depend on its place in the block.
-    blockRows: generates ? 1 : 512,
+    blockRows: generates ? 1 : 64,
     convert: (rows, start) => rows.map((row, at) => textOf(row, name, start + at)),
   }
 }
@@ -152,18 +149,22 @@ const mostAnswers = 2 ** 23
 
 function servedRows(model: Predicting, form: Form): Served {
   const { preparation } = model.table
+  const queue = inTurn()
   return {
     name: model.name,
     inputs: form.inputs,
     example: form.example,
     async answer(rows) {
       if (rows.length === 0) throw new DataError('serve: there are no rows — expected at least one (GET / shows an example)')
+      requireFewRows(rows.length)
       const unseen = preparation && model.knowsWords !== false ? new UnseenWords(preparation.fitted, model.partlyListed) : undefined
       const predictions: object[] = []
       for (let start = 0; start < rows.length; start += form.blockRows) {
+        // Other requests get their turn between the blocks of a large one.
+        if (start > 0) await setImmediate()
         const block = rows.slice(start, start + form.blockRows)
         const values = await form.convert(block, start)
-        const answers = await model.answer(values, block.length)
+        const answers = await queue(() => model.answer(values, block.length))
         const size = rows.length * (Object.values(answers[0]!).find(Array.isArray)?.length ?? 1)
         if (size > mostAnswers)
           throw new ConfigError(`serve: the answer is too large — expected at most ${mostAnswers} values (send fewer rows)`)
@@ -183,19 +184,24 @@ async function servedForecaster(model: Forecaster, { horizon, level }: ServeFlag
   const names = [...by, time, target]
   const reading = { target, task: 'regression', dtype: 'float64', categorical: [...textKeys] } as const
   await model.continued({ horizon, level })
+  const queue = inTurn()
   return {
     name: 'Forecaster',
     inputs: names.map((name) => ({ name, isText: textKeys.includes(name) || (name === time && timeline.unit !== 'number'), width: 1 })),
     example: [],
     async answer(rows) {
+      requireFewRows(rows.length)
       const notes: string[] = []
-      model.onNote = (text) => void notes.push(text)
       const records = rows.map((given, row) =>
         Object.fromEntries(valuesIn(given, names, row).map((value, at) => [names[at]!, cellIn(value, { name: names[at]! }, row)])),
       )
       const history =
         rows.length > 0 ? fromRecords(records, { ...reading, ...((dates === 'day' || dates === 'month') && { dates }) }) : undefined
-      return { predictions: model.rowsOf(await model.continued({ history, horizon, level })), notes }
+      const future = await queue(() => {
+        model.onNote = (text) => void notes.push(text)
+        return model.continued({ history, horizon, level })
+      })
+      return { predictions: model.rowsOf(future), notes }
     },
     [Symbol.asyncDispose]: () => model.close(),
   }

@@ -18,7 +18,21 @@ import { autoFolder } from '../../../run/options/auto-resume.ts'
 
 /** The flags that are library options of the same name. */
 const sameNames = [
-  ...(['follow', 'queue', 'target', 'task', 'onDrift', 'window', 'rows', 'seed', 'decimal', 'dates', 'delimiter', 'columns'] as const),
+  ...([
+    'follow',
+    'queue',
+    'query',
+    'target',
+    'task',
+    'onDrift',
+    'window',
+    'rows',
+    'seed',
+    'decimal',
+    'dates',
+    'delimiter',
+    'columns',
+  ] as const),
   ...(['headerRow', 'maxCategories', 'checkpointEverySeconds', 'resume', 'exact'] as const),
 ]
 

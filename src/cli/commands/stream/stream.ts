@@ -43,7 +43,7 @@ export const addStream: AddCommand = (program, context) => {
     .description(
       'Predicts each row of CSV or JSON Lines and then learns from it, in constant memory. Prints the predictions, and reports its score and drift on standard error.',
     )
-    .argument('[source]', 'a file, - for standard input (default), or the URL of an AMQP broker')
+    .argument('[source]', 'a file, an address, - for standard input (default), or the URL of an AMQP broker')
     .option('--follow', 'wait for more rows at the end of the file, also after it is truncated or replaced')
     .option('--queue <name>', 'the queue to read from the broker')
     .option('--target <column>', 'column to predict: name, number from 0, or none (default: the last column)')

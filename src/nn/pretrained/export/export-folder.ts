@@ -166,12 +166,16 @@ function writeFolder(dir: string, files: Files): number {
 }
 
 /** @param base - For an adapter: the name and the revision of the pretrained model */
-function loadingLines({ task }: PythonModel, dir: string, base: readonly [string, string | undefined] | undefined): string[] {
+function loadingLines({ task, head }: PythonModel, dir: string, base: readonly [string, string | undefined] | undefined): string[] {
   const [folder, auto] = [JSON.stringify(dir), `AutoModelFor${task}`]
   // Python would compute with the type in which the pretrained model is stored.
   const exact = base ? ', model_kwargs={"dtype": "float32"}' : ''
   if (task === 'sentences')
-    return ['from sentence_transformers import SentenceTransformer', `model = SentenceTransformer(${folder}${exact})`]
+    return [
+      'from sentence_transformers import SentenceTransformer',
+      `model = SentenceTransformer(${folder}${exact})`,
+      ...(head ? ['scores = model.encode(["a text"])  # before the softmax; see classes.json'] : []),
+    ]
   if (!base) return [`from transformers import ${auto}`, `model = ${auto}.from_pretrained(${folder})`]
   return [
     'from peft import PeftModel',
