@@ -90,7 +90,7 @@ export function differences(dirs: readonly string[]): Difference[] {
     .filter(({ values }) => new Set(values.map((value) => JSON.stringify(value))).size > 1)
 }
 
-/** The flags that say what was learned. The record has the others as options. */
+/** The flags that name the data and the model. The record has the others as options. */
 function flagsOf(dir: string): object | undefined {
   const fit = readConfig(dir)?.options?.['fit'] as { readonly flags?: Record<string, unknown> } | undefined
   const flags = fit?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? '')
