@@ -1,4 +1,6 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { dirname, join, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { slowFiles } from './tests/slow.ts'
 
@@ -21,8 +23,29 @@ const built = {
   hookTimeout: 240_000,
 }
 
+/** Whether a file or one of its helpers in tests/ imports the marks of slow tests. */
+function hasSlowMarks(file: string, seen = new Set<string>()): boolean {
+  if (seen.has(file)) return false
+  seen.add(file)
+  const imported = Array.from(readFileSync(file, 'utf8').matchAll(/^(?:import .*|\}) from '(\.[^']*\.ts)'$/gm), ([, name]) =>
+    join(dirname(file), name!),
+  )
+  return imported.some(
+    (each) => each === join('tests', 'slow.ts') || (each.startsWith(`tests${sep}`) && existsSync(each) && hasSlowMarks(each, seen)),
+  )
+}
+
+/** Each set leaves out the files that have none of its tests, because loading them takes minutes in all. */
+function filesLeftOut(set: string | undefined): readonly string[] {
+  if (set !== 'slow') return set === 'quick' ? slowFiles : []
+  const all = ['src', 'tests'].flatMap((dir) => readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => `${dir}/${name}`))
+  return all.filter((file) => file.endsWith('.test.ts') && !slowFiles.includes(file) && !hasSlowMarks(file))
+}
+
+const leftOut = filesLeftOut(process.env.TUTTI_TESTS)
+
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
-  const exclude = [...(test.exclude ?? []), ...(process.env.TUTTI_TESTS === 'quick' ? slowFiles : [])]
+  const exclude = [...(test.exclude ?? []), ...leftOut]
   // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   // Node 20 has no `using` declarations, so sources are lowered as in the build.

@@ -33,7 +33,10 @@ const params = settings.map(([key, value]) => ({ key, value: typeof value === 's
 await call('mlflow/runs/log-batch', { run_id, params })
 
 const all = metrics.map((row) => {
-  const [key, value] = row.kind === 'step' ? [options['optimizer'] ? 'train/loss' : `step/${config.metric.name}`, row.loss] : [`${row.split}/${config.metric.name}`, row.metric]
+  const [key, value] =
+    row.kind === 'step'
+      ? [options['optimizer'] ? 'train/loss' : `step/${config.metric.name}`, row.loss]
+      : [`${row.split}/${config.metric.name}`, row.metric]
   return { key: key.replaceAll(/[^\w/ .-]/g, '_'), value, step: row.step, timestamp: Math.round(start + 1000 * row.time) }
 })
 if (summary.score) all.push({ key: `final/${summary.score.name}`, value: summary.score.value, step: summary.steps, timestamp: start })

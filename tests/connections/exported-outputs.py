@@ -32,7 +32,8 @@ for case in job["cases"]:
     messages.clear()
     scope = {}
     try:
-        exec("\n".join(case["python"]), scope)
+        # The tiny tokenizers do not know the words of the example.
+        exec("\n".join(line for line in case["python"] if "encode" not in line), scope)
         with torch.no_grad():
             outputs = outputs_of(scope["model"].eval(), case["file"])
         results[case["name"]] = {"outputs": outputs, "missing": [text for text in messages if "MISSING" in text or "UNEXPECTED" in text]}

@@ -53,6 +53,7 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/runs\/\S+ (images|data\/mnist)/, 'mine.onnx $1'],
   [/mine\.onnx measured/, 'iris.onnx measured'],
   [/runs\/(…|my-run|2026\S*)/, 'runs/people'],
+  [/^runs runs\/first runs\/second/, 'runs runs/people runs/clients'],
   [/sequence=64/, 'rows=4'],
   [/runs\/coin --environment \S+/, 'runs/pole --environment cart-pole'],
 ]

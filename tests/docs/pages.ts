@@ -48,7 +48,7 @@ export function commandsIn(page: Page): string[] {
 
 export function commandLines(code: string): string[] {
   return code
-    .replaceAll('\\\n', ' ')
+    .replaceAll(/ *\\\n */g, ' ')
     .split('\n')
     .map((line) =>
       line

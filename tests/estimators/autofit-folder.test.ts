@@ -30,7 +30,7 @@ function contentOf(dir: string): Record<string, unknown> {
       JSON.parse(part, (key, value) => (isMeasured.test(key) || (key === 'fit' && value.flags) ? undefined : value)),
     )
   }
-  return Object.fromEntries(readdirSync(dir).map((name) => [name, read(name)]))
+  return Object.fromEntries(readdirSync(dir).map((name) => (name.startsWith('events.') ? ['events', true] : [name, read(name)])))
 }
 
 describe('the folder of autofit', () => {

@@ -54,6 +54,7 @@ it('stream', slow, async () => {
       delimiter: { value: ';', rejected: 'no column to learn from' },
       seed: { value: 2, with: { task: 'clusters' } },
       follow: { value: true, rejected: 'only a file can be followed' },
+      query: { value: 'select 1', rejected: 'applies only to a database' },
       queue: { value: 'orders', rejected: 'needs a message broker' },
       onPrediction: { value: failing, rejected: 'was called' },
       onEvent: { value: failing, rejected: 'was called' },
@@ -64,7 +65,7 @@ it('stream', slow, async () => {
         async result(options) {
           const out = newFolder()
           for (const each of [{}, options]) await result({ out, ...each })
-          return readdirSync(out)
+          return readdirSync(out).filter((name) => !name.startsWith('events.'))
         },
       },
       checkpointEverySeconds: {

@@ -57,24 +57,29 @@ export async function loadAmqplib(): Promise<typeof import('amqplib')> {
 
 /** @throws {BackendError} BACKEND with the command that installs the client of PostgreSQL */
 export async function loadPostgres() {
-  const [pg, copy] = await loadTogether('postgres', 'pg pg-copy-streams', [import('pg'), import('pg-copy-streams')])
-  return { Client: pg.default.Client, escapeIdentifier: pg.default.escapeIdentifier, copyTo: copy.default.to }
+  try {
+    const [pg, copy] = [(await import('pg')).default, (await import('pg-copy-streams')).default]
+    return { Client: pg.Client, escapeIdentifier: pg.escapeIdentifier, copyTo: copy.to }
+  } catch (cause) {
+    throw missingClient('postgres', 'pg pg-copy-streams', cause)
+  }
 }
 
 /** Later releases of the SDK need Node 22. @throws {BackendError} BACKEND with the command that installs it */
 export async function loadS3() {
   // On Node 20, the SDK would print a long warning about those releases.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
-  const packages = '@aws-sdk/client-s3@3.1193.0 @aws-sdk/lib-storage@3.1193.0'
-  const [{ S3 }, { Upload }] = await loadTogether('s3', packages, [import('@aws-sdk/client-s3'), import('@aws-sdk/lib-storage')])
-  return { S3, Upload }
+  // Bundlers accept a missing package only if it is awaited within `try`.
+  try {
+    return { S3: (await import('@aws-sdk/client-s3')).S3, Upload: (await import('@aws-sdk/lib-storage')).Upload }
+  } catch (cause) {
+    throw missingClient('s3', '@aws-sdk/client-s3@3.1193.0 @aws-sdk/lib-storage@3.1193.0', cause)
+  }
 }
 
-function loadTogether<A, B>(area: string, packages: string, imports: [Promise<A>, Promise<B>]): Promise<[A, B]> {
-  return Promise.all(imports).catch((cause: unknown) => {
-    const text = `${area}: a package is missing — ${area}:// addresses need their client (run npm install ${packages})`
-    throw new BackendError(text, { package: packages.split(' ')[0] }, cause)
-  })
+function missingClient(scheme: string, packages: string, cause: unknown): BackendError {
+  const text = `${scheme}: a package is missing — ${scheme}:// addresses need their client (run npm install ${packages})`
+  return new BackendError(text, { package: packages.split(' ')[0] }, cause)
 }
 
 /** The packages of `tutti group` and `tutti site`. They are optional, too. */
