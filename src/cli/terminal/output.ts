@@ -12,6 +12,9 @@ export interface TextSink {
   readonly columns?: number | undefined
 }
 
+/** The terminals whose last line shows a progress bar. */
+export const sinksWithBar = new WeakSet<TextSink>()
+
 /**
  * All commands print through this class. Results go to standard output, and notes to standard error. With `json`, standard output gets
  * exactly one JSON document: {@link Output.result} writes it, and {@link Output.print} does nothing.
@@ -46,6 +49,8 @@ export class Output {
 
   /** Like {@link note}, but also with `--quiet`. */
   fail(text: string): void {
+    // The next tick draws the bar again, below the note.
+    if (sinksWithBar.has(this.stderr)) this.stderr.write('\r\x1b[K')
     this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
   }
 

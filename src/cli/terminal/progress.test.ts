@@ -54,6 +54,13 @@ describe('progress without a terminal', () => {
 })
 
 describe('progress on a terminal', () => {
+  it('is erased before any note of the command', () => {
+    const { lines, output } = collect(true)
+    using _ = createProgress(output, { title: 'train', total: 10, unit: 'steps' })
+    output.note('rank 1 lost')
+    expect(lines.slice(-2)).toEqual(['\r\x1b[K', 'rank 1 lost\n'])
+  })
+
   it('draws a bar, prints notes on separate lines, and ends once', () => {
     const { lines, output } = collect(true)
     const progress = createProgress(output, { title: 'train', total: 10, unit: 'steps' })

@@ -1,6 +1,6 @@
 import cliProgress from 'cli-progress'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
-import type { Output, TextSink } from './output.ts'
+import { type Output, sinksWithBar, type TextSink } from './output.ts'
 import { cutText, textWidth } from '../../base/text/text-width.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 
@@ -90,6 +90,7 @@ class BarProgress implements Progress {
       clearOnComplete: true,
       gracefulExit: false,
     })
+    sinksWithBar.add(output.stderr)
     this.#bar.start(Math.max(1, total), 0, { text: '', left: '…' })
   }
 
@@ -108,8 +109,6 @@ class BarProgress implements Progress {
   }
 
   note(line: string): void {
-    // Erases the bar's line; the next tick draws it again below.
-    if (!this.#closed) this.#output.stderr.write('\r\x1b[K')
     this.#output.note(line)
   }
 
@@ -117,6 +116,7 @@ class BarProgress implements Progress {
     if (this.#closed) return
     this.#closed = true
     this.#bar.stop()
+    sinksWithBar.delete(this.#output.stderr)
   }
 
   [Symbol.dispose](): void {

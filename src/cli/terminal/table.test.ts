@@ -50,3 +50,8 @@ describe('formatTable', () => {
     ).toBe('cores   2\nmemory  8 GiB')
   })
 })
+
+it('continues a wide table in a second one, which repeats the names of the rows', () => {
+  const columns = ['group', 'name', 'first', 'second'].map((title) => ({ title, value: () => 'x', endsName: title === 'name' }))
+  expect(formatTable([{}], columns, 20).match(/^group.*/gm)).toEqual(['group  name  first', 'group  name  second'])
+})

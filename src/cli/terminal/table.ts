@@ -11,6 +11,8 @@ export interface Column<Row> {
   readonly align?: 'left' | 'right'
   /** Whether the column is left out if the table is too wide (default: false). */
   readonly isOptional?: boolean
+  /** Marks the last of the columns that identify a row (default: the first column). */
+  readonly endsName?: boolean
 }
 
 /** The width of the terminal. Infinite if there is none. */
@@ -20,7 +22,7 @@ function terminalWidth(): number {
 
 /**
  * Formats a plain-text table with a header, a rule and two spaces between columns. If it is too wide, the widest columns are wrapped.
- * If that is not enough, it continues in a second table, which repeats the first column.
+ * If that is not enough, it continues in a second table, which repeats the names of the rows.
  * @param most - The maximum width, in characters (default: the width of the terminal)
  */
 export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], most = terminalWidth()): string {
@@ -30,13 +32,14 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
   const optional = columns.findLastIndex(({ isOptional }) => isOptional)
   if (optional >= 0 && totalOf(texts.map(widest)) > most) return formatTable(rows, columns.toSpliced(optional, 1), most)
   const widths = narrowed(texts, most)
-  if (totalOf(widths) > most && columns.length > 2) {
+  const naming = columns.findIndex(({ endsName }) => endsName) + 1 || 1
+  if (totalOf(widths) > most && columns.length > naming + 1) {
     const fitting = Math.max(
-      2,
+      naming + 1,
       widths.findIndex((_, j) => totalOf(widths.slice(0, j + 1)) > most),
     )
     const going = rows.filter((_, i) => ends[i] === -1 || ends[i]! >= fitting)
-    return `${formatTable(rows, columns.slice(0, fitting), most)}\n\n${formatTable(going, columns.toSpliced(1, fitting - 1), most)}`
+    return `${formatTable(rows, columns.slice(0, fitting), most)}\n\n${formatTable(going, columns.toSpliced(naming, fitting - naming), most)}`
   }
   const line = (cellsOfRow: readonly string[], rest: readonly string[] = []): string => {
     const broken = cellsOfRow.map((text, j) => linesOfCell(text, widths[j]!))

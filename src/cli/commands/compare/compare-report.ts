@@ -51,6 +51,7 @@ export function formatComparison(
     { title: 'system', value: (row) => row.cell.variant ?? row.cell.system },
     {
       title: 'mode',
+      endsName: true,
       value: (row) => [spreadOf(row.cell), ...row.conditions].join(', '),
     },
     { title: 'result', value: resultOf, rest: (row) => row.loss },
