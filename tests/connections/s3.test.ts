@@ -119,6 +119,15 @@ describe.skipIf(!weed)('S3', () => {
     expect((await fitInto('s3://lake/sales', '--force')).stderr).toContain('files that are not those of a run')
   })
 
+  it.each([
+    ['stream', [file, '--rows', '500'], '1,200 rows'],
+    ['compare', ['--workloads', 'ols/linear', '--rows', '1k', '--workers', '1', '--fabrics', 'virtual'], 's3://lake/compare/report.html'],
+  ])('keeps and resumes tutti %s', async (command, flags, text) => {
+    expect((await tutti(command, ...flags, '--out', `s3://lake/${command}`)).exitCode).toBe(0)
+    const { exitCode, stdout, stderr } = await tutti(command, '--resume', `s3://lake/${command}`)
+    expect([exitCode, (stdout + stderr).includes(text)], stderr).toEqual([0, true])
+  })
+
   it('checks the right to write before it reads any data', async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'reader')
     expect((await fitInto('s3://lake/denied')).stderr).toMatch(/^tutti: s3: s3:\/\/lake\/denied cannot be written — AccessDenied.*\n$/)

@@ -1,6 +1,6 @@
 import { extname, resolve } from 'node:path'
 import { Option } from 'commander'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { TensorNaming } from '../../nn/tensor-names.ts'
 import type { FolderExport } from '../../nn/pretrained/export/export-folder.ts'
@@ -57,8 +57,7 @@ export const addExport: AddCommand = (program, { output }) => {
       const source = isFile ? findModelFile('export', from) : from
       if (format !== '.safetensors' && names !== 'tutti')
         throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file or a folder, got ${names}`)
-      const { loadModel } = await import('../../nn/inference/trained-model.ts')
-      const trained = isFile ? asNetwork(() => loadModel(source)) : await openPretrained(from, {}, output)
+      const trained = isFile ? await openNetwork(source) : await openPretrained(from, {}, output)
       if (format === 'folder') return await toFolder(trained, source, target, { adapter, base: isFile ? base : from }, output)
       const { bytes, parameters } = await convert(trained, target, format, names)
       if (names === 'hugging-face' && trained.origin)
@@ -68,12 +67,14 @@ export const addExport: AddCommand = (program, { output }) => {
     })
 }
 
-function asNetwork(load: () => TrainedModel): TrainedModel {
+/** The library's error for an estimator names one of its calls, which does not help here. */
+async function openNetwork(source: string): Promise<TrainedModel> {
+  const { loadModel } = await import('../../nn/inference/trained-model.ts')
   try {
-    return load()
+    return loadModel(source)
   } catch (error) {
-    if (error instanceof Error) error.message = error.message.replace('open it with load', 'other programs can use that file as it is')
-    throw error
+    if (!(await import('../../nn/inference/is-estimator.ts')).containsEstimator(source)) throw error
+    throw new DataError(`export: ${source} contains an estimator — expected a network (tutti fit --save writes an estimator as ONNX)`)
   }
 }
 

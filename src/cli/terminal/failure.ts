@@ -59,6 +59,7 @@ const askHelp = new Set(['missingArgument', 'missingMandatoryOptionValue', 'unkn
 
 /** commander: `error: option '--workers <n>' argument 'x' is invalid. expected …, got 'x'` → `option --workers <n>: expected …, got 'x'`. */
 function commanderMessage(error: CommanderError): string {
+  if (error.code === 'commander.help') return 'the command is missing or unknown (add --help to see the commands)'
   const isAsked = !error.message.includes('Did you mean') && askHelp.has(error.code.replace('commander.', ''))
   const hint = isAsked ? ' (add --help to the command to see its options)' : ''
   return `${error.message}${hint}`

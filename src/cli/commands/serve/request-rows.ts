@@ -1,6 +1,7 @@
 /** Checks the rows of a request. All models get the same rules, and each row is checked alone, so that its neighbours do not matter. */
 import { DataError } from '../../../base/errors.ts'
 import { nearestName } from '../../../base/nearest-name.ts'
+import { kinds } from '../../../base/option-checks.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { makeDataset } from '../../../data/make-dataset.ts'
@@ -48,8 +49,7 @@ export function badRow(row: number, what: string, expected: string, got: unknown
   return new DataError(faultText(`serve: row ${row} ${what}`, expected, kind, fix))
 }
 
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => kinds.object.fits(value)
 
 /** Networks compute with float32. */
 const largest = 3.4e38

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { packageVersion } from '../../../base/files/versions.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
+import { refuseFlags } from '../predict/answering.ts'
 import { type Routes, startServer } from './http-server.ts'
 import { inferenceRoutes } from './inference-protocol.ts'
 import { parseBody, rowsIn } from './request-rows.ts'
@@ -12,7 +13,9 @@ import { openServed } from './served-model.ts'
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
   await using model = await openServed(from, flags, output)
   // This compiles the model before the server is ready. The model may reject made-up values, and its outputs are then unknown.
-  const first = await model.answer(model.example).catch(() => undefined)
+  const [first] = (await model.answer(model.example).catch(() => undefined))?.predictions ?? []
+  if (first && !('probabilityOf' in first))
+    refuseFlags(flags, ['probabilityOf'], from, 'a classifier with a probability for each class', 'another model')
   const routes: Routes = {
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: model.example }),
     async 'POST /predict'(body, { headers }) {
@@ -20,7 +23,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
       const { predictions, notes } = await model.answer(rowsIn(given, model.inputs))
       return { model: model.name, rows: predictions.length, predictions, notes }
     },
-    ...inferenceRoutes(model, flags.name, first?.predictions[0]),
+    ...inferenceRoutes(model, flags.name, first),
   }
   using stop = interrupts().listen('the answers to the open requests')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))

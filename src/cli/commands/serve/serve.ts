@@ -16,7 +16,7 @@ export interface ServeFlags extends Asked {
 const examples = `
 Examples:
   tutti serve runs/best --port 8080
-  curl localhost:8080/predict -d '[{"age": 67, "plan": "family"}]'
+  curl localhost:8080/predict -d @rows.json
 
 POST /predict takes a list of rows, and answers as tutti predict --json does. GET / shows an example for the model.
 The routes below /v2 are those of the Open Inference Protocol, which the clients of KServe and Triton use.

@@ -44,10 +44,7 @@ export async function openServed(from: string, flags: ServeFlags, output: Output
   const model = await openPredicting(source ?? from, flags, output)
   if (!model.table.text) refuse(['maxTokens', ...generationFlags], 'a pretrained text model')
   if (!model.table.image) refuse(['imageSize'], 'a pretrained image model')
-  const served = servedRows(model, formOf(model))
-  const [first] = (await served.answer(served.example).catch(() => undefined))?.predictions ?? []
-  if (first && !('probabilityOf' in first)) refuse(['probabilityOf'], 'a classifier with a probability for each class')
-  return served
+  return servedRows(model, formOf(model))
 }
 
 /** A model has one set of buffers, so its calls wait for each other. */
