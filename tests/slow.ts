@@ -78,6 +78,7 @@ export const slowFiles: readonly string[] = [
   'tests/connections/runs.test.ts',
   'tests/connections/s3.test.ts',
   'tests/connections/tables.test.ts',
+  'tests/connections/tls.test.ts',
   'tests/contracts/adapters.test.ts',
   'tests/contracts/faults.test.ts',
   'tests/contracts/forecast-options.test.ts',

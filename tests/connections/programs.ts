@@ -1,10 +1,11 @@
 /** Starts the real programs that tutti connects to, on the loopback. `npm run test:all` installs them; without one, its tests are skipped. */
-import { execFileSync, type SpawnOptions, spawn } from 'node:child_process'
+import { execFile, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { vi } from 'vitest'
 import { freePorts } from '../rabbitmq.ts'
 
@@ -39,8 +40,23 @@ export const postgresPrograms = versions
   .map((version) => `/usr/lib/postgresql/${version}/bin`)
   .findLast((dir) => existsSync(`${dir}/initdb`))
 
-/** Its user `ann` has the password `se#cret`. */
-export async function startPostgres() {
+/** Writes a self-signed certificate for 127.0.0.1 and its key to `NAME.crt` and `NAME.key`. */
+export async function writeCertificate(dir: string, name: string) {
+  const { generate } = await import('selfsigned')
+  const extensions = [{ name: 'subjectAltName' as const, altNames: [{ type: 7 as const, ip: '127.0.0.1' }] }]
+  const { cert, private: key } = await generate([{ name: 'commonName', value: name }], { keyType: 'ec', algorithm: 'sha256', extensions })
+  const [certFile, keyFile] = [join(dir, `${name}.crt`), join(dir, `${name}.key`)]
+  writeFileSync(certFile, cert)
+  writeFileSync(keyFile, key, { mode: 0o600 })
+  return { cert, key, certFile, keyFile }
+}
+
+/** Runs a command in a new process, because Node reads the certificates of other authorities only when it starts. */
+export const tuttiTrusting = (certFile: string, ...args: string[]) =>
+  promisify(execFile)(process.execPath, ['dist/cli/main.js', ...args], { env: { ...process.env, NODE_EXTRA_CA_CERTS: certFile } })
+
+/** Its user `ann` has the password `se#cret`. With `tls`, it has the certificate `dir/server.crt`, and `bob` logs in with `dir/bob.crt`. */
+export async function startPostgres({ tls = false } = {}) {
   // PostgreSQL does not run as root, and its user may not be able to enter TMPDIR.
   const user = process.getuid!() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
   const dir = mkdtempSync(join(user ? '/tmp' : tmpdir(), 'tutti-postgres-'))
@@ -54,6 +70,13 @@ export async function startPostgres() {
   const sql = (text: string, input?: string) =>
     call('psql', ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'ann', '-Atc', text, 'postgres'], input)
   const settings = ['listen_addresses=127.0.0.1', `port=${port}`, 'unix_socket_directories=', 'fsync=off', 'shared_memory_type=mmap']
+  if (tls) {
+    const { certFile, keyFile } = await writeCertificate(dir, 'server')
+    if (user) chownSync(keyFile, user.uid, user.gid)
+    const bob = await writeCertificate(dir, 'bob')
+    settings.push('ssl=on', `ssl_cert_file=${certFile}`, `ssl_key_file=${keyFile}`, `ssl_ca_file=${bob.certFile}`)
+    writeFileSync(join(dir, 'data/pg_hba.conf'), 'hostssl all bob 127.0.0.1/32 cert\nhost all ann 127.0.0.1/32 scram-sha-256\n')
+  }
   const server = [`${postgresPrograms}/postgres`, '-D', 'data', ...settings.flatMap((each) => ['-c', each])]
   const end = await startProgram(server, how, () => sql('select 1').length > 0)
   async function stop(): Promise<void> {
@@ -61,7 +84,7 @@ export async function startPostgres() {
     await end()
     rmSync(dir, { recursive: true, force: true })
   }
-  return { port: port!, sql, stop }
+  return { port: port!, dir, sql, stop }
 }
 
 /** Starts SeaweedFS with the bucket `lake`, and points the S3 clients of this process and its children to it. */
@@ -72,7 +95,7 @@ export async function startS3(weed: string, dir: string) {
     join(dir, 's3.json'),
     JSON.stringify({ identities: [...identities, { name: 'anonymous', actions: ['Read:open', 'List:open'] }] }),
   )
-  const ports = await freePorts(8)
+  const ports = await freePorts(9)
   const portFlags = ['s3', 'master', 'volume', 'filer'].flatMap((part, at) => [
     `-${part}.port=${ports[at]}`,
     `-${part}.port.grpc=${ports[at + 4]}`,
@@ -88,12 +111,14 @@ export async function startS3(weed: string, dir: string) {
   const { S3 } = await import('@aws-sdk/client-s3')
   const client = new S3({ region: 'us-east-1', forcePathStyle: true, maxAttempts: 1 })
   const put = (Key: string, Body: string | Buffer, Bucket = 'lake') => client.putObject({ Bucket, Key, Body })
-  const command = [weed, 'server', `-dir=${dir}`, ...flags, '-s3', '-s3.config=s3.json', '-s3.port.iceberg=0', ...portFlags]
+  const { certFile, keyFile } = await writeCertificate(dir, 'store')
+  const tls = [`-s3.port.https=${ports[8]}`, `-s3.cert.file=${certFile}`, `-s3.key.file=${keyFile}`]
+  const command = [weed, 'server', `-dir=${dir}`, ...flags, '-s3', '-s3.config=s3.json', '-s3.port.iceberg=0', ...portFlags, ...tls]
   const stop = await startProgram(command, { cwd: dir, env: { PATH: process.env['PATH'] } }, async () => {
     await client.createBucket({ Bucket: 'lake' }).catch(() => undefined)
     return (await put('ready', 'yes')).ETag !== undefined
   })
   const keys = async (Prefix: string) =>
     ((await client.listObjectsV2({ Bucket: 'lake', Prefix })).Contents ?? []).map(({ Key }) => Key!.slice(Prefix.length))
-  return { port: ports[0]!, client, put, keys, stop }
+  return { port: ports[0]!, tlsPort: ports[8]!, certFile, client, put, keys, stop }
 }

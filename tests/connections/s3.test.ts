@@ -8,7 +8,7 @@ import { data } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { startRelay } from '../sites/relay.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { installed, startS3 } from './programs.ts'
+import { installed, startS3, tuttiTrusting } from './programs.ts'
 
 const weed = installed('seaweedfs/bin/weed')
 const [home, store] = [tempFolder('s3-client'), tempFolder('s3-store')]
@@ -48,6 +48,12 @@ describe.skipIf(!weed)('S3', () => {
       await s3.put('growing.csv', part(0, rows))
       expect((await data.readFile('s3://lake/growing.csv')).rows).toBe(rows)
     }
+  })
+
+  it('reads through TLS only if it trusts the certificate', async () => {
+    vi.stubEnv('AWS_ENDPOINT_URL', `https://127.0.0.1:${s3.tlsPort}`)
+    await expect(data.readFile('s3://lake/sales-old')).rejects.toThrow(/SELF_SIGNED.*set NODE_EXTRA_CA_CERTS/)
+    expect((await tuttiTrusting(s3.certFile, 'data', 'show', 's3://lake/sales-old')).stdout).toContain('10 rows')
   })
 
   it('reads a public bucket without keys', async () => {

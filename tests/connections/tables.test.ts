@@ -151,6 +151,10 @@ describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
     expect([stdout, stderr]).toEqual([(await tutti('predict', model, file)).stdout, 'read 1,200 rows from postgres\n'])
   })
 
+  it.each(['sslmode=require', 'ssl=true'])('refuses to work without TLS for %s', async (setting) => {
+    await expect(data.readFile(`${address()}?${setting}`, { query: all })).rejects.toThrow(/does not support SSL.*check sslmode/)
+  })
+
   it('reads booleans, money, dates and quoted names', async () => {
     const query = `select n % 2 = 0 as "is ""even""", (1000 * n)::money as price, date '2026-01-01' + n as day, n, n from generate_series(1, 40) n`
     const rows = await data.readFile(address(), { query, target: 'none' })

@@ -197,6 +197,7 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
   } catch (error) {
     throwIfAborted(signal, `download: ${options.name}`)
     if (isDiskError(error)) throw unwritable(part, 'written', error, options.movedBy)
+    if (isCertificateFault(causeCode(error))) return { state: 'refused', answer: reasonOf(error, url) }
     const state = !file && unreachable.has(causeCode(error)) ? 'unreachable' : 'broken'
     return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error, url) }
   } finally {
@@ -227,6 +228,11 @@ export function reasonOf(error: unknown, url: string): string {
   const details = [causeCode(error), proxy && `with ${proxy}`].filter(Boolean).join(', ')
   return details ? `${error.message} (${details})` : error.message
 }
+
+/** Whether a text has one of Node's error codes for a certificate that it does not accept. */
+export const isCertificateFault = (text: string): boolean => /_CERT|CERT_|LEAF_SIGNATURE/.test(text)
+
+export const certificateFix = 'check the name of the host, or set NODE_EXTRA_CA_CERTS to the certificate of its authority'
 
 /** Error codes for a host that cannot be resolved or reached. */
 const unreachable: ReadonlySet<string> = new Set(['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED', 'ENETUNREACH', 'EHOSTUNREACH'])

@@ -9,7 +9,7 @@ import { shownAddress } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
 import { readHead } from '../files/byte-stream.ts'
-import { tryDownload, unwritable } from '../files/download.ts'
+import { certificateFix, isCertificateFault, tryDownload, unwritable } from '../files/download.ts'
 import type { ReadContext } from '../read-context.ts'
 import { findReader } from '../readers/find-reader.ts'
 import { CopyFolder, cacheVariable, listVersions, shortHash, versionsOf } from './copy-folder.ts'
@@ -131,7 +131,8 @@ async function fromHttp(address: string, context: ReadContext): Promise<LocalCop
     if (known && last?.status === 304) return cached(join(versions, known))
     const fault = (got: string, fix: string) =>
       new DataError(faultText(`data: ${shownAddress(address)} cannot be read`, 'a data file', got, fix))
-    if (reason !== undefined) throw fault(reason, 'check the address, its login and the network')
+    if (reason !== undefined)
+      throw fault(reason, isCertificateFault(reason) ? certificateFix : 'check the address, its login and the network')
     if (isWebPage() && /^\s*</.test(new TextDecoder().decode(await readHead(path, 1024))))
       throw fault('a web page', 'use the link to the raw file, which must need no sign-in')
     const tag = last?.headers.get('etag') ?? ''

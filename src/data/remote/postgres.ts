@@ -1,9 +1,12 @@
 /** Reads the result of a query from PostgreSQL, as CSV. */
+import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
 import type { Client } from 'pg'
-import { DataError, TuttiError } from '../../base/errors.ts'
+import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadPostgres } from '../../base/memory/optional-packages.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
-import { shownText } from '../../base/text/fault-text.ts'
+import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { knownLayout } from '../readers/csv-layout.ts'
 import { urlOf } from './remote-source.ts'
 
@@ -19,7 +22,7 @@ export async function* queryAsCsv(address: string, query: string, signal: AbortS
   const end = (): void => void client?.end().catch(() => {})
   signal?.addEventListener('abort', end)
   try {
-    client = await connect(urlOf(address.replace(/^\w+(\+\w+)?/, 'postgres')))
+    client = await connect(withTlsSettings(urlOf(address.replace(/^\w+(\+\w+)?/, 'postgres'))))
     await client.query("begin read only; set local datestyle = iso; set local timezone = 'UTC'; set local client_encoding = 'UTF8'")
     // The line break ends a final comment.
     const rows = `(${query.replace(/;[\s;]*(--[^\n']*\s*)*$/, '')}\n) as result`
@@ -48,35 +51,64 @@ export async function* queryAsCsv(address: string, query: string, signal: AbortS
   }
 }
 
-/** `sslmode` has the meaning and the default that it has in psql: `prefer` uses TLS if the server has it. */
-async function connect(url: URL, mode = url.searchParams.get('sslmode') ?? (process.env['PGSSLMODE'] || 'prefer')): Promise<Client> {
+/** The mode `prefer` uses TLS if the server has it. */
+async function connect(url: URL): Promise<Client> {
   const { Client } = await loadPostgres()
-  const isOptional = mode === 'prefer' || mode === 'allow'
-  url.searchParams.set('uselibpqcompat', 'true')
-  url.searchParams.set('sslmode', isOptional ? 'prefer' : mode)
   const patience = { connectionTimeoutMillis: patienceMs, keepAlive: true, keepAliveInitialDelayMillis: patienceMs }
-  const client = new Client({ connectionString: url.href, application_name: 'tutti', ...patience })
+  const enableChannelBinding = /^(require|prefer)$/.test(url.searchParams.get('channel_binding') ?? '')
+  const client = new Client({ connectionString: url.href, application_name: 'tutti', enableChannelBinding, ...patience })
   try {
     // The running query gets the same error.
     await client.on('error', () => {}).connect()
     return client
   } catch (error) {
     void client.end().catch(() => {})
-    if (isOptional && /not support SSL/.test(String(error))) return await connect(url, 'disable')
-    throw error
+    if (url.searchParams.get('sslmode') !== 'prefer' || !/not support SSL/.test(String(error))) throw error
+    url.searchParams.set('sslmode', 'disable')
+    return await connect(url)
   }
 }
 
+const tlsModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full']
+/** The parameters that name files, and the files in `~/.postgresql/` that psql uses without them. */
+const tlsFiles = { sslrootcert: 'root.crt', sslcert: 'postgresql.crt', sslkey: 'postgresql.key' }
+
+/** Adds the settings of TLS that psql would use. The client library has other defaults, and ignores their variables. */
+function withTlsSettings(url: URL): URL {
+  const settings = url.searchParams
+  const given = (name: string) => settings.get(name) || process.env[`PG${name.toUpperCase()}`] || undefined
+  for (const [name, file] of Object.entries(tlsFiles)) {
+    const path = given(name) ?? [join(homedir(), '.postgresql', file)].find(existsSync)
+    if (path !== undefined) settings.set(name, path)
+  }
+  const trustsSystem = settings.get('sslrootcert') === 'system'
+  if (trustsSystem) settings.delete('sslrootcert')
+  // The addresses of JDBC have `ssl=true`.
+  if (settings.get('ssl') === 'true' && !settings.has('sslmode')) settings.set('sslmode', 'require')
+  const mode = given('sslmode') ?? (trustsSystem ? 'verify-full' : 'prefer')
+  const fault = (expected: string) =>
+    new ConfigError(faultText('postgres: sslmode cannot be used', expected, mode, 'change the address or PGSSLMODE'))
+  if (!tlsModes.includes(mode)) throw fault(`one of ${tlsModes.join(', ')}`)
+  if (trustsSystem && mode !== 'verify-full') throw fault('verify-full, because sslrootcert is system')
+  if (mode === 'verify-ca' && !settings.has('sslrootcert')) throw fault('verify-full, or a file in sslrootcert')
+  settings.set('sslmode', mode === 'allow' ? 'prefer' : mode)
+  settings.set('uselibpqcompat', 'true')
+  return url
+}
+
+/** The first pattern that fits the code and the message of an error gives its fix. */
+const fixes: readonly (readonly [RegExp, string])[] = [
+  [/^(0A|2[25]|42)/, 'give one query that only reads, such as select * from TABLE'],
+  [/not support SSL|pg_hba.*encryption/, 'check sslmode, and that the server admits this user and machine'],
+  [/^28.*certificate/, 'name your certificate and its key in sslcert and sslkey'],
+  [/^28|asks for a password/, 'put the password into PGPASSWORD or ~/.pgpass'],
+  [/^ENOENT.*open|^EACCES.*open|^ERR_OSSL/, 'check the files of sslrootcert, sslcert and sslkey'],
+  [/certificate|CERT/, 'check the name of the host, and give the certificate of its authority in sslrootcert or PGSSLROOTCERT'],
+]
+
 function faultOf(address: string, error: unknown): string {
   const { message, code = '', hint } = error as Error & { readonly code?: string; readonly hint?: string }
-  const lacksPassword = /client password must be/.test(message)
-  const isLogin = lacksPassword || code.startsWith('28')
-  const isQuery = /^(0A|2[25]|42)/.test(code)
-  const fix = isLogin
-    ? 'put the password into PGPASSWORD or ~/.pgpass'
-    : isQuery
-      ? 'give one query that only reads, such as select * from TABLE'
-      : 'check the address and the server'
-  const reason = lacksPassword ? 'the server asks for a password' : message || code
+  const reason = /client password must be/.test(message) ? 'the server asks for a password' : message || code
+  const fix = fixes.find(([pattern]) => pattern.test(`${code} ${reason}`))?.[1] ?? 'check the address and the server'
   return shownText(withoutSecrets(`postgres: ${shownAddress(address)} cannot be read — ${reason} (${hint ?? fix})`))
 }

@@ -8,7 +8,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadS3 } from '../../base/memory/optional-packages.ts'
 import { shownText } from '../../base/text/fault-text.ts'
-import { unwritable } from '../files/download.ts'
+import { certificateFix, isCertificateFault, unwritable } from '../files/download.ts'
 import { namePattern } from '../files/part-files.ts'
 import type { ReadContext } from '../read-context.ts'
 import { cacheVariable } from './copy-folder.ts'
@@ -160,7 +160,8 @@ export class S3Place implements Disposable {
       if (error instanceof TuttiError) throw error
       const { name, message, code } = error as NodeJS.ErrnoException
       const reason = [code ?? name, message.split('\n')[0]].join(': ')
-      throw new DataError(shownText(`s3: ${this.#address} cannot be ${verb} — ${reason} (${fixes[statusOf(error)] ?? fixes[0]})`))
+      const fix = isCertificateFault(code ?? '') ? certificateFix : (fixes[statusOf(error)] ?? fixes[0])
+      throw new DataError(shownText(`s3: ${this.#address} cannot be ${verb} — ${reason} (${fix})`))
     }
   }
 }

@@ -1,0 +1,86 @@
+/** Tables from a web server and from PostgreSQL with TLS. */
+import { once } from 'node:events'
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { data } from '../../dist/index.js'
+import { tempFolder } from '../temp-folder.ts'
+import { postgresPrograms, startPostgres, tuttiTrusting, writeCertificate } from './programs.ts'
+
+const home = tempFolder('tls')
+Object.assign(process.env, { XDG_CACHE_HOME: join(home, 'cache'), NO_PROXY: '127.0.0.1,localhost', no_proxy: '127.0.0.1,localhost' })
+afterEach(() => void vi.unstubAllEnvs())
+
+it('reads from HTTPS only if it trusts the certificate', async () => {
+  const { cert, key, certFile } = await writeCertificate(home, 'web')
+  const server = createServer({ cert, key }, (_, response) => response.end(readFileSync('examples/customers.csv')))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  let connections = 0
+  server.on('connection', () => connections++)
+  const address = `https://127.0.0.1:${(server.address() as AddressInfo).port}/my.csv`
+  await expect(data.readFile(address)).rejects.toThrow(/SELF_SIGNED.*set NODE_EXTRA_CA_CERTS/)
+  expect(connections).toBe(1)
+  expect((await tuttiTrusting(certFile, 'data', 'show', address)).stdout).toContain('1,200 rows')
+  await expect(tuttiTrusting(certFile, 'data', 'show', address.replace('127.0.0.1', 'localhost'))).rejects.toThrow(/ALTNAME_INVALID/)
+})
+
+describe.skipIf(!postgresPrograms)('PostgreSQL with TLS', () => {
+  let server: Awaited<ReturnType<typeof startPostgres>>
+  beforeAll(async () => {
+    server = await startPostgres({ tls: true })
+    server.sql('create role bob login')
+  })
+  afterAll(() => server.stop())
+
+  /** Whether the server says that the connection is encrypted. */
+  async function isEncrypted(settings: string, host = 'ann:se%23cret@127.0.0.1'): Promise<boolean> {
+    const address = `postgres://${host}:${server.port}/postgres?${settings.replaceAll('DIR', server.dir)}`
+    const query = 'select generate_series(1, 10 + ssl::int) from pg_stat_ssl where pid = pg_backend_pid()'
+    return (await data.readFile(address, { query, target: 'none' })).rows === 11
+  }
+
+  it.each([
+    ['', true],
+    ['sslmode=disable', false],
+    ['sslmode=require&channel_binding=require', true],
+    ['sslmode=verify-ca&sslrootcert=DIR/server.crt', true],
+    ['sslmode=verify-full&sslrootcert=DIR/server.crt', true],
+  ])('connects with "%s"', async (settings, expected) => {
+    expect(await isEncrypted(settings)).toBe(expected)
+  })
+
+  it.each([
+    ['sslmode=verify-full', /self-signed certificate .*in sslrootcert/],
+    ['sslrootcert=system', /self-signed certificate/],
+    ['sslmode=require&sslrootcert=DIR/bob.crt', /self-signed certificate/],
+    ['sslmode=require&sslrootcert=system', /expected verify-full/],
+    ['sslmode=verify-ca', /a file in sslrootcert/],
+    ['sslrootcert=DIR/none.crt', /none.crt.*check the files/],
+    ['sslmode=on', /expected one of disable, .*, got on/],
+  ])('refuses %s', async (settings, line) => {
+    await expect(isEncrypted(settings)).rejects.toThrow(line)
+  })
+
+  it('checks the name of the host only for verify-full', async () => {
+    const withName = (mode: string) => isEncrypted(`sslmode=${mode}&sslrootcert=DIR/server.crt`, 'ann:se%23cret@localhost')
+    expect(await withName('verify-ca')).toBe(true)
+    await expect(withName('verify-full')).rejects.toThrow(/does not match.*check the name of the host/)
+  })
+
+  it('takes the variables and the files of psql, and logs in with a certificate', async () => {
+    await expect(isEncrypted('', 'bob@127.0.0.1')).rejects.toThrow(/in sslcert and sslkey/)
+    mkdirSync(join(home, '.postgresql'))
+    copyFileSync(join(server.dir, 'server.crt'), join(home, '.postgresql/root.crt'))
+    const variables = {
+      HOME: home,
+      PGSSLMODE: 'verify-full',
+      PGSSLCERT: join(server.dir, 'bob.crt'),
+      PGSSLKEY: join(server.dir, 'bob.key'),
+    }
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
+    expect(await isEncrypted('', 'bob@127.0.0.1')).toBe(true)
+  })
+})
