@@ -17,7 +17,11 @@ const texts = ['a good film', `the film ${'is not good and '.repeat(30)}`]
 // The tiny RoBERTa has the tokenizer of BERT, which its own class in Python would change.
 cpSync(tinyModel('roberta'), join(home, 'roberta'), { recursive: true })
 writeFileSync(join(home, 'roberta/tokenizer_config.json'), '{"tokenizer_class":"PreTrainedTokenizerFast"}')
-const folderOf = (base: string): string => (base === 'roberta' ? join(home, base) : tinyModel(base))
+// XLM-RoBERTa has the same layers, but its own classes.
+cpSync(join(home, 'roberta'), join(home, 'xlm-roberta'), { recursive: true })
+const robertaConfig = readFileSync(join(home, 'roberta/config.json'), 'utf8')
+writeFileSync(join(home, 'xlm-roberta/config.json'), robertaConfig.replace('"roberta"', '"xlm-roberta"').replace('"Roberta', '"XLMRoberta'))
+const folderOf = (base: string): string => (base.endsWith('roberta') ? join(home, base) : tinyModel(base))
 
 /** Saves a model whose trained parameters have all changed. */
 async function changed(name: string, change: (model: TrainedModel) => TrainedModel, base: string): Promise<string> {
@@ -39,6 +43,7 @@ const classifiers = [
   'bert-classifier',
   'distilbert',
   'roberta',
+  'xlm-roberta',
   'vit',
   'dinov2',
   'dinov2-classifier',
