@@ -37,11 +37,12 @@ const all = metrics.map((row) => {
     row.kind === 'step'
       ? [options['optimizer'] ? 'train/loss' : `step/${config.metric.name}`, row.loss]
       : [`${row.split}/${config.metric.name}`, row.metric]
-  return { key: key.replaceAll(/[^\w/ .-]/g, '_'), value, step: row.step, timestamp: Math.round(start + 1000 * row.time) }
+  return { key, value, step: row.step, timestamp: Math.round(start + 1000 * row.time) }
 })
-if (summary.score) all.push({ key: `final/${summary.score.name}`, value: summary.score.value, step: summary.steps, timestamp: start })
-// MLflow rejects null, and takes at most 1,000 points in a call.
-const points = all.filter(({ value }) => Number.isFinite(value))
+const final = summary.score ?? { name: config.metric.name, value: summary.finalMetric ?? Number.NaN }
+all.push({ key: `final/${final.name}`, value: final.value, step: summary.steps, timestamp: start })
+// MLflow rejects null and most signs in a name, and takes at most 1,000 points in a call.
+const points = all.filter(({ value }) => Number.isFinite(value)).map((each) => ({ ...each, key: each.key.replaceAll(/[^\w/ .-]/g, '_') }))
 for (let at = 0; at < points.length; at += 1000) await call('mlflow/runs/log-batch', { run_id, metrics: points.slice(at, at + 1000) })
 
 const folder = artifact_uri.replace(/^mlflow-artifacts:\/+/, '')

@@ -9,6 +9,7 @@ export async function installTestPrograms() {
   await Promise.all([
     install('python', ['gymnasium==1.4.0', 'ale-py==0.12.1'], withPip),
     install('clients', ['tensorboard==2.22.0', 'tritonclient[http]==2.75.0'], withPip),
+    install('mlflow', ['mlflow==3.18.2'], withPip),
     install('transformers', models, withPip),
     install('seaweedfs', ['seaweedfs=4.18'], withMicromamba),
     // Only the tests between hosts use it, and they need Linux and root.

@@ -1,5 +1,6 @@
-/** The event files in a real TensorBoard, and `tutti runs`. */
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+/** Runs in a real TensorBoard and MLflow, and `tutti runs`. */
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { readRun } from '../../dist/index.js'
@@ -64,4 +65,28 @@ it.skipIf(!tensorBoard)('TensorBoard shows the metrics of a run, also after it i
   await expectSameAsRecord()
   await train('--out', first, '--force', '--seed', '2')
   await expectSameAsRecord()
+})
+
+const mlflow = installed('mlflow/bin/mlflow')
+const mlflowHome = tempFolder('mlflow')
+
+it.skipIf(!mlflow)('examples/mlflow.ts sends the options, the curves and the model of a run', slow, async () => {
+  const [port] = await freePorts(1)
+  const server = `http://127.0.0.1:${port}`
+  const command = [mlflow!, 'server', '--host', '127.0.0.1', '--port', `${port}`, '--workers', '1']
+  const env = { PATH: process.env['PATH'], HOME: mlflowHome, DO_NOT_TRACK: 'true', MLFLOW_SERVER_ENABLE_JOB_EXECUTION: 'false' }
+  onTestFinished(await startProgram(command, { cwd: mlflowHome, env }, async () => (await fetch(`${server}/health`)).ok))
+  const how = { env: { ...process.env, MLFLOW_TRACKING_URI: server }, encoding: 'utf8' } as const
+  const link = execFileSync(process.execPath, ['node_modules/tsx/dist/cli.mjs', 'examples/mlflow.ts', second], how)
+  const id = link.trim().split('/').at(-1)
+  const get = async (path: string) => JSON.parse(await (await fetch(`${server}/api/2.0/mlflow/${path}run_id=${id}`)).text())
+  const { summary, metrics } = readRun(second)
+  const { info, data } = (await get('runs/get?')).run
+  expect(info).toMatchObject({ status: 'FINISHED', run_name: 'second' })
+  expect(data.params).toContainEqual({ key: 'system', value: 'solo' })
+  expect(data.metrics).toContainEqual(expect.objectContaining({ key: 'final/accuracy', value: summary.finalMetric }))
+  const losses = metrics.flatMap((row) => (row.kind === 'step' ? [{ step: row.step, value: row.loss }] : []))
+  expect((await get('metrics/get-history?metric_key=train/loss&max_results=100&')).metrics).toMatchObject(losses)
+  const model = await (await fetch(`${server}/get-artifact?path=model.onnx&run_id=${id}`)).arrayBuffer()
+  expect(readFileSync(join(second, 'model.onnx')).equals(Buffer.from(model))).toBe(true)
 })
