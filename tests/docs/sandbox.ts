@@ -19,6 +19,7 @@ export async function enterSandbox(name: string): Promise<string> {
   cpSync(join(root, 'examples'), 'examples', { recursive: true })
   for (const file of ['my-system.ts', 'my-statistic.ts', 'my-roles.ts', 'my-gossip.ts', 'my-environment.ts', 'customers.csv'])
     copyFileSync(join('examples', file), file)
+  copyFileSync('customers.csv', 'new-customers.csv')
   writeTables()
   writeFileSync('reviews.csv', reviewsCsv(60))
   writeEncoder('encoder')
