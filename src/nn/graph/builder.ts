@@ -98,7 +98,7 @@ export class GraphBuilder {
       ...(layer === undefined ? {} : { layer }),
     } as Node
     this.#append(node)
-    return { id, builder: this, shape: type.shape, dtype: type.dtype }
+    return this.value(id)
   }
 
   /** Names a value as an output. */

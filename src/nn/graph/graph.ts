@@ -108,9 +108,19 @@ export function elementCount(shape: readonly number[]): number {
   return shape.reduce((product, dim) => product * dim, 1)
 }
 
+/** The strides of a dense row-major tensor. */
+export function plainStrides(shape: readonly number[]): number[] {
+  return shape.map((_, d) => elementCount(shape.slice(d + 1)))
+}
+
 /** Number of elements per sample. */
 export function elementsPerSample(shape: Shape): number {
   return shape.reduce<number>((product, dim) => product * perSample(dim), 1)
+}
+
+/** The one dimension that has as many elements as all of `dims`. */
+export function mergedDim(dims: Shape): Dim {
+  return dims.some(isBatchDim) ? timesBatch(elementsPerSample(dims)) : elementsPerSample(dims)
 }
 
 /** Whether two shapes are equal. */

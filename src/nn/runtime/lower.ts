@@ -1,9 +1,10 @@
 import { ConfigError } from '../../base/errors.ts'
+import { cached } from '../cached.ts'
 import { type Graph, isBatchDim, perSample, type Shape, type TensorType, valueTypes } from '../graph/graph.ts'
 import type { LowerContext } from '../graph/ops/rule.ts'
 import { ruleOf } from '../graph/ops/table.ts'
 import { type Layout, type Layouts, planLayouts, storedShape } from '../graph/layouts.ts'
-import { type OnnxAttributes, OnnxBuilder } from '../../base/files/onnx.ts'
+import { OnnxBuilder } from '../../base/files/onnx.ts'
 
 /** Options of {@link lowerGraph}. */
 export interface LowerOptions {
@@ -23,7 +24,7 @@ export interface LowerOptions {
 /** Converts an operator graph to ONNX nodes, using the lowering rule of each operator. */
 export function lowerGraph(graph: Graph, options: LowerOptions): OnnxBuilder {
   const { target, rename = (name) => name, initializers = {}, within } = options
-  const lowering = new Lowering(graph, target, within?.onnx)
+  const lowering = new Lowering(graph, target, within?.onnx ?? new OnnxBuilder())
   for (const input of graph.inputs) {
     const values = initializers[input.name]
     lowering.input(input.name, within?.inputs[input.name] ?? rename(input.name), values, input.name in (within?.inputs ?? {}))
@@ -46,7 +47,7 @@ class Lowering {
   /** An input with a batch dimension, from which an exported graph reads the batch size. */
   #rows: { readonly name: string; readonly dim: number; readonly perSample: number } | undefined
 
-  constructor(graph: Graph, target: LowerOptions['target'], onnx = new OnnxBuilder()) {
+  constructor(graph: Graph, target: LowerOptions['target'], onnx: OnnxBuilder) {
     this.onnx = onnx
     this.#types = valueTypes(graph)
     this.#target = target
@@ -65,6 +66,7 @@ class Lowering {
   }
 
   node(node: Graph['nodes'][0]): void {
+    const { onnx } = this
     const layout = this.#layouts[node.id]
     // Getters convert lazily, so an input that the rule reads in its own layout is never converted.
     const inputs: string[] = []
@@ -84,10 +86,14 @@ class Lowering {
       fromTiles: (name, shape, side) => this.#fromTiles(name, shape, side),
       shapeTensor: this.#shapeTensor,
       usedBy: (op, input) => this.#uses.has(useKey(op, input, node.inputs[0] ?? '')),
-      emit: this.#emit,
-      emitMany: (opType, inputs, attributes, outputs, domain) => [...this.onnx.node(opType, inputs, attributes, outputs, domain)],
-      constant: (values, shape, dtype) => this.onnx.constant(values, shape, dtype),
-      shared: (key, make) => this.#once(key, make),
+      emit: onnx.emit,
+      emitMany: (opType, inputs, attributes, outputs) => [...onnx.node(opType, inputs, attributes, outputs)],
+      constant: (values, shape, dtype) => onnx.constant(values, shape, dtype),
+      scalar: (value) => onnx.constant([value], [], 'float32'),
+      integers: this.#integers,
+      reshape: this.#reshape,
+      sumOver: (name, ...dims) => onnx.emit('ReduceSum', [name, this.#integers(dims)], { keepdims: 0 }),
+      shared: <T>(key: string, make: () => T) => cached(this.#shared, key, make) as T,
     }
     const name = ruleOf(node.op).lower(context as LowerContext<typeof node.attrs>)
     this.#names.set(node.id, new Map([[layout, name]]))
@@ -104,37 +110,28 @@ class Lowering {
   #stored(id: string, layout: Layout | undefined): string {
     const names = this.#names.get(id)
     if (names === undefined) throw new ConfigError(`lower: unknown value ${id} — expected a complete graph`)
-    const existing = names.get(layout)
-    if (existing !== undefined) return existing
+    if (names.has(layout)) return names.get(layout)!
     const [[from, name]] = names as unknown as [[Layout | undefined, string]]
     const shape = this.#typeOf(id).shape.map(Number)
-    const plain = names.get(undefined) ?? this.#convert(name, shape, from, true)
-    names.set(undefined, plain)
-    if (layout !== undefined) names.set(layout, this.#convert(plain, shape, layout, false))
-    return names.get(layout) as string
-  }
-
-  /** Converts to a layout, or back to the plain layout if `isBack` is set. */
-  #convert(name: string, shape: readonly number[], layout: Layout | undefined, isBack: boolean): string {
-    if (layout === 'transposed') return this.#emit('Transpose', [name], { perm: [1, 0] })
-    const side = layout ?? 1
-    return isBack ? this.#fromTiles(name, shape, side) : this.#toTiles(name, shape, side)
+    const transposed = (x: string): string => this.onnx.emit('Transpose', [x], { perm: [1, 0] })
+    const plain = cached(names, undefined, () => (from === 'transposed' ? transposed(name) : this.#fromTiles(name, shape, from as number)))
+    return cached(names, layout, () => (layout === 'transposed' ? transposed(plain) : this.#toTiles(plain, shape, layout as number)))
   }
 
   #toTiles(name: string, shape: readonly number[], side: number): string {
     const [batch, channels, height, width] = shape as [number, number, number, number]
     const [tiles, pixels] = [(height * width) / side ** 2, side ** 2 * channels]
-    const deep = side === 1 ? name : this.#emit('SpaceToDepth', [name], { blocksize: side })
-    const moved = this.#emit('Transpose', [this.#reshape(deep, [batch, pixels, tiles])], { perm: [0, 2, 1] })
+    const deep = side === 1 ? name : this.onnx.emit('SpaceToDepth', [name], { blocksize: side })
+    const moved = this.onnx.emit('Transpose', [this.#reshape(deep, [batch, pixels, tiles])], { perm: [0, 2, 1] })
     return this.#reshape(moved, [batch * tiles, pixels])
   }
 
   #fromTiles(name: string, shape: readonly number[], side: number): string {
     const [batch, channels, height, width] = shape as [number, number, number, number]
     const [tiles, pixels] = [(height * width) / side ** 2, side ** 2 * channels]
-    const moved = this.#emit('Transpose', [this.#reshape(name, [batch, tiles, pixels])], { perm: [0, 2, 1] })
+    const moved = this.onnx.emit('Transpose', [this.#reshape(name, [batch, tiles, pixels])], { perm: [0, 2, 1] })
     const deep = this.#reshape(moved, [batch, pixels, height / side, width / side])
-    return side === 1 ? deep : this.#emit('DepthToSpace', [deep], { blocksize: side })
+    return side === 1 ? deep : this.onnx.emit('DepthToSpace', [deep], { blocksize: side })
   }
 
   /** Edges between the segments of a cut graph keep their layouts. */
@@ -143,34 +140,21 @@ class Lowering {
     return layout === undefined ? shape : storedShape(shape.map(Number), layout)
   }
 
-  #reshape(name: string, shape: readonly number[]): string {
-    return this.#emit('Reshape', [name, this.onnx.constant(shape, [shape.length], 'int64')])
-  }
+  readonly #integers = (values: readonly number[]): string => this.onnx.constant(values, [values.length], 'int64')
 
-  readonly #emit = (
-    opType: string,
-    inputs: readonly string[],
-    attributes: OnnxAttributes = {},
-    options: { readonly domain?: string } = {},
-  ): string => this.onnx.node(opType, inputs, attributes, 1, options.domain)[0] as string
+  readonly #reshape = (name: string, shape: readonly number[]): string => this.onnx.emit('Reshape', [name, this.#integers(shape)])
 
   readonly #shapeTensor = (shape: Shape): string => {
-    const extents = (values: readonly number[]): string => this.onnx.constant(values, [values.length], 'int64')
-    const rows = this.#rows
+    const [extents, rows] = [this.#integers, this.#rows]
     if (!shape.some(isBatchDim)) return extents(shape.map(Number))
     if (rows === undefined) throw new ConfigError('lower: no input has a batch dimension — expected at least one')
-    const batch = this.#once('batch extent', () => {
-      const extent = this.#emit('Gather', [this.#emit('Shape', [rows.name]), extents([rows.dim])], { axis: 0 })
-      return rows.perSample === 1 ? extent : this.#emit('Div', [extent, extents([rows.perSample])])
-    })
-    const timesBatch = (times: number): string => (times === 1 ? batch : this.#emit('Mul', [batch, extents([times])]))
+    const batch = cached(this.#shared, 'batch extent', () => {
+      const extent = this.onnx.emit('Gather', [this.onnx.emit('Shape', [rows.name]), extents([rows.dim])], { axis: 0 })
+      return rows.perSample === 1 ? extent : this.onnx.emit('Div', [extent, extents([rows.perSample])])
+    }) as string
+    const timesBatch = (times: number): string => (times === 1 ? batch : this.onnx.emit('Mul', [batch, extents([times])]))
     const parts = shape.map((dim) => (isBatchDim(dim) ? timesBatch(perSample(dim)) : extents([dim])))
-    return parts.length === 1 ? (parts[0] as string) : this.#emit('Concat', parts, { axis: 0 })
-  }
-
-  #once<T>(key: string, make: () => T): T {
-    if (!this.#shared.has(key)) this.#shared.set(key, make())
-    return this.#shared.get(key) as T
+    return parts.length === 1 ? (parts[0] as string) : this.onnx.emit('Concat', parts, { axis: 0 })
   }
 
   #typeOf(id: string): TensorType {

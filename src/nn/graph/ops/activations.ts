@@ -1,45 +1,44 @@
 /** Element-wise activations whose gradients are computed from their outputs, and dropout with its mask as an input. */
 import type { Value } from '../builder.ts'
 import type { TensorType } from '../graph.ts'
-import type { Layout } from '../layouts.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32 } from './rule.ts'
-import type { GradientContext, LowerContext, OpRule, ReferenceTensor, ShapeContext, LayoutContext } from './rule.ts'
+import type { GradientContext, LowerContext, OpRule, ReferenceTensor, ShapeContext } from './rule.ts'
 import { requireSameShape } from './require-shape.ts'
 
 /** Checks that all inputs are float32 with the same shape, and returns that type. */
 export function inferLike(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
-  const [first, ...others] = inputs as [TensorType, ...TensorType[]]
+  const [first, ...others] = inputs
   for (const other of others) requireSameShape(first.shape, other.shape, layer)
   return float32(first.shape)
 }
 
 /** Element-wise operators on equal shapes work in any layout, as long as all inputs have the layout of the result. */
-export const elementwiseLayout = {
-  layout: ({ inputLayouts, wanted }: LayoutContext<unknown>) => inputLayouts.find((layout) => layout !== undefined) ?? wanted,
-  wants: ({ inputTypes, layout }: LayoutContext<unknown> & { readonly layout: Layout | undefined }) => inputTypes.map(() => layout),
+const elementwiseLayout: Pick<OpRule<unknown>, 'layout' | 'wants'> = {
+  layout: ({ inputLayouts, wanted }) => inputLayouts.find((layout) => layout !== undefined) ?? wanted,
+  wants: ({ inputTypes, layout }) => inputTypes.map(() => layout),
 }
 
 /** The inputs, converted to the layout of the result. */
-export function alike({ inputTypes, layout, inputAs }: LowerContext<unknown>): readonly string[] {
+function alike({ inputTypes, layout, inputAs }: LowerContext<unknown>): readonly string[] {
   return inputTypes.map((_, i) => inputAs(i, layout))
 }
 
-/** An element-wise function that is one ONNX operator. */
-export function unary(
-  opType: string,
-  compute: (x: number) => number,
-  gradient: (context: GradientContext<NoAttributes>, x: Value) => Value,
-): OpRule<NoAttributes> {
+/** An element-wise function. @param lower - The name of its ONNX operator, or a function that emits several */
+export function unary<A extends object = NoAttributes>(
+  lower: string | ((x: string, context: LowerContext<A>) => string),
+  compute: (x: number, attrs: A) => number,
+  gradient: (context: GradientContext<A>, x: Value) => Value,
+): OpRule<A> {
   return {
     arity: [1, 1],
     infer: inferLike,
     gradient: (context) => [gradient(context, context.inputs[0])],
     ...elementwiseLayout,
-    lower: (context) => context.emit(opType, alike(context)),
-    evaluate: ({ inputs }) => inputs[0].data.map(compute),
+    lower: (context) => (typeof lower === 'string' ? context.emit(lower, alike(context)) : lower(alike(context)[0], context)),
+    evaluate: ({ inputs, attrs }) => inputs[0].data.map((x) => compute(x, attrs)),
   }
 }
 
@@ -57,15 +56,17 @@ export function activationGradient<A extends object = NoAttributes>(
     infer: inferLike,
     ...elementwiseLayout,
     lower(context) {
-      const [y, dy] = alike(context) as [string, string]
+      const [y, dy] = alike(context)
       return lower(y, dy, context)
     },
-    evaluate({ inputs, attrs }) {
-      const [y, dy] = inputs as [ReferenceTensor, ReferenceTensor]
+    evaluate({ inputs: [y, dy], attrs }) {
       return y.data.map((value, i) => compute(value, dy.data[i], attrs))
     },
   }
 }
+
+/** The logistic sigmoid. */
+export const logistic = (x: number): number => 1 / (1 + Math.exp(-x))
 
 /** max(x, 0); the derivative at 0 is 0 */
 export const relu = unary('Relu', (x) => Math.max(x, 0), fromOutput('reluGradient'))
@@ -73,10 +74,7 @@ export const relu = unary('Relu', (x) => Math.max(x, 0), fromOutput('reluGradien
 /** dy where y > 0, else 0 */
 export const reluGradient = activationGradient(
   (y, dy) => (y > 0 ? dy : 0),
-  (y, dy, { emit, constant }) => {
-    const zero = constant([0], [], 'float32')
-    return emit('Mul', [dy, emit('Cast', [emit('Greater', [y, zero])], { to: 1 })])
-  },
+  (y, dy, { emit, scalar }) => emit('Mul', [dy, emit('Cast', [emit('Greater', [y, scalar(0)])], { to: 1 })]),
 )
 
 /** tanh x */
@@ -85,22 +83,16 @@ export const tanh = unary('Tanh', Math.tanh, fromOutput('tanhGradient'))
 /** dy·(1 − y²) */
 export const tanhGradient = activationGradient(
   (y, dy) => dy * (1 - y * y),
-  (y, dy, { emit, constant }) => {
-    const one = constant([1], [], 'float32')
-    return emit('Mul', [dy, emit('Sub', [one, emit('Mul', [y, y])])])
-  },
+  (y, dy, { emit, scalar }) => emit('Mul', [dy, emit('Sub', [scalar(1), emit('Mul', [y, y])])]),
 )
 
 /** 1 / (1 + e^−x) */
-export const sigmoid = unary('Sigmoid', (x) => 1 / (1 + Math.exp(-x)), fromOutput('sigmoidGradient'))
+export const sigmoid = unary('Sigmoid', logistic, fromOutput('sigmoidGradient'))
 
 /** dy·y·(1 − y) */
 export const sigmoidGradient = activationGradient(
   (y, dy) => dy * y * (1 - y),
-  (y, dy, { emit, constant }) => {
-    const one = constant([1], [], 'float32')
-    return emit('Mul', [dy, emit('Mul', [y, emit('Sub', [one, y])])])
-  },
+  (y, dy, { emit, scalar }) => emit('Mul', [dy, emit('Mul', [y, emit('Sub', [scalar(1), y])])]),
 )
 
 /**

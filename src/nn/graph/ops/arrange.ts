@@ -1,21 +1,12 @@
 /** Operators that move or sum elements: reshape, transpose, reduceSum, broadcastTo. */
 import { ShapeError } from '../../../base/errors.ts'
-import { elementsPerSample, formatShape, isBatchDim, type Shape, type TensorType } from '../graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, plainStrides, type Shape } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
-import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broadcast.ts'
+import { broadcastShapes, broadcastStrides, readStrided, sumTo } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
-import { reducedStrides } from './reduce.ts'
+import { reduced, unreduced } from './reduce.ts'
 import { requireSameShape } from './require-shape.ts'
-import { bindShapeAttribute, float32, type LowerContext, type OpRule } from './rule.ts'
-
-/** A shape as an int64 initialiser. In an exported model, the batch dimension is −1. */
-function shapeConstant(constant: LowerContext<unknown>['constant'], shape: Shape): string {
-  return constant(
-    shape.map((dim) => (isBatchDim(dim) ? -1 : dim)),
-    [shape.length],
-    'int64',
-  )
-}
+import { bindShapeAttribute, float32, type OpRule } from './rule.ts'
 
 function countBatch(shape: Shape): number {
   return shape.filter(isBatchDim).length
@@ -34,9 +25,13 @@ export const reshape: OpRule<OpAttributes['reshape']> = {
     }
     return { shape, dtype: input.dtype }
   },
-  gradient: ({ add, inputs, upstream }) => [add('reshape', [upstream], { shape: (inputs[0] as TensorType).shape })],
+  gradient: ({ add, inputs, upstream }) => [add('reshape', [upstream], { shape: inputs[0].shape })],
   bind: bindShapeAttribute,
-  lower: ({ emit, inputs, constant, attrs }) => emit('Reshape', [inputs[0], shapeConstant(constant, attrs.shape)]),
+  lower({ reshape, inputs, attrs }) {
+    // In an exported model, the batch dimension is −1.
+    const extents = attrs.shape.map((dim) => (isBatchDim(dim) ? -1 : dim))
+    return reshape(inputs[0], extents)
+  },
   evaluate: ({ inputs }) => inputs[0].data.slice(),
 }
 
@@ -55,15 +50,9 @@ export const transpose: OpRule<OpAttributes['transpose']> = {
     add('transpose', [upstream], { permutation: attrs.permutation.map((_, d) => attrs.permutation.indexOf(d)) }),
   ],
   lower: ({ emit, inputs, attrs }) => emit('Transpose', inputs, { perm: attrs.permutation }),
-  evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0]
-    const strides = input.shape.map((_, d) => input.shape.slice(d + 1).reduce((product, dim) => product * dim, 1))
-    const result = new Float64Array(input.data.length)
-    const permuted = attrs.permutation.map((dim) => strides[dim])
-    forEachElement(shape, [permuted], (element, [offset]) => {
-      result[element] = input.data[offset]
-    })
-    return result
+  evaluate({ inputs: [input], shape, attrs }) {
+    const strides = attrs.permutation.map((dim) => plainStrides(input.shape)[dim])
+    return readStrided(input.data, shape, strides)
   },
 }
 
@@ -80,38 +69,20 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
     }
     return float32(shape.filter((_, d) => !dims.includes(d)))
   },
-  gradient({ add, inputs, upstream, attrs }) {
-    const { shape } = inputs[0] as TensorType
-    const kept = add('reshape', [upstream], { shape: shape.map((dim, d) => (attrs.dims.includes(d) ? 1 : dim)) })
-    return [add('broadcastTo', [kept], { shape })]
-  },
-  lower(context) {
-    const { emit, constant, attrs, inputs, inputTypes, inputLayouts } = context
-    const layout = inputLayouts[0]
+  gradient: (context) => [context.add('broadcastTo', [unreduced(context)], { shape: context.inputs[0].shape })],
+  lower({ emit, constant, reshape, sumOver, attrs, inputs, inputAs, inputTypes, inputLayouts: [layout] }) {
     const dims = attrs.dims.join()
     // Fast paths for the bias gradients of a tiled convolution and of a transposed dense layer.
     if (typeof layout === 'number' && dims === '0,2,3') {
-      const [batch, channels, height, width] = inputTypes[0].shape.map(Number) as [number, number, number, number]
+      const [batch, channels, height, width] = inputTypes[0].shape.map(Number)
       const rows = (batch * height * width) / layout ** 2
       const ones = constant(new Array<number>(rows).fill(1), [1, rows], 'float32')
-      const byPixel = emit('Reshape', [emit('Gemm', [ones, context.inputAs(0, layout)]), constant([layout ** 2, channels], [2], 'int64')])
-      return emit('ReduceSum', [byPixel, constant([0], [1], 'int64')], { keepdims: 0 })
+      return sumOver(reshape(emit('Gemm', [ones, inputAs(0, layout)]), [layout ** 2, channels]), 0)
     }
-    if (layout === 'transposed' && dims === '0') {
-      return emit('ReduceSum', [context.inputAs(0, layout), constant([1], [1], 'int64')], { keepdims: 0 })
-    }
-    if (attrs.dims.length === 0) return emit('Identity', inputs)
-    return emit('ReduceSum', [inputs[0], constant(attrs.dims, [attrs.dims.length], 'int64')], { keepdims: 0 })
+    if (layout === 'transposed' && dims === '0') return sumOver(inputAs(0, layout), 1)
+    return attrs.dims.length === 0 ? emit('Identity', inputs) : sumOver(inputs[0], ...attrs.dims)
   },
-  evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0]
-    const strides = reducedStrides(input.shape, shape, attrs.dims)
-    const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
-    forEachElement(input.shape, [strides], (element, [offset]) => {
-      result[offset] = result[offset] + input.data[element]
-    })
-    return result
-  },
+  evaluate: (context) => reduced(context, 0, (sum, x) => sum + x),
 }
 
 /** Repeats dimensions of size 1, and adds leading dimensions. */
@@ -123,28 +94,14 @@ export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
     requireSameShape(shape, broadcastShapes(input.shape, shape, layer), layer)
     return float32(shape)
   },
-  gradient: (context) => [sumTo(context, context.upstream, (context.inputs[0] as TensorType).shape)],
+  gradient: (context) => [sumTo(context, context.upstream, context.inputs[0].shape)],
   bind: bindShapeAttribute,
-  lower({ emit, inputs, constant, attrs, inputTypes, shapeTensor }) {
+  lower({ emit, inputs, integers, attrs, inputTypes, shapeTensor }) {
     // The input has no batch dimension, so the batch size is read at run time.
     if (countBatch(attrs.shape) !== countBatch(inputTypes[0].shape)) {
       return emit('Expand', [inputs[0], shapeTensor(attrs.shape)])
     }
-    return emit('Expand', [
-      inputs[0],
-      constant(
-        attrs.shape.map((dim) => (isBatchDim(dim) ? 1 : dim)),
-        [attrs.shape.length],
-        'int64',
-      ),
-    ])
+    return emit('Expand', [inputs[0], integers(attrs.shape.map((dim) => (isBatchDim(dim) ? 1 : dim)))])
   },
-  evaluate({ inputs, shape }) {
-    const input = inputs[0]
-    const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
-    forEachElement(shape, [broadcastStrides(input.shape, shape)], (element, [offset]) => {
-      result[element] = input.data[offset]
-    })
-    return result
-  },
+  evaluate: ({ inputs: [input], shape }) => readStrided(input.data, shape, broadcastStrides(input.shape, shape)),
 }

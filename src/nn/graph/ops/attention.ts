@@ -2,6 +2,7 @@
 import { upTo } from '../../../base/up-to.ts'
 import { elementCount, elementsPerSample } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
+import { dot } from './recurrent.ts'
 import { type EvaluateContext, float32, type LowerContext, type OpRule } from './rule.ts'
 
 type Attributes = OpAttributes['attention']
@@ -53,7 +54,7 @@ export const attentionGradient: OpRule<Attributes> = {
     const [wideDy, wideV] = [emit('Concat', [upstream, sums], { axis: -1 }), widen(v, -1)]
     const ofQueries: string[] = []
     let ofKeys: string[] = []
-    let zero = context.constant([0], [], 'float32')
+    let zero = context.scalar(0)
     for (const { start, end, seen } of blocks.toReversed()) {
       const [own, dy] = [left, wideDy].map((x) => emit('Add', [slice(x, start, end), zero]))
       const p = weights(own, start, end, seen)
@@ -73,7 +74,7 @@ export const attentionGradient: OpRule<Attributes> = {
     const [queries, keys] = context.inputs.map(({ shape }) => shape.at(-2)!)
     const [result, width] = [new Float64Array(elementCount(context.shape)), context.shape.at(-1)!]
     for (const { head, query, key, weight } of pairs(context, bias)) {
-      const slope = weight * (dot(upstream, query, v, key, width) - sums[query])
+      const slope = weight * (dot(upstream, query, width, v, key * width) - sums[query])
       const [dq, dk] = [query + 2 * head * keys, key + head * (queries + keys) + queries]
       for (let i = 0; i < width; i++) {
         result[dq * width + i] += slope * k[key * width + i]
@@ -87,24 +88,24 @@ export const attentionGradient: OpRule<Attributes> = {
 }
 
 /** The blocks of queries on ONNX Runtime, and the operations on them. */
-function lowering({ emit, constant, inputs, inputTypes, type, attrs }: LowerContext<Attributes>, bias: string | undefined) {
+function lowering(context: LowerContext<Attributes>, bias?: string) {
+  const { emit, constant, scalar, integers, reshape, inputs, inputTypes, type, attrs } = context
   const [queries, keys] = inputTypes.map(({ shape }) => Number(shape.at(-2)))
   // ONNX Runtime keeps a buffer for each shape, so the keys have at most eight lengths.
   const keysAtOnce = attrs.causal ? 128 * Math.ceil(keys / 1024) : keys
-  const integers = (...values: number[]): string => constant(values, [values.length], 'int64')
-  const slice = (x: string, start: number, end: number, dim = -2) => emit('Slice', [x, integers(start), integers(end), integers(dim)])
+  const slice = (x: string, start: number, end: number, dim = -2) => emit('Slice', [x, integers([start]), integers([end]), integers([dim])])
   const zeros = type.shape.map(() => 0)
-  const pad = (x: string, rows: number) => (rows === 0 ? x : emit('Pad', [x, integers(...zeros, ...zeros.with(-2, rows))]))
+  const pad = (x: string, rows: number) => (rows === 0 ? x : emit('Pad', [x, integers([...zeros, ...zeros.with(-2, rows)])]))
   // With one more column in its operands, a product also adds the bias or subtracts the sums. This saves a pass over the scores.
-  const widen = (x: string, value: number) => emit('Pad', [x, integers(...zeros, ...zeros.with(-1, 1)), constant([value], [], 'float32')])
-  const column = bias && emit('Reshape', [bias, integers(...zeros.slice(2), keys, 1)])
+  const widen = (x: string, value: number) => emit('Pad', [x, integers([...zeros, ...zeros.with(-1, 1)]), scalar(value)])
+  const column = bias && reshape(bias, [...zeros.slice(2), keys, 1])
   const [left, right] = column ? [widen(inputs[0], 1), emit('Concat', [inputs[1], column], { axis: -1 })] : inputs
-  const product = (a: string, b: string, flags = {}) => emit('FusedMatMul', [a, b], flags, { domain: 'com.microsoft' })
+  const product = (a: string, b: string, flags = {}) => emit('FusedMatMul', [a, b], flags, 'com.microsoft')
   const weights = (block: string, start: number, end: number, seen: number): string => {
     let scores = product(block, slice(right, 0, seen), { transB: 1 })
     if (attrs.causal) {
       const first = start - (start % keysAtOnce)
-      const hidden = emit('Expand', [constant([-1e30], [], 'float32'), integers(end - start, seen - first)])
+      const hidden = emit('Expand', [scalar(-1e30), integers([end - start, seen - first])])
       const last = emit('Add', [slice(scores, first, seen, -1), emit('Trilu', [hidden, constant([start - first + 1], [], 'int64')])])
       scores = emit('Concat', [slice(scores, 0, first, -1), last], { axis: -1 })
     }
@@ -113,17 +114,13 @@ function lowering({ emit, constant, inputs, inputTypes, type, attrs }: LowerCont
   return { left, keys, blocks: queryBlocks(queries, keys, 128, keysAtOnce), slice, pad, widen, product, weights }
 }
 
-function dot(a: Float64Array, rowOfA: number, b: Float64Array, rowOfB: number, width: number): number {
-  return upTo(width).reduce((sum, i) => sum + a[rowOfA * width + i] * b[rowOfB * width + i], 0)
-}
-
 /** The weight of each pair of a query and a key, in float64. Their numbers count through all heads. */
 function* pairs({ inputs: [q, k], attrs }: EvaluateContext<Attributes>, bias: Float64Array | undefined) {
   const [[queries, width], [keys]] = [q.shape.slice(-2), k.shape.slice(-2)]
   for (let query = 0; query < q.data.length / width; query++) {
     const head = Math.floor(query / queries)
     const seen = upTo(attrs.causal ? (query % queries) + 1 : keys).map((key) => head * keys + key)
-    const scores = seen.map((key) => dot(q.data, query, k.data, key, width) + (bias?.[key] ?? 0))
+    const scores = seen.map((key) => dot(q.data, query, width, k.data, key * width) + (bias?.[key] ?? 0))
     const most = Math.max(...scores)
     const sum = scores.reduce((total, score) => total + Math.exp(score - most), 0)
     yield* seen.map((key, i) => ({ head, query, key, weight: Math.exp(scores[i] - most) / sum }))

@@ -3,7 +3,7 @@ import { elementCount, type TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
-import { emitReshape, float32, type LowerContext, type OpRule } from './rule.ts'
+import { float32, type LowerContext, type OpRule } from './rule.ts'
 import { imageSize, unreached } from './window.ts'
 
 /** Mean of every window; padding counts as zeros. */
@@ -11,7 +11,7 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
   arity: [1, 1],
   infer: inferPool,
   gradient: ({ add, inputs, upstream, attrs }) => [
-    add('avgPoolGradient', [upstream], { ...attrs, size: imageSize((inputs[0] as TensorType).shape, 'avgPool') }),
+    add('avgPoolGradient', [upstream], { ...attrs, size: imageSize(inputs[0].shape, 'avgPool') }),
   ],
   // If the windows divide the tiles evenly, pooling is one product with a constant matrix.
   layout: ({ inputLayouts: [tile], attrs }) => (isTiledBy(attrs, tile) ? tile / sideOf(attrs) : undefined),
@@ -23,11 +23,10 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
     }
     return emit('AveragePool', context.inputs, { ...onnxPool(attrs), count_include_pad: 1 })
   },
-  evaluate({ inputs, shape, attrs }) {
-    const image = inputs[0]
+  evaluate({ inputs: [image], shape, attrs }) {
     const result = new Float64Array(elementCount(shape))
     forEachWindowPixel(image.shape, shape, attrs, (position, pixel) => {
-      result[position] = result[position] + image.data[pixel]
+      result[position] += image.data[pixel]
     })
     return result.map((sum) => sum / elementCount(attrs.kernel))
   },
@@ -46,12 +45,11 @@ export const avgPoolGradient: OpRule<OpAttributes['avgPoolGradient']> = {
   },
   wants: ({ layout, attrs }) => [typeof layout === 'number' ? layout / sideOf(attrs) : undefined],
   lower: lowerAvgPoolGradient,
-  evaluate({ inputs, shape, attrs }) {
-    const upstream = inputs[0]
+  evaluate({ inputs: [upstream], shape, attrs }) {
     const result = new Float64Array(elementCount(shape))
     const share = 1 / elementCount(attrs.kernel)
     forEachWindowPixel(shape, upstream.shape, attrs, (position, pixel) => {
-      result[pixel] = result[pixel] + upstream.data[position] * share
+      result[pixel] += upstream.data[position] * share
     })
     return result
   },
@@ -89,29 +87,29 @@ function poolMatrix({ constant }: LowerContext<unknown>, image: TensorType, from
 }
 
 function lowerAvgPoolGradient(context: LowerContext<OpAttributes['avgPoolGradient']>): string {
-  const { emit, inputTypes, type, attrs, constant, layout } = context
+  const { emit, reshape, inputTypes, type, attrs, constant, layout } = context
   if (typeof layout === 'number') {
     const pooled = layout / sideOf(attrs)
     return emit('Gemm', [context.inputAs(0, pooled), poolMatrix(context, type, layout, pooled)], { transB: 1 })
   }
   const { kernel, stride, padding, size } = attrs
-  const [samples, channels, ...positions] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
+  const [samples, channels, ...positions] = inputTypes[0].shape.map(Number)
   const isTiling = size.every((extent, d) => kernel[d] === stride[d] && padding[d] === 0 && extent % kernel[d] === 0)
-  if (isTiling) return emitReshape(context, repeatMeans(context, samples * channels, positions), type.shape.map(Number))
+  if (isTiling) return reshape(repeatMeans(context, samples * channels, positions), type.shape.map(Number))
   const share = 1 / elementCount(kernel)
   const filter = constant(new Array<number>(elementCount(kernel)).fill(share), [1, 1, ...kernel], 'float32')
-  const spread = emit('ConvTranspose', [emitReshape(context, context.inputs[0], [samples * channels, 1, ...positions]), filter], {
+  const spread = emit('ConvTranspose', [reshape(context.inputs[0], [samples * channels, 1, ...positions]), filter], {
     ...onnxPool(attrs),
     output_padding: unreached(size, kernel, positions, attrs),
   })
-  return emitReshape(context, spread, type.shape.map(Number))
+  return reshape(spread, type.shape.map(Number))
 }
 
 /**
  * Spreads each gradient over its window. Along a row it uses a matrix product, which is faster than copying pixels; then it repeats rows.
  */
 function repeatMeans(context: LowerContext<OpAttributes['avgPoolGradient']>, planes: number, positions: readonly number[]): string {
-  const { emit, inputs, attrs, constant } = context
+  const { emit, reshape, inputs, attrs, constant } = context
   const { kernel, size } = attrs
   const [width, extent, window] = [positions.at(-1) as number, size.at(-1) as number, kernel.at(-1) as number]
   const share = 1 / elementCount(kernel)
@@ -122,9 +120,9 @@ function repeatMeans(context: LowerContext<OpAttributes['avgPoolGradient']>, pla
   )
   let rows = planes * elementCount(positions.slice(0, -1))
   let inner = extent
-  let spread = emit('Gemm', [emitReshape(context, inputs[0], [rows, width]), along])
+  let spread = emit('Gemm', [reshape(inputs[0], [rows, width]), along])
   for (let d = kernel.length - 2; d >= 0; d--) {
-    const copies = new Array<string>(kernel[d]).fill(emitReshape(context, spread, [rows, 1, inner]))
+    const copies = new Array<string>(kernel[d]).fill(reshape(spread, [rows, 1, inner]))
     spread = emit('Concat', copies, { axis: 1 })
     rows /= positions[d]
     inner *= size[d]

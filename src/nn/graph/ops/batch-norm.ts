@@ -24,7 +24,7 @@ import { bindShapeAttribute, float32, type OpRule, type ReferenceTensor, type Sh
 /** @throws {ShapeError} SHAPE unless the first input has a channel dimension and all others are `[channels]` */
 function requireChannels(inputs: readonly TensorType[], layer: string): number {
   requireFloat(inputs, layer)
-  const [{ shape }, ...ofChannel] = inputs as [TensorType, ...TensorType[]]
+  const [{ shape }, ...ofChannel] = inputs
   const channels = shape[1]
   if (shape.length < 2 || typeof channels !== 'number') {
     throw new ShapeError(`${layer}: batch norm takes channels — expected [batch, channels, …], got ${formatShape(shape)}`)
@@ -51,26 +51,22 @@ function forEachOfChannel({ shape }: { readonly shape: readonly number[] }, visi
 }
 
 /** Mean and variance (divided by n) of every channel. */
-function statisticsOf(x: ReferenceTensor): { readonly mean: Float64Array; readonly variance: Float64Array } {
+type Moments = Readonly<Record<'mean' | 'variance', Float64Array>>
+
+function statisticsOf(x: ReferenceTensor): Moments {
   const channels = x.shape[1]
   const [mean, variance] = [new Float64Array(channels), new Float64Array(channels)]
   const n = x.data.length / channels
   forEachOfChannel(x, (i, c) => {
-    mean[c] = mean[c] + x.data[i] / n
+    mean[c] += x.data[i] / n
   })
   forEachOfChannel(x, (i, c) => {
-    variance[c] = variance[c] + (x.data[i] - mean[c]) ** 2 / n
+    variance[c] += (x.data[i] - mean[c]) ** 2 / n
   })
   return { mean, variance }
 }
 
-function normalise(
-  x: ReferenceTensor,
-  gamma: ArrayLike<number>,
-  beta: ArrayLike<number>,
-  { mean, variance }: { readonly mean: ArrayLike<number>; readonly variance: ArrayLike<number> },
-  epsilon: number,
-): Float64Array {
+function normalise(x: ReferenceTensor, gamma: Float64Array, beta: Float64Array, { mean, variance }: Moments, epsilon: number) {
   const result = new Float64Array(x.data.length)
   forEachOfChannel(x, (i, c) => {
     const deviation = x.data[i] - mean[c]
@@ -83,8 +79,7 @@ function normalise(
 export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   arity: [5, 5],
   infer: inferNormalised,
-  gradient({ add, inputs, upstream, attrs, needs }) {
-    const [x, gamma, , mean, variance] = inputs as [Value, Value, Value, Value, Value]
+  gradient({ add, inputs: [x, gamma, , mean, variance], upstream, attrs, needs }) {
     const dims = otherDims(x.shape)
     const filled = (value: number): Value => add('fill', [], { value, shape: gamma.shape })
     const normalised = (): Value => add('batchNorm', [x, filled(1), filled(0), mean, variance], attrs)
@@ -95,11 +90,8 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
     ]
   },
   lower: lowerBatchNorm,
-  evaluate({ inputs, attrs }) {
-    const [x, gamma, beta, mean, variance] = inputs.map((input) => input.data) as [Float64Array, ...Float64Array[]]
-    const shape = inputs[0].shape
-    const of = (values: Float64Array | undefined): Float64Array => values ?? new Float64Array()
-    return normalise({ shape, data: x }, of(gamma), of(beta), { mean: of(mean), variance: of(variance) }, attrs.epsilon)
+  evaluate({ inputs: [x, gamma, beta, mean, variance], attrs }) {
+    return normalise(x, gamma.data, beta.data, { mean: mean.data, variance: variance.data }, attrs.epsilon)
   },
 }
 
@@ -107,8 +99,7 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
 export const batchNormTrain: OpRule<OpAttributes['batchNormTrain']> = {
   arity: [3, 3],
   infer: inferNormalised,
-  gradient({ add, inputs, upstream, attrs, needs }) {
-    const [x, gamma] = inputs as [Value, Value]
+  gradient({ add, inputs: [x, gamma], upstream, attrs, needs }) {
     const statistics = add('batchStatistics', [x], {})
     const sums = add('batchNormReductions', [x, upstream, statistics], attrs)
     const row = (start: number): Value => add('reshape', [add('slice', [sums], { dim: 0, start, end: start + 1 })], { shape: gamma.shape })
@@ -119,8 +110,7 @@ export const batchNormTrain: OpRule<OpAttributes['batchNormTrain']> = {
     ]
   },
   lower: lowerBatchNormTrain,
-  evaluate({ inputs, attrs }) {
-    const [x, gamma, beta] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, gamma, beta], attrs }) {
     return normalise(x, gamma.data, beta.data, statisticsOf(x), attrs.epsilon)
   },
 }
@@ -145,14 +135,13 @@ export const batchNormReductions: OpRule<OpAttributes['batchNormReductions']> = 
     return float32([2, channels])
   },
   lower: lowerReductions,
-  evaluate({ inputs, attrs }) {
-    const [x, upstream, statistics] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, upstream, statistics], attrs }) {
     const channels = x.shape[1]
     const result = new Float64Array(2 * channels)
     const normalised = normaliseBy(x, statistics, attrs.epsilon)
     forEachOfChannel(x, (i, c) => {
-      result[c] = result[c] + upstream.data[i]
-      result[channels + c] = result[channels + c] + upstream.data[i] * normalised[i]
+      result[c] += upstream.data[i]
+      result[channels + c] += upstream.data[i] * normalised[i]
     })
     return result
   },
@@ -172,21 +161,14 @@ function normaliseBy(x: ReferenceTensor, statistics: ReferenceTensor, epsilon: n
 export const batchNormInputGradient: OpRule<OpAttributes['batchNormInputGradient']> = {
   arity: [5, 5],
   infer(inputs, _, { layer }) {
-    const [x, upstream, gamma, statistics, sums] = inputs as [TensorType, TensorType, TensorType, TensorType, TensorType]
+    const [x, upstream, gamma, statistics, sums] = inputs
     const channels = requireChannels([x, gamma], layer)
     requireSameShape(x.shape, upstream.shape, layer)
     for (const rows of [statistics, sums]) requireSameShape([2, channels], rows.shape, layer)
     return float32(x.shape)
   },
   lower: lowerInputGradient,
-  evaluate({ inputs, attrs }) {
-    const [x, upstream, gamma, statistics, sums] = inputs as [
-      ReferenceTensor,
-      ReferenceTensor,
-      ReferenceTensor,
-      ReferenceTensor,
-      ReferenceTensor,
-    ]
+  evaluate({ inputs: [x, upstream, gamma, statistics, sums], attrs }) {
     const channels = x.shape[1]
     const n = x.data.length / channels
     const result = new Float64Array(x.data.length)
@@ -209,15 +191,14 @@ export const runningStatisticStep: OpRule<OpAttributes['runningStatisticStep']> 
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    const [running, statistics, share] = inputs as [TensorType, TensorType, TensorType]
+    const [running, statistics, share] = inputs
     requireSameShape([2, running.shape[0]], statistics.shape, layer)
     requireSameShape([], share.shape, layer)
     return float32(running.shape)
   },
   bind: bindShapeAttribute,
   lower: lowerRunningStep,
-  evaluate({ inputs, attrs }) {
-    const [running, statistics, share] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [running, statistics, share], attrs }) {
     const channels = running.data.length
     const row = attrs.statistic === 'mean' ? 0 : channels
     const correction = attrs.statistic === 'mean' ? 1 : unbiased(attrs.shape.map(Number))

@@ -1,13 +1,13 @@
 /** Binary cross-entropy as a weighted partial sum: Σᵢ wᵢ·ℓᵢ / divisor. */
 import type { TensorType } from '../graph.ts'
+import { logistic } from './activations.ts'
 import type { NoAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
-import { logistic } from './recurrent.ts'
 import { requireRank, requireSameShape } from './require-shape.ts'
-import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
+import { float32, type OpRule } from './rule.ts'
 
 function requireInputs(inputs: readonly TensorType[], layer: string): TensorType {
-  const [logits, target, weight, divisor] = inputs as [TensorType, TensorType, TensorType, TensorType]
+  const [logits, target, weight, divisor] = inputs
   requireFloat(inputs, layer)
   requireRank(1, logits.shape, layer, 'batch')
   requireSameShape(logits.shape, target.shape, layer)
@@ -27,14 +27,12 @@ export const binaryCrossEntropy: OpRule<NoAttributes> = {
     return float32([])
   },
   gradient: ({ add, inputs, upstream }) => [add('mul', [add('binaryCrossEntropyGradient', inputs, {}), upstream], {})],
-  lower({ emit, inputs, constant }) {
-    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i]) as [string, string, string, string]
-    const tail = emit('Log', [emit('Add', [emit('Exp', [emit('Neg', [emit('Abs', [x])])]), constant([1], [], 'float32')])])
+  lower({ emit, scalar, inputs: [x, target, weight, divisor] }) {
+    const tail = emit('Log', [emit('Add', [emit('Exp', [emit('Neg', [emit('Abs', [x])])]), scalar(1)])])
     const losses = emit('Add', [emit('Sub', [emit('Relu', [x]), emit('Mul', [x, target])]), tail])
     return emit('Div', [emit('ReduceSum', [emit('Mul', [losses, weight])], { keepdims: 0 }), divisor])
   },
-  evaluate({ inputs }) {
-    const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [logits, target, weight, divisor] }) {
     let sum = 0
     logits.data.forEach((x, i) => {
       const loss = Math.max(x, 0) - x * target.data[i] + Math.log1p(Math.exp(-Math.abs(x)))
@@ -48,12 +46,10 @@ export const binaryCrossEntropy: OpRule<NoAttributes> = {
 export const binaryCrossEntropyGradient: OpRule<NoAttributes> = {
   arity: [4, 4],
   infer: (inputs, _, { layer }) => float32(requireInputs(inputs, layer).shape),
-  lower({ emit, inputs }) {
-    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i]) as [string, string, string, string]
+  lower({ emit, inputs: [x, target, weight, divisor] }) {
     return emit('Mul', [emit('Sub', [emit('Sigmoid', [x]), target]), emit('Div', [weight, divisor])])
   },
-  evaluate({ inputs }) {
-    const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [logits, target, weight, divisor] }) {
     return logits.data.map((x, i) => ((logistic(x) - target.data[i]) * weight.data[i]) / divisor.data[0])
   },
 }

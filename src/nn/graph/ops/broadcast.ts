@@ -1,5 +1,5 @@
 import { ShapeError } from '../../../base/errors.ts'
-import { type Dim, formatShape, sameShape, type Shape } from '../graph.ts'
+import { type Dim, elementCount, formatShape, sameShape, type Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { GradientContext } from './rule.ts'
 
@@ -53,7 +53,7 @@ export function forEachElement(
 ): void {
   const index = new Array<number>(shape.length).fill(0)
   const offsets = new Array<number>(strides.length).fill(0)
-  const count = shape.reduce((product, dim) => product * dim, 1)
+  const count = elementCount(shape)
   for (let element = 0; element < count; element++) {
     visit(element, offsets)
     for (let d = shape.length - 1; d >= 0; d--) {
@@ -62,9 +62,18 @@ export function forEachElement(
       index[d] = wraps ? 0 : next
       for (let s = 0; s < strides.length; s++) {
         const step = strides[s]?.[d]
-        offsets[s] = offsets[s] + (wraps ? -step * (next - 1) : step)
+        offsets[s] += wraps ? -step * (next - 1) : step
       }
       if (!wraps) break
     }
   }
+}
+
+/** The array of `shape` that results from reading `data` with these strides, starting at `first`. */
+export function readStrided(data: Float64Array, shape: readonly number[], strides: readonly number[], first = 0): Float64Array {
+  const result = new Float64Array(elementCount(shape))
+  forEachElement(shape, [strides], (element, [offset]) => {
+    result[element] = data[first + offset]
+  })
+  return result
 }

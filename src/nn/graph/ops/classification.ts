@@ -65,18 +65,17 @@ export const softmax: OpRule<NoAttributes> = {
 export const softmaxGradient: OpRule<NoAttributes> = {
   arity: [2, 2],
   infer(inputs, _, context) {
-    const [y, upstream] = inputs as [TensorType, TensorType]
+    const [y, upstream] = inputs
     requireSameShape(y.shape, upstream.shape, context.layer)
     return inferRows(inputs, _, context)
   },
-  lower({ emit, inputs, constant }) {
-    const [y] = inputs as [string]
+  lower({ emit, integers, inputs }) {
+    const [y] = inputs
     const product = emit('Mul', inputs)
-    const sums = emit('ReduceSum', [product, constant([-1], [1], 'int64')], { keepdims: 1 })
+    const sums = emit('ReduceSum', [product, integers([-1])], { keepdims: 1 })
     return emit('Sub', [product, emit('Mul', [y, sums])])
   },
-  evaluate({ inputs, shape }) {
-    const [y, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [y, upstream], shape }) {
     const classes = shape.at(-1) as number
     const products = y.data.map((probability, i) => probability * upstream.data[i])
     return products.map((product, i) => {
@@ -104,16 +103,16 @@ function logProbabilities({ emit, inputs, shared }: LowerContext<unknown>): stri
 }
 
 /** The target as a column `[rows, 1]`. A target of −1 indexes the last class, which is harmless because its row has weight 0. */
-function targetColumn({ emit, inputs, constant, shared }: LowerContext<unknown>): string {
-  return shared(`target column ${inputs[1]}`, () => emit('Unsqueeze', [inputs[1], constant([1], [1], 'int64')]))
+function targetColumn({ emit, integers, inputs, shared }: LowerContext<unknown>): string {
+  return shared(`target column ${inputs[1]}`, () => emit('Unsqueeze', [inputs[1], integers([1])]))
 }
 
 /** Weights, 0 where the target is −1, as a column `[rows, 1]`. */
 function countedWeights(context: LowerContext<unknown>): string {
-  const { emit, inputs, constant, shared } = context
+  const { emit, integers, inputs, constant, shared } = context
   return shared(`counted weights ${inputs[1]} ${inputs[2]}`, () => {
     const isCounted = emit('Cast', [emit('GreaterOrEqual', [targetColumn(context), constant([0], [], 'int32')])], { to: 1 })
-    return emit('Mul', [emit('Unsqueeze', [inputs[2], constant([1], [1], 'int64')]), isCounted])
+    return emit('Mul', [emit('Unsqueeze', [inputs[2], integers([1])]), isCounted])
   })
 }
 
@@ -136,8 +135,7 @@ export const softmaxCrossEntropy: OpRule<OpAttributes['softmaxCrossEntropy']> = 
     const weighted = emit('ReduceSum', [emit('Mul', [chosen, countedWeights(context)])], { keepdims: 0 })
     return emit('Neg', [emit('Div', [weighted, inputs[3]])])
   },
-  evaluate({ inputs }) {
-    const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [logits, target, weight, divisor] }) {
     const logs = logSoftmaxRows(logits)
     const classes = logits.shape[1]
     let sum = 0
@@ -161,8 +159,7 @@ export const softmaxCrossEntropyGradient: OpRule<OpAttributes['softmaxCrossEntro
     const error = emit('ScatterElements', [probabilities, targetColumn(context), minusOne], { axis: 1, reduction: 'add' })
     return emit('Mul', [error, emit('Div', [countedWeights(context), inputs[3]])])
   },
-  evaluate({ inputs }) {
-    const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [logits, target, weight, divisor] }) {
     const classes = logits.shape[1]
     return logSoftmaxRows(logits).map((log, element) => {
       const i = Math.floor(element / classes)
@@ -180,14 +177,12 @@ export const correctCount: OpRule<OpAttributes['correctCount']> = {
     requireLossInputs(inputs, layer)
     return float32([])
   },
-  lower({ emit, inputs }) {
-    const [logits, target, weight] = inputs as [string, string, string]
+  lower({ emit, inputs: [logits, target, weight] }) {
     const best = emit('Cast', [emit('ArgMax', [logits], { axis: 1, keepdims: 0 })], { to: 6 })
     const hits = emit('Cast', [emit('Equal', [best, target])], { to: 1 })
     return emit('ReduceSum', [emit('Mul', [hits, weight])], { keepdims: 0 })
   },
-  evaluate({ inputs }) {
-    const [logits, target, weight] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [logits, target, weight] }) {
     const classes = logits.shape[1]
     let sum = 0
     target.data.forEach((k, i) => {

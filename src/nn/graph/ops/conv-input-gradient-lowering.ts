@@ -1,17 +1,16 @@
-import { elementCount, type TensorType } from '../graph.ts'
+import { elementCount } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
-import { convOfInputGradient, onnxConv } from './conv-lowering.ts'
-import { emitReshape, type LowerContext } from './rule.ts'
-import { addPatches, spreadFilter, type TiledConv } from './tiled-conv.ts'
-import { unreached } from './window.ts'
+import type { LowerContext } from './rule.ts'
+import { addPatches, chooseTile, spreadFilter, type TiledConv } from './tiled-conv.ts'
+import { onnxConv, unreached } from './window.ts'
 
 type Context = LowerContext<OpAttributes['convInputGradient']>
 
 /** Lowers dL/dx as a transposed convolution, as a convolution with flipped filters, or over tiles. */
 export function lowerInputGradient(context: Context): string {
-  const { emit, inputs, inputTypes, attrs, target } = context
-  const [filter, upstream] = inputTypes as [TensorType, TensorType]
-  const conv = target === 'native' ? convOfInputGradient(context) : undefined
+  const { emit, inputs, inputTypes, type, attrs, target } = context
+  const [filter, upstream] = inputTypes
+  const conv = target === 'native' ? chooseTile(type, filter, attrs) : undefined
   if (conv !== undefined) return overTiles(context, conv)
   if (prefersFlipped(context)) return byFlippedFilters(context)
   const kernel = filter.shape.slice(2).map(Number)
@@ -29,7 +28,7 @@ const manyPlaces = 512
  * filter.
  */
 function prefersFlipped({ inputTypes: [filter, upstream], attrs, target }: Context): boolean {
-  const [filters, , ...kernel] = filter.shape.map(Number) as [number, number, ...number[]]
+  const [filters, , ...kernel] = filter.shape.map(Number)
   const [batch, , ...positions] = upstream.shape
   const isInside = kernel.every((extent, d) => (extent - 1) * attrs.dilation[d] >= attrs.padding[d])
   const isStrided = attrs.stride.some((extent) => extent > 1)
@@ -40,22 +39,19 @@ function prefersFlipped({ inputTypes: [filter, upstream], attrs, target }: Conte
 
 /** Convolves dL/dy with the filters rotated by 180°. For a stride, zeros are inserted into dL/dy. */
 function byFlippedFilters(context: Context): string {
-  const { emit, inputs, inputTypes, attrs, constant } = context
+  const { emit, integers, reshape, inputs, inputTypes, attrs } = context
   const { groups, stride, padding, dilation, size } = attrs
-  const [filters, depth, ...kernel] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
+  const [filters, depth, ...kernel] = inputTypes[0].shape.map(Number)
   const taps = elementCount(kernel)
-  const byGroup = emitReshape(context, inputs[0], [groups, filters / groups, depth, taps])
+  const byGroup = reshape(inputs[0], [groups, filters / groups, depth, taps])
   const reversed = Array.from({ length: taps }, (_, tap) => taps - 1 - tap)
-  const flipped = taps === 1 ? byGroup : emit('Gather', [byGroup, constant(reversed, [taps], 'int64')], { axis: 3 })
+  const flipped = taps === 1 ? byGroup : emit('Gather', [byGroup, integers(reversed)], { axis: 3 })
   const exchanged = emit('Transpose', [flipped], { perm: [0, 2, 1, 3] })
-  const weight = emitReshape(context, exchanged, [groups * depth, filters / groups, ...kernel])
+  const weight = reshape(exchanged, [groups * depth, filters / groups, ...kernel])
   const positions = inputTypes[1].shape.slice(2).map(Number)
   const before = kernel.map((extent, d) => (extent - 1) * dilation[d] - padding[d])
   // The end padding makes the result as long as x. A stride already adds zeros after the last pixel.
-  const after = kernel.map((extent, d) => {
-    const spread = positions[d] * stride[d]
-    return size[d] - spread - before[d] + (extent - 1) * dilation[d]
-  })
+  const after = kernel.map((extent, d) => size[d] - positions[d] * stride[d] - before[d] + (extent - 1) * dilation[d])
   // Those zeros can make the image too long.
   const surplus = after.map((extent) => Math.max(0, -extent))
   const image = spreadByStride(context, positions, surplus)
@@ -68,39 +64,30 @@ function byFlippedFilters(context: Context): string {
 }
 
 /** Inserts stride − 1 zeros after every pixel of dL/dy, and removes `surplus` zeros at the end. */
-function spreadByStride(
-  { emit, inputs, inputTypes, attrs, constant }: Context,
-  positions: readonly number[],
-  surplus: readonly number[],
-): string {
+function spreadByStride(context: Context, positions: readonly number[], surplus: readonly number[]): string {
+  const { emit, inputs, inputTypes, attrs, integers, reshape } = context
   const upstream = inputs[1]
   const { stride } = attrs
   if (stride.every((extent) => extent === 1)) return upstream
-  const list = (values: readonly number[]): string => constant(values, [values.length], 'int64')
   const outer = inputTypes[1].shape.slice(0, 2).map(Number)
-  const apart = emit('Reshape', [upstream, list([...outer, ...positions.flatMap((extent) => [extent, 1])])])
+  const apart = reshape(upstream, [...outer, ...positions.flatMap((extent) => [extent, 1])])
   const zeros = [0, 0, ...stride.flatMap((extent) => [0, extent - 1])]
-  const padded = emit('Pad', [apart, list([...zeros.map(() => 0), ...zeros])])
+  const padded = emit('Pad', [apart, integers([...zeros.map(() => 0), ...zeros])])
   const spread = positions.map((extent, d) => extent * stride[d])
-  const image = emit('Reshape', [padded, list([...outer, ...spread])])
+  const image = reshape(padded, [...outer, ...spread])
   if (surplus.every((extent) => extent === 0)) return image
   const ends = spread.map((extent, d) => extent - surplus[d])
-  return emit('Slice', [image, list(ends.map(() => 0)), list(ends), list(ends.map((_, d) => 2 + d))])
+  return emit('Slice', [image, integers(ends.map(() => 0)), integers(ends), integers(ends.map((_, d) => 2 + d))])
 }
 
 function overTiles(context: Context, conv: TiledConv): string {
-  const { emit, inputs, type, constant } = context
-  const [batch, channels, height, width] = type.shape.map(Number) as [number, number, number, number]
+  const { emit, inputs, type, integers } = context
+  const [batch, channels, height, width] = type.shape.map(Number)
   const spread = spreadFilter(context, conv, inputs[0])
   const ofPatches = emit('Gemm', [context.inputAs(1, conv.tile), spread], { transB: 1 })
   const tiles = addPatches(context, conv, ofPatches, batch)
   if (conv.isAligned) return tiles
   const padded = context.fromTiles(tiles, [batch, channels, conv.grid[0] * conv.tile, conv.grid[1] * conv.tile], conv.tile)
   const [top, left] = conv.padding
-  return emit('Slice', [
-    padded,
-    constant([top, left], [2], 'int64'),
-    constant([top + height, left + width], [2], 'int64'),
-    constant([2, 3], [2], 'int64'),
-  ])
+  return emit('Slice', [padded, integers([top, left]), integers([top + height, left + width]), integers([2, 3])])
 }

@@ -10,8 +10,8 @@ import type { ConvAttributes, OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank } from './require-shape.ts'
 import { float32, type GradientContext, type OpRule, type ReferenceTensor } from './rule.ts'
-import { imageSize, requireImage, windowPositions, windowTaps } from './window.ts'
-import { convWants, filterGradientWants, inputGradientWants, lowerConv, tileConv, tileInputGradient } from './conv-lowering.ts'
+import { chooseTile, patches, spreadFilter, type TiledConv } from './tiled-conv.ts'
+import { imageSize, onnxConv, requireImage, windowPositions, windowTaps } from './window.ts'
 import { lowerFilterGradient } from './conv-filter-gradient-lowering.ts'
 import { lowerInputGradient } from './conv-input-gradient-lowering.ts'
 
@@ -23,8 +23,8 @@ function forEachProduct(
   attrs: ConvAttributes,
   visit: (image: number, filter: number, result: number) => void,
 ): void {
-  const [samples, channels, ...size] = image as [number, number, ...number[]]
-  const [filters, depth, ...kernel] = filter as [number, number, ...number[]]
+  const [samples, channels, ...size] = image
+  const [filters, depth, ...kernel] = filter
   const positions = result.slice(2)
   const [pixels, elements, places] = [elementCount(size), elementCount(kernel), elementCount(positions)]
   const taps = windowTaps(size, kernel, positions, attrs)
@@ -65,6 +65,9 @@ function requireFilter(filter: TensorType, channels: Dim | undefined, attrs: Con
   }
 }
 
+/** The input image and its gradient use the tiles of the result, if these align with the image. */
+const imageTile = (tiled: TiledConv | undefined): number | undefined => (tiled?.isAligned ? tiled.tile : undefined)
+
 type ConvGradient = GradientContext<ConvAttributes>
 
 function filterGradientOf({ add, attrs }: ConvGradient, image: Value, upstream: Value, filter: Value): Value {
@@ -92,15 +95,23 @@ export const conv: OpRule<OpAttributes['conv']> = {
   },
   gradient(context) {
     const { add, inputs, upstream, needs } = context
-    const [image, filter] = inputs as [Value, Value]
+    const [image, filter] = inputs
     const dims = upstream.shape.map((_, d) => d).filter((d) => d !== 1)
     const bias = needs(2) ? add('reduceSum', [upstream], { dims }) : undefined
     const ofFilter = needs(1) ? filterGradientOf(context, image, upstream, filter) : undefined
     return [needs(0) ? inputGradientOf(context, filter, upstream, image) : undefined, ofFilter, bias]
   },
-  layout: tileConv,
-  wants: convWants,
-  lower: lowerConv,
+  layout: ({ inputTypes: [image, filter], attrs }) => chooseTile(image, filter, attrs)?.tile,
+  wants: ({ inputTypes: [image, filter], attrs }) => [imageTile(chooseTile(image, filter, attrs))],
+  lower(context) {
+    const { emit, inputs, inputTypes, attrs, layout, integers } = context
+    const [image, filter] = inputTypes
+    const tiled = layout === undefined ? undefined : chooseTile(image, filter, attrs)
+    if (tiled === undefined) return emit('Conv', inputs, onnxConv(filter.shape.slice(2).map(Number), attrs))
+    const operands = [patches(context, tiled), spreadFilter(context, tiled, inputs[1])]
+    if (inputs.length === 3) operands.push(emit('Tile', [inputs[2], integers([tiled.tile ** 2])]))
+    return emit('Gemm', operands)
+  },
   evaluate({ inputs, shape, attrs }) {
     const [image, filter, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor?]
     const result = new Float64Array(elementCount(shape))
@@ -111,7 +122,7 @@ export const conv: OpRule<OpAttributes['conv']> = {
       })
     }
     forEachProduct(image.shape, filter.shape, shape, attrs, (x, w, y) => {
-      result[y] = result[y] + image.data[x] * filter.data[w]
+      result[y] += image.data[x] * filter.data[w]
     })
     return result
   },
@@ -126,7 +137,7 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
   arity: [2, 2],
   infer(inputs, attrs, { layer }) {
     requireFloat(inputs, layer)
-    const [filter, upstream] = inputs as [TensorType, TensorType]
+    const [filter, upstream] = inputs
     requireImage(upstream.shape, attrs, layer)
     const channels = Number(filter.shape[1]) * attrs.groups
     requireFilter(filter, channels, attrs, layer)
@@ -142,20 +153,19 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
   },
   gradient(context) {
     const { add, inputs, upstream, attrs, needs } = context
-    const [filter, value] = inputs as [Value, Value]
+    const [filter, value] = inputs
     return [
       needs(0) ? filterGradientOf(context, upstream, value, filter) : undefined,
       needs(1) ? add('conv', [upstream, filter], plain(attrs)) : undefined,
     ]
   },
-  layout: tileInputGradient,
-  wants: inputGradientWants,
+  layout: ({ type, inputTypes: [filter], attrs }) => imageTile(chooseTile(type, filter, attrs)),
+  wants: ({ type, inputTypes: [filter], attrs }) => [undefined, chooseTile(type, filter, attrs)?.tile],
   lower: lowerInputGradient,
-  evaluate({ inputs, shape, attrs }) {
-    const [filter, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [filter, upstream], shape, attrs }) {
     const result = new Float64Array(elementCount(shape))
     forEachProduct(shape, filter.shape, upstream.shape, attrs, (x, w, y) => {
-      result[x] = result[x] + filter.data[w] * upstream.data[y]
+      result[x] += filter.data[w] * upstream.data[y]
     })
     return result
   },
@@ -170,26 +180,28 @@ export const convFilterGradient: OpRule<OpAttributes['convFilterGradient']> = {
   arity: [2, 2],
   infer(inputs, attrs, { layer }) {
     requireFloat(inputs, layer)
-    const [image, upstream] = inputs as [TensorType, TensorType]
+    const [image, upstream] = inputs
     requireImage(image.shape, attrs, layer)
     return float32([upstream.shape[1], Number(image.shape[1]) / attrs.groups, ...attrs.kernel])
   },
   gradient(context) {
     const { add, inputs, upstream, attrs, needs } = context
-    const [image, value] = inputs as [Value, Value]
+    const [image, value] = inputs
     return [
       needs(0) ? inputGradientOf(context, upstream, value, image) : undefined,
       needs(1) ? add('conv', [image, upstream], plain(attrs)) : undefined,
     ]
   },
-  wants: filterGradientWants,
+  wants({ type, inputTypes: [image], attrs }) {
+    const tiled = chooseTile(image, type, attrs)
+    return [imageTile(tiled), tiled?.tile]
+  },
   lower: lowerFilterGradient,
   flopsPerSample: ([, upstream], filter) => 2 * elementCount([...upstream.shape.slice(1), ...filter.shape.slice(1)].map(Number)),
-  evaluate({ inputs, shape, attrs }) {
-    const [image, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [image, upstream], shape, attrs }) {
     const result = new Float64Array(elementCount(shape))
     forEachProduct(image.shape, shape, upstream.shape, attrs, (x, w, y) => {
-      result[w] = result[w] + image.data[x] * upstream.data[y]
+      result[w] += image.data[x] * upstream.data[y]
     })
     return result
   },

@@ -1,9 +1,10 @@
 /** Element-wise operators of two values, with broadcasting, and scaling by a number. */
 import { DTypeError } from '../../../base/errors.ts'
-import type { TensorType } from '../graph.ts'
+import type { Value } from '../builder.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broadcast.ts'
-import { bindShapeAttribute, type EvaluateContext, float32, type GradientContext, type LowerContext, type OpRule } from './rule.ts'
+import { bindShapeAttribute, float32, type GradientContext, type OpRule } from './rule.ts'
 
 /** All inputs must be float32. @throws {DTypeError} DTYPE */
 export function requireFloat(inputs: readonly TensorType[], layer: string): void {
@@ -18,25 +19,24 @@ export function inferFirst(inputs: readonly TensorType[], _: unknown, { layer }:
   return float32(inputs[0].shape)
 }
 
-type Binary = OpRule<NoAttributes>
-
+/** @param gradient - Computes the gradient of one input. `sum` adds it up over the dimensions along which that input was broadcast */
 function binary(
   opType: string,
   compute: (a: number, b: number) => number,
-  gradient: (context: GradientContext<NoAttributes>) => ReturnType<NonNullable<Binary['gradient']>>,
-): Binary {
+  gradient: (context: GradientContext<NoAttributes>, input: number, sum: (whole: Value) => Value) => Value,
+): OpRule<NoAttributes> {
   return {
     arity: [2, 2],
     infer(inputs, _, { layer }) {
       requireFloat(inputs, layer)
-      const [a, b] = inputs as [TensorType, TensorType]
+      const [a, b] = inputs
       return float32(broadcastShapes(a.shape, b.shape, layer))
     },
-    gradient,
+    gradient: (context) =>
+      context.inputs.map(({ shape }, i) => (context.needs(i) ? gradient(context, i, (whole) => sumTo(context, whole, shape)) : undefined)),
     lower: ({ emit, inputs }) => emit(opType, inputs),
-    evaluate({ inputs, shape }) {
-      const [a, b] = inputs as [EvaluateContext<NoAttributes>['inputs'][0], EvaluateContext<NoAttributes>['inputs'][0]]
-      const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
+    evaluate({ inputs: [a, b], shape }) {
+      const result = new Float64Array(elementCount(shape))
       forEachElement(shape, [broadcastStrides(a.shape, shape), broadcastStrides(b.shape, shape)], (element, [i, j]) => {
         result[element] = compute(a.data[i], b.data[j])
       })
@@ -49,54 +49,31 @@ function binary(
 export const add = binary(
   'Add',
   (a, b) => a + b,
-  (context) => {
-    return context.inputs.map((input, i) => (context.needs(i) ? sumTo(context, context.upstream, input.shape) : undefined))
-  },
+  ({ upstream }, _, sum) => sum(upstream),
 )
 
 /** a − b */
 export const sub = binary(
   'Sub',
   (a, b) => a - b,
-  (context) => {
-    const { inputs, upstream, needs } = context
-    return inputs.map((input, i) => {
-      if (!needs(i)) return undefined
-      const summed = sumTo(context, upstream, input.shape)
-      return i === 0 ? summed : context.add('scale', [summed], { factor: -1 })
-    })
-  },
+  ({ add, upstream }, i, sum) => (i === 0 ? sum(upstream) : add('scale', [sum(upstream)], { factor: -1 })),
 )
 
 /** a · b */
 export const mul = binary(
   'Mul',
   (a, b) => a * b,
-  (context) => {
-    const { inputs, upstream, needs } = context
-    return inputs.map((input, i) => {
-      const other = inputs[1 - i]
-      if (!needs(i) || other === undefined) return undefined
-      return sumTo(context, context.add('mul', [upstream, other], {}), input.shape)
-    })
-  },
+  ({ add, inputs, upstream }, i, sum) => sum(add('mul', [upstream, inputs[1 - i]], {})),
 )
 
 /** a / b */
 export const div = binary(
   'Div',
   (a, b) => a / b,
-  (context) => {
-    const { inputs, output, upstream, needs } = context
-    return inputs.map((input, i) => {
-      const divisor = inputs[1]
-      if (!needs(i) || divisor === undefined) return undefined
-      const quotient = context.add('div', [upstream, divisor], {})
-      if (i === 0) return sumTo(context, quotient, input.shape)
-      // d(a/b)/db = -(a/b)/b
-      const product = context.add('mul', [quotient, output], {})
-      return sumTo(context, context.add('scale', [product], { factor: -1 }), input.shape)
-    })
+  ({ add, inputs, output, upstream }, i, sum) => {
+    const quotient = add('div', [upstream, inputs[1]], {})
+    // d(a/b)/db = -(a/b)/b
+    return sum(i === 0 ? quotient : add('scale', [add('mul', [quotient, output], {})], { factor: -1 }))
   },
 )
 
@@ -105,11 +82,11 @@ export const scale: OpRule<OpAttributes['scale']> = {
   arity: [1, 1],
   infer: inferFirst,
   gradient: ({ add: emit, upstream, attrs }) => [emit('scale', [upstream], attrs)],
-  lower({ emit, inputs, constant, attrs }: LowerContext<OpAttributes['scale']>) {
+  lower({ emit, scalar, inputs, attrs }) {
     if (attrs.factor === -1) return emit('Neg', inputs)
-    return emit('Mul', [...inputs, constant([attrs.factor], [], 'float32')])
+    return emit('Mul', [...inputs, scalar(attrs.factor)])
   },
-  evaluate: ({ inputs, attrs }) => (inputs[0] as { data: Float64Array }).data.map((value) => attrs.factor * value),
+  evaluate: ({ inputs, attrs }) => inputs[0].data.map((value) => attrs.factor * value),
 }
 
 /** A constant: every element is `value`. */
@@ -118,9 +95,9 @@ export const fill: OpRule<OpAttributes['fill']> = {
   infer: (_, attrs) => float32(attrs.shape),
   gradient: () => [],
   bind: bindShapeAttribute,
-  lower({ emit, constant, attrs, type, shapeTensor }) {
-    if (type.shape.length === 0) return constant([attrs.value], [], 'float32')
-    return emit('Expand', [constant([attrs.value], [], 'float32'), shapeTensor(type.shape)])
+  lower({ emit, scalar, attrs, type, shapeTensor }) {
+    if (type.shape.length === 0) return scalar(attrs.value)
+    return emit('Expand', [scalar(attrs.value), shapeTensor(type.shape)])
   },
-  evaluate: ({ shape, attrs }) => new Float64Array(shape.reduce((product, dim) => product * dim, 1)).fill(attrs.value),
+  evaluate: ({ shape, attrs }) => new Float64Array(elementCount(shape)).fill(attrs.value),
 }

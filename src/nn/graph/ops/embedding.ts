@@ -1,11 +1,10 @@
 /** Embedding lookup, and its gradient. */
 import { DTypeError, ShapeError } from '../../../base/errors.ts'
 import { elementCount, formatShape, sameShape, type TensorType } from '../graph.ts'
-import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank } from './require-shape.ts'
-import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
+import { float32, type OpRule } from './rule.ts'
 
 function requireIndices({ dtype }: TensorType, layer: string): void {
   if (dtype !== 'int32') throw new DTypeError(`${layer}: the row indices have the wrong dtype — expected int32, got ${dtype}`)
@@ -15,19 +14,17 @@ function requireIndices({ dtype }: TensorType, layer: string): void {
 export const embedding: OpRule<OpAttributes['embedding']> = {
   arity: [2, 2],
   infer(inputs, _, { layer }) {
-    const [table, indices] = inputs as [TensorType, TensorType]
+    const [table, indices] = inputs
     requireFloat([table], layer)
     requireIndices(indices, layer)
     requireRank(2, table.shape, layer, 'rows, width')
     return float32([...indices.shape, requireNumber(table.shape[1], layer, 'the width')])
   },
-  gradient({ add, inputs, upstream }) {
-    const [table, indices] = inputs as [Value, Value]
+  gradient({ add, inputs: [table, indices], upstream }) {
     return [add('embeddingGradient', [indices, upstream], { rows: table.shape[0] as number })]
   },
   lower: ({ emit, inputs }) => emit('Gather', inputs, { axis: 0 }),
-  evaluate({ inputs, shape }) {
-    const [table, indices] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [table, indices], shape }) {
     const width = shape.at(-1) as number
     const result = new Float64Array(indices.data.length * width)
     indices.data.forEach((row, i) => {
@@ -44,7 +41,7 @@ export const embedding: OpRule<OpAttributes['embedding']> = {
 export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
   arity: [2, 2],
   infer(inputs, { rows }, { layer }) {
-    const [indices, upstream] = inputs as [TensorType, TensorType]
+    const [indices, upstream] = inputs
     requireFloat([upstream], layer)
     requireIndices(indices, layer)
     if (!sameShape(indices.shape, upstream.shape.slice(0, -1))) {
@@ -54,21 +51,20 @@ export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
     }
     return float32([rows, requireNumber(upstream.shape.at(-1), layer, 'the width')])
   },
-  lower({ emit, inputs, constant, inputTypes, type }) {
+  lower({ emit, scalar, integers, reshape, inputs, inputTypes, type }) {
     const count = elementCount(inputTypes[0].shape.map(Number))
-    const [rows, width] = type.shape.map(Number) as [number, number]
-    const flat = (name: string, columns: number): string => emit('Reshape', [name, constant([count, columns], [2], 'int64')])
+    const [rows, width] = type.shape.map(Number)
+    const flat = (name: string, columns: number): string => reshape(name, [count, columns])
     const numbers = emit('Cast', [flat(inputs[0], 1)], { to: 7 })
-    const zeros = emit('Expand', [constant([0], [], 'float32'), constant([rows, width], [2], 'int64')])
+    const zeros = emit('Expand', [scalar(0), integers([rows, width])])
     return emit('ScatterND', [zeros, numbers, flat(inputs[1], width)], { reduction: 'add' })
   },
-  evaluate({ inputs, shape }) {
-    const [indices, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
-    const [rows, width] = shape as [number, number]
+  evaluate({ inputs: [indices, upstream], shape }) {
+    const [rows, width] = shape
     const result = new Float64Array(rows * width)
     indices.data.forEach((row, i) => {
       for (let j = 0; j < width; j++) {
-        result[row * width + j] = result[row * width + j] + upstream.data[i * width + j]
+        result[row * width + j] += upstream.data[i * width + j]
       }
     })
     return result

@@ -7,7 +7,7 @@
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gruReference, type GruStep, gruStepsKey } from './gru.ts'
-import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
+import { addProductBack, requireGates, requireRecurrent, Rows } from './recurrent.ts'
 import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /**
@@ -21,31 +21,27 @@ export const gruGates: OpRule<NoAttributes> = {
     return float32([4, steps, batch, hidden])
   },
   lower(context) {
-    const { inputs, inputTypes, type, shared, emit, constant } = context
-    const [, steps, batch, hidden] = type.shape.map(Number) as [number, number, number, number]
+    const { inputs, type, shared, emit, constant, reshape } = context
+    const [, steps, batch, hidden] = type.shape.map(Number)
     const rows = new Rows(context)
-    const [projected, recurrent, bias] = [inputs[0], inputs[1], inputs[2]]
-    const state = inputTypes[4] === undefined ? undefined : inputs[4]
-    const joined = (gates: readonly string[]): string => rows.reshape(rows.join(gates, 0), [4, steps, -1, hidden])
+    const [projected, recurrent, bias, value, state] = inputs as [string, string, string, string, string?]
+    const joined = (gates: readonly string[]): string => reshape(rows.join(gates, 0), [4, steps, -1, hidden])
     const known = shared<readonly GruStep[] | undefined>(gruStepsKey(projected, recurrent, bias, state), () => undefined)
     if (known !== undefined) {
       // Without an initial state, the first product is just the bias, which is a single row.
       const whole = (name: string): string => (name === bias ? rows.add(rows.zeros(batch, hidden), bias) : name)
       return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => whole(gates[gate]))))
     }
-    const before = [state ?? rows.zeros(batch, hidden), ...rows.blocks(rows.flat(inputs[3], hidden), steps).slice(0, -1)]
-    const [opening, own] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden]) as [string, string]
+    const before = [state ?? rows.zeros(batch, hidden), ...rows.blocks(rows.flat(value, hidden), steps).slice(0, -1)]
+    const [opening, own] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden])
     const padded = rows.join([constant(new Array<number>(2 * hidden).fill(0), [2 * hidden], 'float32'), bias], 0)
     const products = rows.productOfSteps(before, recurrent, padded, batch, true)
-    const [sums, product] = rows.columns(products, [2 * hidden, hidden]) as [string, string]
-    const [reset, update] = rows.columns(emit('Sigmoid', [rows.add(sums, opening)]), [hidden, hidden]) as [string, string]
+    const [sums, product] = rows.columns(products, [2 * hidden, hidden])
+    const [reset, update] = rows.columns(emit('Sigmoid', [rows.add(sums, opening)]), [hidden, hidden])
     return joined([reset, update, emit('Tanh', [rows.add(rows.mul(reset, product), own)]), product])
   },
-  evaluate({ inputs, shape }) {
-    const [projected, recurrent, bias, value, state] = inputs as readonly ReferenceTensor[] & readonly [ReferenceTensor]
-    const [, steps, batch, hidden] = shape as [number, number, number, number]
-    const { resets, updates, candidates, products } = gruReference([projected, recurrent, bias, state], [steps, batch, hidden], value?.data)
-    return concatenate(Float64Array, [resets, updates, candidates, products])
+  evaluate({ inputs: [projected, recurrent, bias, value, state], shape }) {
+    return concatenate(Float64Array, gruReference([projected, recurrent, bias, state], shape.slice(1), value.data).gates)
   },
 }
 
@@ -58,7 +54,7 @@ interface Walk {
 
 function rule(
   lower: (rows: Rows, walk: Walk, context: LowerContext<NoAttributes>) => string,
-  part: keyof WalkReference,
+  part: 'projected' | 'products' | 'state',
 ): OpRule<NoAttributes> {
   return {
     arity: part === 'state' ? [5, 5] : [4, 5],
@@ -72,32 +68,31 @@ function rule(
 }
 
 /** Inputs: the gates, recurrent, the value of `gru`, dL/dvalue, state (optional); value: dL/dprojected, of r, z, n, `[steps, batch, 3·hidden]`. */
-export const gruGradient = rule((rows, { sums, candidates }, { type }) => {
-  const [steps, , width] = type.shape.map(Number) as [number, number, number]
-  const [gates] = rows.columns(sums, [(2 * width) / 3, width / 3]) as [string]
-  return rows.reshape(rows.join([gates, candidates], 1), [steps, -1, width])
+export const gruGradient = rule((rows, { sums, candidates }, { type, reshape }) => {
+  const [steps, , width] = type.shape.map(Number)
+  const [gates] = rows.columns(sums, [(2 * width) / 3, width / 3])
+  return reshape(rows.join([gates, candidates], 1), [steps, -1, width])
 }, 'projected')
 
 /** Inputs as {@link gruGradient}; value: the gradient of h_{t−1}·Rᵀ of all steps, `[steps, batch, 3·hidden]`. */
-export const gruRecurrentGradient = rule((rows, { sums }, { type }) => {
-  const [steps, , width] = type.shape.map(Number) as [number, number, number]
-  return rows.reshape(sums, [steps, -1, width])
+export const gruRecurrentGradient = rule((_, { sums }, { type, reshape }) => {
+  const [steps, , width] = type.shape.map(Number)
+  return reshape(sums, [steps, -1, width])
 }, 'products')
 
 /** Inputs as {@link gruGradient}, with the state; value: dL/dstate `[batch, hidden]`. */
 export const gruStateGradient = rule((_, { state }) => state, 'state')
 
 function walkOf(context: LowerContext<NoAttributes>): Walk {
-  const names = context.inputTypes.map((_, i) => context.inputs[i])
-  return context.shared(`gru walk ${names.join(' ')}`, () => walk(context))
+  return context.shared(`gru walk ${context.inputs.join(' ')}`, () => walk(context))
 }
 
 function walk(context: LowerContext<NoAttributes>): Walk {
   const { inputs, inputTypes } = context
-  const [steps, batch, hidden] = inputTypes[2].shape.map(Number) as [number, number, number]
+  const [steps, batch, hidden] = inputTypes[2].shape.map(Number)
   const rows = new Rows(context)
-  const [reset, update, candidate, product] = rows.blocks(rows.flat(inputs[0], hidden), 4) as [string, string, string, string]
-  const initial = inputTypes[4] === undefined ? rows.zeros(batch, hidden) : inputs[4]
+  const [reset, update, candidate, product] = rows.blocks(rows.flat(inputs[0], hidden), 4)
+  const initial = inputs.at(4) ?? rows.zeros(batch, hidden)
   const before = rows.join([initial, ...rows.blocks(rows.flat(inputs[2], hidden), steps).slice(0, -1)], 0)
   const ofCandidate = rows.mul(rows.complement(update), rows.complementOfSquare(candidate))
   const factors = rows.join(
@@ -124,42 +119,26 @@ function walk(context: LowerContext<NoAttributes>): Walk {
   return { sums: rows.join(sums, 0), candidates: rows.mul(rows.join(hiddens, 0), ofCandidate), state: earlier as string }
 }
 
-interface WalkReference {
-  readonly projected: Float64Array
-  readonly products: Float64Array
-  readonly state: Float64Array
-}
-
-function walkReference(inputs: readonly ReferenceTensor[]): WalkReference {
-  const [gates, recurrent, value, upstream, state] = inputs as readonly ReferenceTensor[] &
-    readonly [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor?]
-  const shape = value.shape as readonly [number, number, number]
-  const [steps, batch, hidden] = shape
+function walkReference([gates, recurrent, value, upstream, state]: readonly ReferenceTensor[]) {
+  const [steps, batch, hidden] = value.shape
   const size = batch * hidden
   const [ofProjected, ofProducts] = [new Float64Array(3 * steps * size), new Float64Array(3 * steps * size)]
   const later = new Float64Array(size)
   for (let t = steps - 1; t >= 0; t--) {
-    const kept = new Float64Array(size)
     for (let e = 0; e < size; e++) {
       const here = t * size + e
       const dh = upstream.data[here] + later[e]
-      const [r, z, n, q] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here]) as [number, number, number, number]
+      const [r, z, n, q] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here])
       const before = (t === 0 ? state?.data[e] : value.data[here - size]) ?? 0
       const dn = dh * (1 - z) * (1 - n * n)
       const column = (t * batch + Math.floor(e / hidden)) * 3 * hidden + (e % hidden)
-      const opening = [dn * q * r * (1 - r), dh * (before - n) * z * (1 - z)] as const
-      for (const gradient of [ofProjected, ofProducts]) gradient.set([opening[0]], column)
-      for (const gradient of [ofProjected, ofProducts]) gradient.set([opening[1]], column + hidden)
+      ofProjected[column] = ofProducts[column] = dn * q * r * (1 - r)
+      ofProjected[column + hidden] = ofProducts[column + hidden] = dh * (before - n) * z * (1 - z)
       ofProjected[column + 2 * hidden] = dn
       ofProducts[column + 2 * hidden] = dn * r
-      kept[e] = dh * z
+      later[e] = dh * z
     }
-    for (let e = 0; e < size; e++) {
-      let sum = kept[e]
-      const row = (t * batch + Math.floor(e / hidden)) * 3 * hidden
-      for (let k = 0; k < 3 * hidden; k++) sum += ofProducts[row + k] * recurrent.data[k * hidden + (e % hidden)]
-      later[e] = sum
-    }
+    addProductBack(later, ofProducts.subarray(3 * t * size), recurrent)
   }
   return { projected: ofProjected, products: ofProducts, state: later }
 }

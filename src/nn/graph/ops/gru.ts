@@ -9,9 +9,10 @@
  */
 import { perSample } from '../graph.ts'
 import type { Value } from '../builder.ts'
+import { logistic } from './activations.ts'
 import type { NoAttributes } from './attributes.ts'
 import { recurrentProduct } from './lstm.ts'
-import { dot, logistic, requireRecurrent, Rows } from './recurrent.ts'
+import { dot, requireRecurrent, Rows } from './recurrent.ts'
 import { requireSameShape } from './require-shape.ts'
 import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 
@@ -57,12 +58,11 @@ export const gru: OpRule<NoAttributes> = {
     ]
   },
   lower(context) {
-    const { emit, inputs, inputTypes, type, shared, constant } = context
+    const { emit, inputs, type, shared, constant, reshape } = context
     const [steps, hidden] = [Number(type.shape[0]), Number(type.shape[2])]
-    const [projected, recurrent, bias] = [inputs[0], inputs[1], inputs[2]]
-    const state = inputTypes[3] === undefined ? undefined : inputs[3]
+    const [projected, recurrent, bias, state] = inputs as [string, string, string, string?]
     const rows = new Rows(context)
-    const [gates, candidates] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden]) as [string, string]
+    const [gates, candidates] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden])
     const gatesOf = rows.blocks(gates, steps)
     const padded = rows.join([constant(new Array<number>(2 * hidden).fill(0), [2 * hidden], 'float32'), bias], 0)
     let h = state
@@ -70,7 +70,7 @@ export const gru: OpRule<NoAttributes> = {
       const gateInput = gatesOf[t]
       const [sums, product] = h === undefined ? [] : rows.columns(rows.product(h, recurrent, padded), [2 * hidden, hidden])
       const open = emit('Sigmoid', [sums === undefined ? gateInput : rows.add(sums, gateInput)])
-      const [reset, update] = rows.columns(open, [hidden, hidden]) as [string, string]
+      const [reset, update] = rows.columns(open, [hidden, hidden])
       const inner = product ?? bias
       const candidate = emit('Tanh', [rows.add(rows.mul(reset, inner), own)])
       const distance = h === undefined ? emit('Neg', [candidate]) : rows.sub(h, candidate)
@@ -78,11 +78,8 @@ export const gru: OpRule<NoAttributes> = {
       return { gates: [reset, update, candidate, inner], hidden: h }
     })
     shared(gruStepsKey(projected, recurrent, bias, state), () => walked)
-    const all = rows.join(
-      walked.map((step) => step.hidden),
-      0,
-    )
-    return rows.reshape(all, [steps, -1, hidden])
+    const hiddens = walked.map((step) => step.hidden)
+    return reshape(rows.join(hiddens, 0), [steps, -1, hidden])
   },
   evaluate: ({ inputs, shape }) => gruReference(inputs, shape as [number, number, number]).hiddens,
   flopsPerSample([, recurrent], type) {
@@ -91,25 +88,12 @@ export const gru: OpRule<NoAttributes> = {
   },
 }
 
-/** All quantities of the forward pass in float64, `[steps, batch, hidden]` each; gates after their activations. */
-export interface GruReference {
-  readonly hiddens: Float64Array
-  readonly resets: Float64Array
-  readonly updates: Float64Array
-  readonly candidates: Float64Array
-  readonly products: Float64Array
-}
-
 /**
- * The forward pass, step by step.
+ * The forward pass in float64, step by step. The hidden states and each of the gates r, z, n and q are `[steps, batch, hidden]`.
  * @param inputs - projected, recurrent, bias, state
  * @param value - The hidden states, if they are known. Only the gates are then computed
  */
-export function gruReference(
-  inputs: readonly (ReferenceTensor | undefined)[],
-  [steps, batch, hidden]: readonly [number, number, number],
-  value?: Float64Array,
-): GruReference {
+export function gruReference(inputs: readonly ReferenceTensor[], [steps, batch, hidden]: readonly number[], value?: Float64Array) {
   const [projected, recurrent, bias, state] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor?]
   const size = batch * hidden
   const made = (): Float64Array => new Float64Array(steps * size)
@@ -119,11 +103,7 @@ export function gruReference(
     const before = t === 0 ? (state?.data ?? zeros) : hiddens.subarray((t - 1) * size, t * size)
     for (let e = 0; e < size; e++) {
       const [b, j] = [Math.floor(e / hidden), e % hidden]
-      const [ofReset, ofUpdate, ofCandidate] = [0, 1, 2].map((k) => dot(recurrent.data, k * hidden + j, hidden, before, b * hidden)) as [
-        number,
-        number,
-        number,
-      ]
+      const [ofReset, ofUpdate, ofCandidate] = [0, 1, 2].map((k) => dot(recurrent.data, k * hidden + j, hidden, before, b * hidden))
       const own = (k: number): number => projected.data[(t * batch + b) * 3 * hidden + k * hidden + j]
       const here = t * size + e
       const reset = logistic(own(0) + ofReset)
@@ -137,5 +117,5 @@ export function gruReference(
       if (value === undefined) hiddens[here] = candidate + update * (before[e] - candidate)
     }
   }
-  return { hiddens, resets, updates, candidates, products }
+  return { hiddens, gates: [resets, updates, candidates, products] }
 }

@@ -4,7 +4,6 @@
  */
 import { ShapeError } from '../../../base/errors.ts'
 import { formatShape, type TensorType } from '../graph.ts'
-import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { inferFirst, requireFloat } from './elementwise.ts'
 import { requireNumber, requireSameShape } from './require-shape.ts'
@@ -40,10 +39,7 @@ function normalisedReference({ data, shape }: ReferenceTensor, epsilon: number):
     const variance = row.reduce((sum, x) => sum + (x - mean) ** 2, 0) / width
     const scale = 1 / Math.sqrt(variance + epsilon)
     scales[r] = scale
-    rows.set(
-      row.map((x) => (x - mean) * scale),
-      r * width,
-    )
+    for (let i = 0; i < width; i++) rows[r * width + i] = (row[i] - mean) * scale
   })
   return { rows, scales }
 }
@@ -53,14 +49,13 @@ export const layerNorm: OpRule<Attributes> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    const [x, gain, bias] = inputs as [TensorType, TensorType, TensorType]
+    const [x, gain, bias] = inputs
     const width = features(x, layer)
     requireSameShape([width], gain.shape, layer)
     requireSameShape([width], bias.shape, layer)
     return float32(x.shape)
   },
-  gradient({ add, inputs, upstream, attrs, needs }) {
-    const [x, gain] = inputs as [Value, Value]
+  gradient({ add, inputs: [x, gain], upstream, attrs, needs }) {
     const rows = x.shape.map((_, d) => d).slice(0, -1)
     return [
       needs(0) ? add('layerNormGradient', [x, gain, upstream], attrs) : undefined,
@@ -69,8 +64,7 @@ export const layerNorm: OpRule<Attributes> = {
     ]
   },
   lower: ({ emit, inputs, attrs }) => emit('LayerNormalization', inputs, { axis: -1, epsilon: { float: attrs.epsilon } }),
-  evaluate({ inputs, attrs }) {
-    const [x, gain, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, gain, bias], attrs }) {
     const width = gain.data.length
     return normalisedReference(x, attrs.epsilon).rows.map((value, i) => value * gain.data[i % width] + bias.data[i % width])
   },
@@ -81,20 +75,19 @@ export const layerNormGradient: OpRule<Attributes> = {
   arity: [3, 3],
   infer: inferFirst,
   lower(context) {
-    const { emit, inputs, type, constant } = context
-    const [x, gain, dy] = [0, 1, 2].map((i) => inputs[i]) as [string, string, string]
+    const { emit, scalar, integers, inputs, type } = context
+    const [x, gain, dy] = inputs
     const [rows, scale] = normalised(x, type, context)
     const width = type.shape.at(-1) as number
     // Both means are products with gain/width, which reads each row once and writes one number.
-    const shares = emit('Unsqueeze', [emit('Mul', [gain, constant([1 / width], [], 'float32')]), constant([1], [1], 'int64')])
+    const shares = emit('Unsqueeze', [emit('Mul', [gain, scalar(1 / width)]), integers([1])])
     const product = weightedRows(rows, dy, context)
     const along = emit('MatMul', [product, shares])
     const mean = emit('MatMul', [dy, shares])
     const rest = emit('Sub', [emit('Sub', [emit('Mul', [dy, gain]), mean]), emit('Mul', [rows, along])])
     return emit('Mul', [rest, scale])
   },
-  evaluate({ inputs, attrs }) {
-    const [x, gain, dy] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, gain, dy], attrs }) {
     const { rows, scales } = normalisedReference(x, attrs.epsilon)
     const width = gain.data.length
     const scaled = dy.data.map((value, i) => value * gain.data[i % width])
@@ -121,19 +114,17 @@ export const layerNormGainGradient: OpRule<Attributes> = {
     return float32([features(inputs[0], layer)])
   },
   lower(context) {
-    const { emit, inputs, inputTypes, constant } = context
+    const { sumOver, inputs, inputTypes } = context
     const x = inputTypes[0]
     const [rows] = normalised(inputs[0], x, context)
     const product = weightedRows(rows, inputs[1], context)
     const dims = x.shape.map((_, d) => d).slice(0, -1)
-    return emit('ReduceSum', [product, constant(dims, [dims.length], 'int64')], { keepdims: 0 })
+    return sumOver(product, ...dims)
   },
-  evaluate({ inputs, shape, attrs }) {
-    const [x, dy] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, dy], shape, attrs }) {
     const result = new Float64Array(shape[0])
     normalisedReference(x, attrs.epsilon).rows.forEach((value, i) => {
-      const column = i % result.length
-      result[column] = result[column] + value * dy.data[i]
+      result[i % result.length] += value * dy.data[i]
     })
     return result
   },

@@ -7,7 +7,7 @@
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gatesOf, lstmReference, type LstmStep, stepsKey } from './lstm.ts'
-import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
+import { addProductBack, requireGates, requireRecurrent, Rows } from './recurrent.ts'
 import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /**
@@ -21,24 +21,20 @@ export const lstmGates: OpRule<NoAttributes> = {
     return float32([4, steps, batch, hidden])
   },
   lower(context) {
-    const { inputs, inputTypes, type, shared } = context
-    const [, steps, batch, hidden] = type.shape.map(Number) as [number, number, number, number]
+    const { inputs, type, shared, reshape } = context
+    const [, steps, batch, hidden] = type.shape.map(Number)
     const rows = new Rows(context)
-    const [projected, recurrent] = [inputs[0], inputs[1]]
-    const state = inputTypes[3] === undefined ? undefined : inputs[3]
+    const [projected, recurrent, value, state] = inputs as [string, string, string, string?]
     const known = shared<readonly LstmStep[] | undefined>(stepsKey(projected, recurrent, state), () => undefined)
-    const joined = (gates: readonly string[]): string => rows.reshape(rows.join(gates, 0), [4, steps, -1, hidden])
+    const joined = (gates: readonly string[]): string => reshape(rows.join(gates, 0), [4, steps, -1, hidden])
     if (known !== undefined) return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => gates[gate])))
-    const hiddens = rows.blocks(rows.flat(inputs[2], hidden), 2 * steps).slice(0, steps - 1)
+    const hiddens = rows.blocks(rows.flat(value, hidden), 2 * steps).slice(0, steps - 1)
     const [initial] = initialState(rows, state, batch, hidden)
     const sums = rows.productOfSteps([initial, ...hiddens], recurrent, rows.flat(projected, 4 * hidden), batch)
     return joined(gatesOf(rows, sums, hidden, context))
   },
-  evaluate({ inputs, shape }) {
-    const [projected, recurrent, value, state] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor?]
-    const [, steps, batch, hidden] = shape as [number, number, number, number]
-    const { gates } = lstmReference([projected, recurrent, state], [2, steps, batch, hidden], value.data)
-    return concatenate(Float64Array, gates)
+  evaluate({ inputs: [projected, recurrent, value, state], shape }) {
+    return concatenate(Float64Array, lstmReference([projected, recurrent, state], shape, value.data).gates)
   },
 }
 
@@ -63,8 +59,8 @@ export const lstmGradient: OpRule<NoAttributes> = {
     return float32([steps, batch, 4 * hidden])
   },
   lower(context) {
-    const [steps, , width] = context.type.shape.map(Number) as [number, number, number]
-    return new Rows(context).reshape(walkOf(context).sums, [steps, -1, width])
+    const [steps, , width] = context.type.shape.map(Number)
+    return context.reshape(walkOf(context).sums, [steps, -1, width])
   },
   evaluate: ({ inputs }) => walkReference(inputs).sums,
 }
@@ -80,24 +76,22 @@ export const lstmStateGradient: OpRule<NoAttributes> = {
     const rows = new Rows(context)
     const { firstSums, cell } = walkOf(context)
     const both = rows.join([rows.productBack(firstSums, context.inputs[1]), cell], 0)
-    return rows.reshape(both, context.type.shape.map(Number))
+    return context.reshape(both, context.type.shape.map(Number))
   },
   evaluate: ({ inputs }) => walkReference(inputs).state,
 }
 
 function walkOf(context: LowerContext<NoAttributes>): Walk {
-  const { inputs, shared } = context
-  const names = context.inputTypes.map((_, i) => inputs[i])
-  return shared(`lstm walk ${names.join(' ')}`, () => walk(context))
+  return context.shared(`lstm walk ${context.inputs.join(' ')}`, () => walk(context))
 }
 
 function walk(context: LowerContext<NoAttributes>): Walk {
   const { inputs, inputTypes, emit } = context
-  const [, steps, batch, hidden] = inputTypes[2].shape.map(Number) as [number, number, number, number]
+  const [, steps, batch, hidden] = inputTypes[2].shape.map(Number)
   const rows = new Rows(context)
-  const [input, forget, candidate, output] = rows.blocks(rows.flat(inputs[0], hidden), 4) as [string, string, string, string]
+  const [input, forget, candidate, output] = rows.blocks(rows.flat(inputs[0], hidden), 4)
   const cells = rows.blocks(rows.flat(inputs[2], hidden), 2 * steps).slice(steps)
-  const [, initial] = initialState(rows, inputTypes[4] === undefined ? undefined : inputs[4], batch, hidden)
+  const [, initial] = initialState(rows, inputs.at(4), batch, hidden)
   const cellBefore = rows.join([initial, ...cells.slice(0, -1)], 0)
   const tanhCell = emit('Tanh', [rows.join(cells, 0)])
   const factors = rows.join(
@@ -127,11 +121,8 @@ function walk(context: LowerContext<NoAttributes>): Walk {
   return { sums: rows.join(sums, 0), firstSums: later as string, cell: cellLater as string }
 }
 
-function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Float64Array; readonly state: Float64Array } {
-  const [gates, recurrent, value, upstream, state] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor] &
-    readonly [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor?]
-  const shape = value.shape as readonly [number, number, number, number]
-  const [, steps, batch, hidden] = shape
+function walkReference([gates, recurrent, value, upstream, state]: readonly ReferenceTensor[]) {
+  const [, steps, batch, hidden] = value.shape
   const size = batch * hidden
   const cells = value.data.subarray(steps * size)
   const sums = new Float64Array(4 * steps * size)
@@ -139,7 +130,7 @@ function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Flo
   for (let t = steps - 1; t >= 0; t--) {
     for (let e = 0; e < size; e++) {
       const here = t * size + e
-      const [i, f, g, o] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here]) as [number, number, number, number]
+      const [i, f, g, o] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here])
       const tanhCell = Math.tanh(cells[here])
       const before = (t === 0 ? state?.data[size + e] : cells[here - size]) ?? 0
       const dh = upstream.data[here] + hiddenLater[e]
@@ -151,12 +142,7 @@ function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Flo
       sums[column + 3 * hidden] = dh * tanhCell * o * (1 - o)
       cellLater[e] = dc * f
     }
-    for (let e = 0; e < size; e++) {
-      let sum = 0
-      const row = (t * batch + Math.floor(e / hidden)) * 4 * hidden
-      for (let k = 0; k < 4 * hidden; k++) sum += sums[row + k] * recurrent.data[k * hidden + (e % hidden)]
-      hiddenLater[e] = sum
-    }
+    addProductBack(hiddenLater.fill(0), sums.subarray(4 * t * size), recurrent)
   }
   return { sums, state: concatenate(Float64Array, [hiddenLater, cellLater]) }
 }

@@ -6,11 +6,11 @@
  * @see Hochreiter, Schmidhuber, Long short-term memory, Neural Computation 9(8), 1997
  * @see Gers, Schmidhuber, Cummins, Learning to forget, Neural Computation 12(10), 2000 (the gate f)
  */
-import { concatenate } from '../../../base/memory/concatenate.ts'
 import { perSample, type Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
+import { logistic } from './activations.ts'
 import type { NoAttributes } from './attributes.ts'
-import { dot, logistic, requireRecurrent, Rows } from './recurrent.ts'
+import { dot, requireRecurrent, Rows } from './recurrent.ts'
 import { requireSameShape } from './require-shape.ts'
 import { float32, type GradientContext, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
@@ -60,10 +60,10 @@ export const lstm: OpRule<NoAttributes> = {
     ]
   },
   lower(context) {
-    const { emit, inputs, inputTypes, type, shared } = context
+    const { emit, inputs, type, shared, reshape } = context
     const [steps, hidden] = [Number(type.shape[1]), Number(type.shape[3])]
     const rows = new Rows(context)
-    const state = inputTypes[2] === undefined ? undefined : inputs[2]
+    const state = inputs.at(2)
     let [h, c] = state === undefined ? [] : rows.blocks(rows.flat(state, hidden), 2)
     const walked = rows.blocks(rows.flat(inputs[0], 4 * hidden), steps).map((projected): LstmStep => {
       const sums = h === undefined ? projected : rows.product(h, inputs[1], projected)
@@ -76,12 +76,9 @@ export const lstm: OpRule<NoAttributes> = {
     })
     shared(stepsKey(inputs[0], inputs[1], state), () => walked)
     const all = rows.join([...walked.map((step) => step.hidden), ...walked.map((step) => step.cell)], 0)
-    return rows.reshape(all, [2, steps, -1, hidden])
+    return reshape(all, [2, steps, -1, hidden])
   },
-  evaluate({ inputs, shape }) {
-    const { hiddens, cells } = lstmReference(inputs, shape as [number, number, number, number])
-    return concatenate(Float64Array, [hiddens, cells])
-  },
+  evaluate: ({ inputs, shape }) => lstmReference(inputs, shape).value,
   flopsPerSample([, recurrent], type) {
     const [rows, hidden] = recurrent.shape as [number, number]
     return 2 * perSample(type.shape[1]) * rows * hidden
@@ -113,36 +110,21 @@ export function recurrentProduct(
   const previous = initial === undefined ? earlier : [initial, ...earlier]
   const before = previous.length === 1 ? previous[0] : add('concat', previous, { dim: 0 })
   const after = initial === undefined ? add('slice', [sums], { dim: 0, start: 1, end: steps }) : sums
-  const flat = (value: Value): Value => {
-    const rows = flatRows([value.shape[0] as number, batch])
-    return add('reshape', [value], { shape: [rows, value.shape[2] as number] })
-  }
+  const flat = (value: Value): Value => add('reshape', [value], { shape: [flatRows(value.shape[0] as number, batch), value.shape[2]] })
   return add('matmul', [flat(after), flat(before)], { transposeA: true, transposeB: false })
 }
 
 /** Merges the steps and the batch into one dimension. */
-function flatRows([steps, batch]: readonly [number, Shape[number]]): Shape[number] {
+function flatRows(steps: number, batch: Shape[number]): Shape[number] {
   return typeof batch === 'number' ? steps * batch : `batch*${steps * perSample(batch)}`
 }
 
-/** All quantities of the forward pass in float64, `[steps, batch, hidden]` each; gates after their activations. */
-export interface LstmReference {
-  readonly hiddens: Float64Array
-  readonly cells: Float64Array
-  /** i, f, g, o. */
-  readonly gates: readonly Float64Array[]
-}
-
 /**
- * The forward pass, step by step.
+ * The forward pass in float64, step by step. Returns the value of `lstm`, and the gates i, f, g and o, each `[steps, batch, hidden]`.
  * @param inputs - projected, recurrent, state
  * @param value - The value of `lstm`, if it is known. Only the gates are then computed
  */
-export function lstmReference(
-  inputs: readonly (ReferenceTensor | undefined)[],
-  [, steps, batch, hidden]: readonly [number, number, number, number],
-  value?: Float64Array,
-): LstmReference {
+export function lstmReference(inputs: readonly ReferenceTensor[], [, steps, batch, hidden]: readonly number[], value?: Float64Array) {
   const [projected, recurrent, state] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor?]
   const size = batch * hidden
   const both = value ?? new Float64Array(2 * steps * size)
@@ -158,12 +140,12 @@ export function lstmReference(
         if (before !== undefined) sum += dot(recurrent.data, k * hidden + j, hidden, before, b * hidden)
         gate[t * size + e] = k === 2 ? Math.tanh(sum) : logistic(sum)
       })
-      const [i, f, g, o] = gates.map((gate) => gate[t * size + e]) as [number, number, number, number]
+      const [i, f, g, o] = gates.map((gate) => gate[t * size + e])
       if (value !== undefined) continue
       const cell = f * (cellBefore?.[e] ?? 0) + i * g
       cells[t * size + e] = cell
       hiddens[t * size + e] = o * Math.tanh(cell)
     }
   }
-  return { hiddens, cells, gates }
+  return { value: both, gates }
 }

@@ -1,17 +1,48 @@
 /** Matrix product with optional transposes and a bias. It computes a dense layer and both of its gradients. */
 import { ShapeError } from '../../../base/errors.ts'
-import { type Dim, formatShape, perSample, type Shape, type TensorType } from '../graph.ts'
+import type { Value } from '../builder.ts'
+import { elementCount, formatShape, perSample, type Shape, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank } from './require-shape.ts'
-import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
+import { type EvaluateContext, float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 type Attributes = OpAttributes['matmul']
 
 /** Rows and columns of the last two dimensions, after the optional transposition. */
-export function oriented(shape: Shape, transpose: boolean): [Dim, Dim] {
-  const [rows, columns] = shape.slice(-2) as [Dim, Dim]
-  return transpose ? [columns, rows] : [rows, columns]
+function oriented(shape: Shape, transpose: boolean): Shape {
+  return transpose ? shape.slice(-2).toReversed() : shape.slice(-2)
+}
+
+/** The rows and columns of a product. @throws {ShapeError} SHAPE if the inner dimensions differ */
+export function productShape([a, b]: readonly TensorType[], { transposeA, transposeB }: Attributes, layer: string): Shape {
+  const [m, inner] = oriented(a.shape, transposeA)
+  const [rows, n] = oriented(b.shape, transposeB)
+  if (inner === rows) return [m, n]
+  throw new ShapeError(`${layer}: the inner dimensions differ — expected ${inner} rows in the second matrix, got ${rows}`, {
+    expected: inner,
+    got: rows,
+  })
+}
+
+/** The reference of factor · A·B + bias, for one matrix or a stack. */
+export function multiply({ inputs, shape, attrs: { transposeA, transposeB } }: EvaluateContext<Attributes>, factor = 1): Float64Array {
+  const [a, b, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor?]
+  const [m, n] = shape.slice(-2)
+  const inner = a.shape.at(transposeA ? -2 : -1) as number
+  const result = new Float64Array(elementCount(shape))
+  for (let element = 0; element < result.length; element++) {
+    const matrix = Math.floor(element / (m * n))
+    const i = Math.floor(element / n) % m
+    const j = element % n
+    let sum = bias === undefined ? 0 : bias.data[j]
+    for (let k = 0; k < inner; k++) {
+      const left = a.data[matrix * m * inner + (transposeA ? k * m + i : i * inner + k)]
+      sum += factor * left * b.data[matrix * inner * n + (transposeB ? j * inner + k : k * n + j)]
+    }
+    result[element] = sum
+  }
+  return result
 }
 
 /** A dense layer with at least this many units stores its result transposed. For smaller products, the layout makes no difference. */
@@ -35,27 +66,19 @@ function gemm(emit: LowerContext<Attributes>['emit'], a: Operand, b: Operand, bi
 /** A·B + bias, `[m, k]·[k, n] + [n]`; the bias is optional. */
 export const matmul: OpRule<Attributes> = {
   arity: [2, 3],
-  infer(inputs, { transposeA, transposeB }, { layer }) {
+  infer(inputs, attrs, { layer }) {
     requireFloat(inputs, layer)
     const [a, b, bias] = inputs as [TensorType, TensorType, TensorType?]
     requireRank(2, a.shape, layer, 'a matrix; add nn.flatten before this layer')
     requireRank(2, b.shape, layer, 'a matrix')
-    const [m, inner] = oriented(a.shape, transposeA)
-    const [rows, n] = oriented(b.shape, transposeB)
-    if (inner !== rows) {
-      throw new ShapeError(`${layer}: the inner dimensions differ — expected ${inner} rows in the second matrix, got ${rows}`, {
-        expected: inner,
-        got: rows,
-      })
-    }
+    const [m, n] = productShape(inputs, attrs, layer)
     if (bias !== undefined && (bias.shape.length !== 1 || bias.shape[0] !== n)) {
       throw new ShapeError(`${layer}: the bias has the wrong shape — expected [${n}], got ${formatShape(bias.shape)}`)
     }
     return float32([m, n])
   },
-  gradient({ add, inputs, upstream, attrs: { transposeA, transposeB }, needs }) {
-    const [a, b] = inputs as [(typeof inputs)[0], (typeof inputs)[0]]
-    const product = (x: typeof a, transposeX: boolean, y: typeof a, transposeY: boolean): typeof a =>
+  gradient({ add, inputs: [a, b], upstream, attrs: { transposeA, transposeB }, needs }) {
+    const product = (x: Value, transposeX: boolean, y: Value, transposeY: boolean): Value =>
       add('matmul', [x, y], { transposeA: transposeX, transposeB: transposeY })
     const gradient = []
     gradient[2] = needs(2) ? add('reduceSum', [upstream], { dims: [0] }) : undefined
@@ -65,38 +88,22 @@ export const matmul: OpRule<Attributes> = {
   },
   layout: ({ attrs, type, wanted }) => (isWideDense(attrs, type) ? 'transposed' : wanted === 'transposed' ? wanted : undefined),
   lower(context) {
-    const { emit, attrs, layout, inputLayouts, inputs, inputTypes, constant } = context
+    const { emit, attrs, layout, inputLayouts, inputs, integers } = context
     // An operand that is stored transposed is not copied. Its transpose flag is inverted instead.
-    const operand = (input: number, transpose: boolean): { name: string; transpose: boolean } => {
+    const operand = (input: number, transpose: boolean): Operand => {
       const isStoredTransposed = inputLayouts[input] === 'transposed'
       return { name: context.inputAs(input, inputLayouts[input]), transpose: transpose !== isStoredTransposed }
     }
     const [a, b] = [operand(0, attrs.transposeA), operand(1, attrs.transposeB)]
-    const bias = inputTypes.length === 3 ? inputs[2] : undefined
+    const bias = inputs.at(2)
     if (layout !== 'transposed') return gemm(emit, a, b, bias)
     // (A·B)ᵀ = Bᵀ·Aᵀ, so the bias becomes a column.
-    const column = bias === undefined ? undefined : emit('Unsqueeze', [bias, constant([1], [1], 'int64')])
+    const column = bias === undefined ? undefined : emit('Unsqueeze', [bias, integers([1])])
     return gemm(emit, { ...b, transpose: !b.transpose }, { ...a, transpose: !a.transpose }, column)
   },
-  evaluate({ inputs, shape, attrs: { transposeA, transposeB } }) {
-    const [a, b, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor?]
-    const [m, n] = shape as [number, number]
-    const inner = a.shape[transposeA ? 0 : 1]
-    const result = new Float64Array(m * n)
-    for (let i = 0; i < m; i++) {
-      for (let j = 0; j < n; j++) {
-        let sum = bias === undefined ? 0 : bias.data[j]
-        for (let k = 0; k < inner; k++) {
-          const left = a.data[transposeA ? k * m + i : i * inner + k]
-          sum += left * b.data[transposeB ? j * inner + k : k * n + j]
-        }
-        result[i * n + j] = sum
-      }
-    }
-    return result
-  },
+  evaluate: multiply,
   flopsPerSample([a, , bias], type, { transposeA }) {
-    const [m, n] = type.shape.map(perSample) as [number, number]
+    const [m, n] = type.shape.map(perSample)
     const inner = perSample(a.shape[transposeA ? 0 : 1])
     return 2 * m * n * inner + (bias === undefined ? 0 : m * n)
   },

@@ -11,8 +11,7 @@ export const maxPool: OpRule<OpAttributes['maxPool']> = {
   gradient: ({ add, inputs, upstream, attrs }) => [add('maxPoolGradient', [inputs[0], upstream], attrs)],
   lower: (context) =>
     context.usedBy('maxPoolGradient', 0) ? maxPoolWithPlaces(context)[0] : context.emit('MaxPool', context.inputs, onnxPool(context.attrs)),
-  evaluate({ inputs, shape, attrs }) {
-    const image = inputs[0]
+  evaluate({ inputs: [image], shape, attrs }) {
     return placesOfMaxima(image, shape, attrs).map((pixel) => image.data[pixel])
   },
 }
@@ -22,20 +21,19 @@ export const maxPoolGradient: OpRule<OpAttributes['maxPoolGradient']> = {
   arity: [2, 2],
   infer: (inputs) => float32(inputs[0].shape),
   lower(context) {
-    const { emit, inputs, constant, type } = context
+    const { emit, integers, reshape, inputs, constant, type } = context
     const [, places] = maxPoolWithPlaces(context)
     const shape = type.shape.map(Number)
-    const flat = (name: string): string => emit('Reshape', [name, constant([-1], [1], 'int64')])
-    const zeros = emit('Expand', [constant([0], [1], 'float32'), constant([elementCount(shape)], [1], 'int64')])
+    const flat = (name: string): string => reshape(name, [-1])
+    const zeros = emit('Expand', [constant([0], [1], 'float32'), integers([elementCount(shape)])])
     // Overlapping windows can have the same maximum, so the gradients are added.
     const scattered = emit('ScatterElements', [zeros, flat(places), flat(inputs[1])], { axis: 0, reduction: 'add' })
-    return emit('Reshape', [scattered, constant(shape, [shape.length], 'int64')])
+    return reshape(scattered, shape)
   },
-  evaluate({ inputs, shape, attrs }) {
-    const [image, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [image, upstream], shape, attrs }) {
     const result = new Float64Array(elementCount(shape))
     placesOfMaxima(image, upstream.shape, attrs).forEach((pixel, position) => {
-      result[pixel] = result[pixel] + upstream.data[position]
+      result[pixel] += upstream.data[position]
     })
     return result
   },

@@ -27,15 +27,14 @@ export const neighbourSum: OpRule<Pairs> = {
   },
   gradient: ({ add, upstream, attrs: { from, to } }) => [add('neighbourSum', [upstream], { from: to, to: from })],
   lower: (context) => (context.target === 'native' ? lowerNative(context) : lowerPortable(context)),
-  evaluate({ inputs, shape, attrs: { from, to } }) {
-    const input = inputs[0]
-    const [batch, nodes, width] = shape as [number, number, number]
+  evaluate({ inputs: [input], shape, attrs: { from, to } }) {
+    const [batch, nodes, width] = shape
     const result = new Float64Array(input.data.length)
     for (let sample = 0; sample < batch; sample++) {
       for (const [pair, node] of to.entries()) {
         const into = (sample * nodes + node) * width
         const out = (sample * nodes + from[pair]) * width
-        for (let j = 0; j < width; j++) result[into + j] = result[into + j] + input.data[out + j]
+        for (let j = 0; j < width; j++) result[into + j] += input.data[out + j]
       }
     }
     return result
@@ -47,34 +46,30 @@ export const neighbourSum: OpRule<Pairs> = {
  * Gathers the rows and scatter-adds them. On Cora with 16 features, this takes a sixth of the time of a dense product, and half the time of
  * summing padded neighbour lists.
  */
-function lowerNative({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
-  const [batch, nodes, width] = type.shape.map(Number) as [number, number, number]
+function lowerNative(context: LowerContext<Pairs>): string {
+  const { emit, scalar, integers, reshape, inputs, type, attrs } = context
+  const [batch, nodes, width] = type.shape.map(Number)
   const { hasLoops, from, to } = withoutLoops(attrs, nodes)
-  const x = emit('Reshape', [inputs[0], constant([batch * nodes, width], [2], 'int64')])
-  const base = hasLoops ? x : emit('Expand', [constant([0], [], 'float32'), constant([batch * nodes, width], [2], 'int64')])
+  const x = reshape(inputs[0], [batch * nodes, width])
+  const base = hasLoops ? x : emit('Expand', [scalar(0), integers([batch * nodes, width])])
   const repeated = (numbers: readonly number[]): number[] =>
     Array.from({ length: batch }, (_, sample) => numbers.map((node) => sample * nodes + node)).flat()
-  const sum = from.length === 0 ? base : scatter({ emit, constant }, x, base, repeated(from), repeated(to))
-  return emit('Reshape', [sum, constant([batch, nodes, width], [3], 'int64')])
+  return reshape(scatter(context, x, base, repeated(from), repeated(to)), [batch, nodes, width])
 }
 
 /** The batch size is dynamic, so the node dimension is moved to the front. */
-function lowerPortable({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
+function lowerPortable(context: LowerContext<Pairs>): string {
+  const { emit, scalar, inputs, type, attrs } = context
   const { hasLoops, from, to } = withoutLoops(attrs, Number(type.shape[1]))
   const x = emit('Transpose', [inputs[0]], { perm: [1, 0, 2] })
-  const base = hasLoops ? x : emit('Mul', [x, constant([0], [], 'float32')])
-  const sum = from.length === 0 ? base : scatter({ emit, constant }, x, base, from, to)
-  return emit('Transpose', [sum], { perm: [1, 0, 2] })
+  const base = hasLoops ? x : emit('Mul', [x, scalar(0)])
+  return emit('Transpose', [scatter(context, x, base, from, to)], { perm: [1, 0, 2] })
 }
 
-function scatter(
-  { emit, constant }: Pick<LowerContext<Pairs>, 'emit' | 'constant'>,
-  x: string,
-  base: string,
-  from: readonly number[],
-  to: readonly number[],
-): string {
-  const rows = emit('Gather', [x, constant(from, [from.length], 'int64')], { axis: 0 })
+function scatter(context: LowerContext<Pairs>, x: string, base: string, from: readonly number[], to: readonly number[]): string {
+  const { emit, integers, constant } = context
+  if (from.length === 0) return base
+  const rows = emit('Gather', [x, integers(from)], { axis: 0 })
   return emit('ScatterND', [base, constant(to, [to.length, 1], 'int64'), rows], { reduction: 'add' })
 }
 

@@ -1,8 +1,8 @@
 /** The operators concat, slice and pad. */
 import { ShapeError } from '../../../base/errors.ts'
-import { type Dim, formatShape, isBatchDim, sameShape, type Shape, type TensorType, withExtent } from '../graph.ts'
+import { type Dim, elementCount, formatShape, isBatchDim, plainStrides, sameShape, type Shape, withExtent } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
-import { broadcastStrides, forEachElement } from './broadcast.ts'
+import { broadcastStrides, forEachElement, readStrided } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32, type OpRule } from './rule.ts'
 
@@ -17,7 +17,7 @@ function fixedExtent(shape: Shape, dim: number, layer: string): number {
 export const concat: OpRule<OpAttributes['concat']> = {
   arity: [1, Infinity],
   infer(inputs, { dim }, { layer }) {
-    const [first] = inputs as [TensorType]
+    const [first] = inputs
     let extent = 0
     for (const { shape, dtype } of inputs) {
       extent += fixedExtent(shape, dim, layer)
@@ -39,7 +39,7 @@ export const concat: OpRule<OpAttributes['concat']> = {
   },
   lower: ({ emit, inputs, attrs }) => emit('Concat', inputs, { axis: attrs.dim }),
   evaluate({ inputs, shape, attrs: { dim } }) {
-    const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
+    const result = new Float64Array(elementCount(shape))
     const strides = broadcastStrides(shape, shape)
     let start = 0
     for (const input of inputs) {
@@ -65,22 +65,15 @@ export const slice: OpRule<OpAttributes['slice']> = {
     return { shape: withExtent(shape, dim, end - start), dtype }
   },
   gradient({ add, inputs, upstream, attrs: { dim, start, end } }) {
-    const { shape } = inputs[0] as TensorType
+    const { shape } = inputs[0]
     const at = (value: number): number[] => shape.map((_, d) => (d === dim ? value : 0))
     return [add('pad', [upstream], { before: at(start), after: at((shape[dim] as number) - end) })]
   },
-  lower({ emit, inputs, constant, attrs: { dim, start, end } }) {
-    const one = (value: number): string => constant([value], [1], 'int64')
-    return emit('Slice', [inputs[0], one(start), one(end), one(dim)])
-  },
-  evaluate({ inputs, shape, attrs: { dim, start } }) {
-    const input = inputs[0]
-    const strides = broadcastStrides(input.shape, input.shape)
-    const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
-    forEachElement(shape, [strides], (element, [offset]) => {
-      result[element] = input.data[start * strides[dim] + offset]
-    })
-    return result
+  lower: ({ emit, inputs, integers, attrs: { dim, start, end } }) =>
+    emit('Slice', [inputs[0], integers([start]), integers([end]), integers([dim])]),
+  evaluate({ inputs: [input], shape, attrs: { dim, start } }) {
+    const strides = plainStrides(input.shape)
+    return readStrided(input.data, shape, strides, start * strides[dim])
   },
 }
 
@@ -102,7 +95,7 @@ export const pad: OpRule<OpAttributes['pad']> = {
     return float32(shape.map((extent, d) => (isBatchDim(extent) ? extent : extent + before[d] + after[d])))
   },
   gradient({ add, inputs, upstream, attrs }) {
-    const { shape } = inputs[0] as TensorType
+    const { shape } = inputs[0]
     return [
       shape.reduce((value, extent, dim) => {
         const start = attrs.before[dim]
@@ -111,14 +104,11 @@ export const pad: OpRule<OpAttributes['pad']> = {
       }, upstream),
     ]
   },
-  lower({ emit, inputs, constant, attrs: { before, after } }) {
-    return emit('Pad', [inputs[0], constant([...before, ...after], [2 * before.length], 'int64')])
-  },
-  evaluate({ inputs, shape, attrs: { before } }) {
-    const input = inputs[0]
-    const strides = shape.map((_, d) => shape.slice(d + 1).reduce((product, extent) => product * extent, 1))
+  lower: ({ emit, inputs, integers, attrs: { before, after } }) => emit('Pad', [inputs[0], integers([...before, ...after])]),
+  evaluate({ inputs: [input], shape, attrs: { before } }) {
+    const strides = plainStrides(shape)
     const first = before.reduce((sum, zeros, d) => sum + zeros * strides[d], 0)
-    const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
+    const result = new Float64Array(elementCount(shape))
     forEachElement(input.shape, [strides], (element, [offset]) => {
       result[first + offset] = input.data[element]
     })

@@ -1,6 +1,6 @@
 /** Helpers for average pooling and max pooling. */
 import { elementCount, type TensorType } from '../graph.ts'
-import type { Extents, PoolAttributes } from './attributes.ts'
+import type { PoolAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32, type ShapeContext } from './rule.ts'
 import { imageSize, onnxPads, requireImage, windowPositions, windowTaps } from './window.ts'
@@ -14,11 +14,7 @@ export function inferPool(inputs: readonly TensorType[], attrs: PoolAttributes, 
 }
 
 /** The ONNX attributes of a pooling window. */
-export function onnxPool({ kernel, stride, padding }: PoolAttributes): {
-  readonly kernel_shape: Extents
-  readonly strides: Extents
-  readonly pads: Extents
-} {
+export function onnxPool({ kernel, stride, padding }: PoolAttributes) {
   return { kernel_shape: kernel, strides: stride, pads: onnxPads(padding) }
 }
 

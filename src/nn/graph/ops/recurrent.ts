@@ -7,7 +7,7 @@ import { ShapeError } from '../../../base/errors.ts'
 import { type Dim, formatShape, type TensorType } from '../graph.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank, requireSameShape } from './require-shape.ts'
-import type { LowerContext } from './rule.ts'
+import type { LowerContext, ReferenceTensor } from './rule.ts'
 
 /** The dimensions of a recurrent operator. */
 export interface RecurrentShape {
@@ -22,7 +22,7 @@ export interface RecurrentShape {
  */
 export function requireRecurrent(inputs: readonly TensorType[], gates: number, layer: string): RecurrentShape {
   requireFloat(inputs, layer)
-  const [projected, recurrent] = inputs as [TensorType, TensorType]
+  const [projected, recurrent] = inputs
   requireRank(3, projected.shape, layer, `steps, batch, ${gates}·hidden`)
   requireRank(2, recurrent.shape, layer, `${gates}·hidden, hidden`)
   const [steps, batch] = projected.shape as [Dim, Dim]
@@ -43,7 +43,7 @@ export function requireRecurrent(inputs: readonly TensorType[], gates: number, l
  */
 export function requireGates(inputs: readonly TensorType[], products: number, layer: string): RecurrentShape {
   requireFloat(inputs, layer)
-  const [gates, recurrent] = inputs as [TensorType, TensorType]
+  const [gates, recurrent] = inputs
   requireRank(4, gates.shape, layer, 'gates, steps, batch, hidden')
   const [, steps, batch] = gates.shape as [Dim, Dim, Dim]
   const hidden = requireNumber(gates.shape[3], layer, 'the hidden size')
@@ -62,11 +62,7 @@ export class Rows {
 
   /** Merges all dimensions except the last. */
   flat(name: string, width: number): string {
-    return this.reshape(name, [-1, width])
-  }
-
-  reshape(name: string, shape: readonly number[]): string {
-    return this.#context.emit('Reshape', [name, this.#context.constant(shape, [shape.length], 'int64')])
+    return this.#context.reshape(name, [-1, width])
   }
 
   /** Splits the rows into `count` equal blocks. */
@@ -76,7 +72,7 @@ export class Rows {
 
   /** Splits the columns into blocks of these widths. */
   columns(name: string, widths: readonly number[]): string[] {
-    return this.#context.emitMany('Split', [name, this.#context.constant(widths, [widths.length], 'int64')], { axis: 1 }, widths.length)
+    return this.#context.emitMany('Split', [name, this.#context.integers(widths)], { axis: 1 }, widths.length)
   }
 
   /** Concatenates matrices by rows (axis 0) or by columns (axis 1). */
@@ -90,7 +86,7 @@ export class Rows {
 
   /** 1 − a */
   complement(a: string): string {
-    return this.sub(this.#context.constant([1], [], 'float32'), a)
+    return this.sub(this.#context.scalar(1), a)
   }
 
   /** 1 − a² */
@@ -133,9 +129,11 @@ export class Rows {
   }
 }
 
-/** The logistic sigmoid. */
-export function logistic(x: number): number {
-  return 1 / (1 + Math.exp(-x))
+/** Adds dy·R to the gradient of the state. `dy` has one row of gate gradients for each row of the state. */
+export function addProductBack(state: Float64Array, dy: Float64Array, { data, shape: [rows, hidden] }: ReferenceTensor): void {
+  for (let e = 0; e < state.length; e++) {
+    for (let k = 0; k < rows; k++) state[e] += dy[Math.floor(e / hidden) * rows + k] * data[k * hidden + (e % hidden)]
+  }
 }
 
 /** The dot product of row `row` of `matrix`, which has `width` columns, and the elements of `vector` that start at `offset`. */

@@ -1,11 +1,11 @@
 /** Mean and maximum over dimensions. */
 import { ShapeError } from '../../../base/errors.ts'
-import { formatShape, isBatchDim, perSample, type Shape, type TensorType } from '../graph.ts'
+import { elementCount, formatShape, isBatchDim, perSample, type Shape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { broadcastStrides, forEachElement } from './broadcast.ts'
 import { inferFirst, requireFloat } from './elementwise.ts'
-import { float32, type GradientContext, type OpRule, type ReferenceTensor, type ShapeContext } from './rule.ts'
+import { type EvaluateContext, float32, type GradientContext, type OpRule, type ShapeContext } from './rule.ts'
 
 type Attributes = OpAttributes['reduceMean']
 
@@ -21,17 +21,26 @@ function inferReduced(inputs: readonly TensorType[], { dims }: Attributes, { lay
   return float32(shape.filter((_, d) => !dims.includes(d)))
 }
 
-/** Restores the reduced dimensions with size 1. */
-function kept({ add, inputs }: Pick<GradientContext<Attributes>, 'add' | 'inputs'>, value: Value, { dims }: Attributes): Value {
-  const { shape } = inputs[0] as TensorType
-  return add('reshape', [value], { shape: shape.map((dim, d) => (dims.includes(d) ? 1 : dim)) })
+/** The upstream gradient, in which the reduced dimensions are restored with size 1. */
+export function unreduced({ add, inputs, upstream, attrs }: GradientContext<Attributes>): Value {
+  return add('reshape', [upstream], { shape: inputs[0].shape.map((dim, d) => (attrs.dims.includes(d) ? 1 : dim)) })
 }
 
 /** Strides of the reduced value, read in the order of the input. */
-export function reducedStrides(from: readonly number[], shape: readonly number[], dims: readonly number[]): number[] {
+function reducedStrides(from: readonly number[], shape: readonly number[], dims: readonly number[]): number[] {
   const strides = broadcastStrides(shape, shape)
   let next = 0
   return from.map((_, d) => (dims.includes(d) ? 0 : strides[next++]))
+}
+
+/** The reference of a reduction. Each element of the result starts as `initial`, and is combined with its input elements in order. */
+export function reduced(context: EvaluateContext<Attributes>, initial: number, combine: (sum: number, x: number) => number): Float64Array {
+  const { inputs, shape, attrs } = context
+  const result = new Float64Array(elementCount(shape)).fill(initial)
+  forEachElement(inputs[0].shape, [reducedStrides(inputs[0].shape, shape, attrs.dims)], (element, [offset]) => {
+    result[offset] = combine(result[offset], inputs[0].data[element])
+  })
+  return result
 }
 
 function count(shape: Shape, dims: readonly number[]): number {
@@ -43,20 +52,15 @@ export const reduceMean: OpRule<Attributes> = {
   arity: [1, 1],
   infer: inferReduced,
   gradient(context) {
-    const { add, inputs, upstream, attrs } = context
-    const { shape } = inputs[0] as TensorType
-    const share = add('scale', [kept(context, upstream, attrs)], { factor: 1 / count(shape, attrs.dims) })
+    const { add, inputs, attrs } = context
+    const { shape } = inputs[0]
+    const share = add('scale', [unreduced(context)], { factor: 1 / count(shape, attrs.dims) })
     return [add('broadcastTo', [share], { shape })]
   },
   lower: ({ emit, inputs, attrs }) => emit('ReduceMean', inputs, { axes: attrs.dims, keepdims: 0 }),
-  evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0]
-    const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
-    const number = count(input.shape, attrs.dims)
-    forEachElement(input.shape, [reducedStrides(input.shape, shape, attrs.dims)], (element, [offset]) => {
-      result[offset] = result[offset] + input.data[element] / number
-    })
-    return result
+  evaluate(context) {
+    const number = count(context.inputs[0].shape, context.attrs.dims)
+    return reduced(context, 0, (mean, x) => mean + x / number)
   },
 }
 
@@ -68,27 +72,19 @@ export const reduceMax: OpRule<Attributes> = {
     return [add('reduceMaxGradient', [inputs[0], output, upstream], attrs)]
   },
   lower: ({ emit, inputs, attrs }) => emit('ReduceMax', inputs, { axes: attrs.dims, keepdims: 0 }),
-  evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0]
-    const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1)).fill(-Infinity)
-    forEachElement(input.shape, [reducedStrides(input.shape, shape, attrs.dims)], (element, [offset]) => {
-      result[offset] = Math.max(result[offset], input.data[element])
-    })
-    return result
-  },
+  evaluate: (context) => reduced(context, -Infinity, Math.max),
 }
 
 /** Inputs: x, its maximum y over `dims`, dL/dy; value: dy where x = y, else 0. */
 export const reduceMaxGradient: OpRule<Attributes> = {
   arity: [3, 3],
   infer: inferFirst,
-  lower({ emit, inputs, constant, attrs }) {
-    const axes = constant(attrs.dims, [attrs.dims.length], 'int64')
-    const [y, dy] = inputs.slice(1).map((name) => emit('Unsqueeze', [name, axes])) as [string, string]
+  lower({ emit, integers, inputs, attrs }) {
+    const axes = integers(attrs.dims)
+    const [y, dy] = inputs.slice(1).map((name) => emit('Unsqueeze', [name, axes]))
     return emit('Mul', [emit('Cast', [emit('Equal', [inputs[0], y])], { to: 1 }), dy])
   },
-  evaluate({ inputs, shape, attrs }) {
-    const [x, y, dy] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
+  evaluate({ inputs: [x, y, dy], shape, attrs }) {
     const result = new Float64Array(x.data.length)
     forEachElement(shape, [reducedStrides(shape, y.shape, attrs.dims)], (element, [offset]) => {
       if (x.data[element] === y.data[offset]) result[element] = dy.data[offset]

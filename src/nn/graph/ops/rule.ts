@@ -65,19 +65,21 @@ export interface LowerContext<A> {
   /** Whether a node of type `op` in the same graph reads this node's first input as its input number `input`. */
   usedBy(op: string, input: number): boolean
   /** Adds an ONNX node and returns its first output. */
-  emit(opType: string, inputs: readonly string[], attributes?: OnnxAttributes, options?: EmitOptions): string
+  emit(opType: string, inputs: readonly string[], attributes?: OnnxAttributes, domain?: string): string
   /** Adds an ONNX node with several outputs. */
-  emitMany(opType: string, inputs: readonly string[], attributes: OnnxAttributes, outputs: number, domain?: string): string[]
+  emitMany(opType: string, inputs: readonly string[], attributes: OnnxAttributes, outputs: number): string[]
   /** Adds an initialiser. Equal ones are stored once. */
   constant(values: readonly number[], shape: readonly number[], dtype: 'float32' | 'int32' | 'int64' | 'bool'): string
+  /** Adds a float32 scalar. */
+  scalar(value: number): string
+  /** Adds an int64 vector, such as a shape or a list of dimensions. */
+  integers(values: readonly number[]): string
+  /** Adds a `Reshape` to a constant shape. */
+  reshape(name: string, shape: readonly number[]): string
+  /** Adds the sum over `dims`, which are removed. */
+  sumOver(name: string, ...dims: number[]): string
   /** Calls `make` once per graph and key, and returns the cached result afterwards. */
   shared<T>(key: string, make: () => T): T
-}
-
-/** Options of {@link LowerContext.emit}. */
-export interface EmitOptions {
-  /** The ONNX domain (default: the standard domain). */
-  readonly domain?: string
 }
 
 /** A tensor of the float64 reference. */
@@ -124,13 +126,4 @@ export function float32(shape: Shape): TensorType {
 /** {@link OpRule.bind} of operators whose attribute `shape` is the shape of their value. */
 export function bindShapeAttribute<A extends { readonly shape: Shape }>(attrs: A, batchSize: number): A {
   return { ...attrs, shape: bindShape(attrs.shape, batchSize) }
-}
-
-/** Emits a `Reshape` to a constant shape. */
-export function emitReshape(
-  { emit, constant }: Pick<LowerContext<unknown>, 'emit' | 'constant'>,
-  name: string,
-  shape: readonly number[],
-): string {
-  return emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
 }

@@ -1,31 +1,21 @@
 /** Activations whose gradients are computed from x: GELU, SiLU, leaky ReLU. */
 import { erf } from './erf.ts'
-import { activationGradient, alike, elementwiseLayout, inferLike } from './activations.ts'
+import { activationGradient, logistic, unary } from './activations.ts'
 import type { OpAttributes, OpName } from './attributes.ts'
-import { logistic } from './recurrent.ts'
 import type { LowerContext, OpRule } from './rule.ts'
-
-type Lower<A> = (x: string, context: LowerContext<A>) => string
-type LowerGradient<A> = (x: string, dy: string, context: LowerContext<A>) => string
 
 /** The activation and its gradient operator (inputs x and dL/dy) from formulas for one element. */
 function pairOf<A extends object>(
   gradientOp: OpName,
   compute: (x: number, attrs: A) => number,
   derivative: (x: number, attrs: A) => number,
-  lower: Lower<A>,
-  lowerGradient: LowerGradient<A>,
+  lower: (x: string, context: LowerContext<A>) => string,
+  lowerGradient: (x: string, dy: string, context: LowerContext<A>) => string,
 ): readonly [OpRule<A>, OpRule<A>] {
-  const forward: OpRule<A> = {
-    arity: [1, 1],
-    infer: inferLike,
-    gradient: ({ add, inputs, upstream, attrs }) => [add(gradientOp, [...inputs, upstream], attrs as never)],
-    ...elementwiseLayout,
-    lower: (context) => lower(alike(context)[0], context),
-    evaluate: ({ inputs, attrs }) => inputs[0].data.map((x) => compute(x, attrs)),
-  }
-  const backward = activationGradient<A>((x, dy, attrs) => derivative(x, attrs) * dy, lowerGradient)
-  return [forward, backward]
+  return [
+    unary(lower, compute, ({ add, upstream, attrs }, x) => add(gradientOp, [x, upstream], attrs as never)),
+    activationGradient<A>((x, dy, attrs) => derivative(x, attrs) * dy, lowerGradient),
+  ]
 }
 
 /**
@@ -36,19 +26,18 @@ export const [gelu, geluGradient] = pairOf<OpAttributes['gelu']>(
   'geluGradient',
   (x) => (x * (1 + erf(x * Math.SQRT1_2))) / 2,
   (x) => (1 + erf(x * Math.SQRT1_2)) / 2 + (x * Math.exp((-x * x) / 2)) / Math.sqrt(2 * Math.PI),
-  (x, { emit, constant, target }) => {
-    if (target === 'native') return emit('Gelu', [x], {}, { domain: 'com.microsoft' })
-    const scaled = emit('Erf', [emit('Mul', [x, constant([Math.SQRT1_2], [], 'float32')])])
-    const sum = emit('Add', [scaled, constant([1], [], 'float32')])
-    return emit('Mul', [emit('Mul', [x, constant([0.5], [], 'float32')]), sum])
+  (x, { emit, scalar, target }) => {
+    if (target === 'native') return emit('Gelu', [x], {}, 'com.microsoft')
+    const scaled = emit('Erf', [emit('Mul', [x, scalar(Math.SQRT1_2)])])
+    const sum = emit('Add', [scaled, scalar(1)])
+    return emit('Mul', [emit('Mul', [x, scalar(0.5)]), sum])
   },
-  (x, dy, { emit, constant }) => {
-    const number = (value: number): string => constant([value], [], 'float32')
+  (x, dy, { emit, scalar }) => {
     // With u = x/√2, Φ = (1 + erf u)/2 and xφ = u·e^(−u²)/√π. HardSigmoid scales and shifts in one pass, and its clipping has no effect
     // here.
-    const u = emit('Mul', [x, number(Math.SQRT1_2)])
+    const u = emit('Mul', [x, scalar(Math.SQRT1_2)])
     const bell = emit('Exp', [emit('Neg', [emit('Mul', [u, u])])])
-    const slope = emit('Mul', [emit('Mul', [u, bell]), number(1 / Math.sqrt(Math.PI))])
+    const slope = emit('Mul', [emit('Mul', [u, bell]), scalar(1 / Math.sqrt(Math.PI))])
     const share = emit('HardSigmoid', [emit('Erf', [u])], { alpha: { float: 0.5 }, beta: { float: 0.5 } })
     return emit('Mul', [dy, emit('Add', [share, slope])])
   },
@@ -61,8 +50,8 @@ const cubic = 0.044715 * linear
 const approximateShare = (x: number): number => (1 + Math.tanh(x * (linear + cubic * x * x))) / 2
 
 /** Emits a + b·x², from `square` = x². */
-function emitEven(square: string, a: number, b: number, { emit, constant }: LowerContext<object>): string {
-  return emit('Add', [emit('Mul', [square, constant([b], [], 'float32')]), constant([a], [], 'float32')])
+function emitEven(square: string, a: number, b: number, { emit, scalar }: LowerContext<object>): string {
+  return emit('Add', [emit('Mul', [square, scalar(b)]), scalar(a)])
 }
 
 /** Emits the approximation of Φ(x). HardSigmoid scales and shifts in one pass, and its clipping has no effect here. */
@@ -78,7 +67,7 @@ export const [geluTanh, geluTanhGradient] = pairOf<OpAttributes['geluTanh']>(
   (x) => approximateShare(x) * (1 + 2 * x * (1 - approximateShare(x)) * (linear + 3 * cubic * x * x)),
   (x, context) => {
     const { emit, target } = context
-    if (target === 'native') return emit('FastGelu', [x], {}, { domain: 'com.microsoft' })
+    if (target === 'native') return emit('FastGelu', [x], {}, 'com.microsoft')
     return emit('Mul', [x, emitShare(x, emit('Mul', [x, x]), context)])
   },
   (x, dy, context) => {
@@ -100,8 +89,8 @@ export const [silu, siluGradient] = pairOf<OpAttributes['silu']>(
   (x) => x * logistic(x),
   (x) => logistic(x) * (1 + x * (1 - logistic(x))),
   (x, { emit }) => emit('Mul', [x, emit('Sigmoid', [x])]),
-  (x, dy, { emit, constant }) => {
-    const one = constant([1], [], 'float32')
+  (x, dy, { emit, scalar }) => {
+    const one = scalar(1)
     const s = emit('Sigmoid', [x])
     const slope = emit('Add', [emit('Mul', [x, emit('Sub', [one, s])]), one])
     return emit('Mul', [dy, emit('Mul', [s, slope])])
@@ -117,9 +106,8 @@ export const [leakyRelu, leakyReluGradient] = pairOf<OpAttributes['leakyRelu']>(
   (x, { slope }) => (x > 0 ? x : slope * x),
   (x, { slope }) => (x > 0 ? 1 : slope),
   (x, { emit, attrs }) => emit('LeakyRelu', [x], { alpha: { float: attrs.slope } }),
-  (x, dy, { emit, constant, attrs }) => {
-    const number = (value: number): string => constant([value], [], 'float32')
-    const factor = emit('Where', [emit('Greater', [x, number(0)]), number(1), number(attrs.slope)])
+  (x, dy, { emit, scalar, attrs }) => {
+    const factor = emit('Where', [emit('Greater', [x, scalar(0)]), scalar(1), scalar(attrs.slope)])
     return emit('Mul', [dy, factor])
   },
 )

@@ -14,7 +14,7 @@
  */
 import type { TensorType } from '../graph.ts'
 import type { ConvAttributes } from './attributes.ts'
-import { emitReshape, type LowerContext } from './rule.ts'
+import type { LowerContext } from './rule.ts'
 
 /** The geometry of a tiled convolution. Pairs are `[vertical, horizontal]`. */
 export interface TiledConv {
@@ -34,8 +34,7 @@ export interface TiledConv {
   readonly isAligned: boolean
 }
 
-/** The members of a lowering context that this file needs. */
-type Context = Pick<LowerContext<unknown>, 'emit' | 'constant' | 'shared'>
+type Context = LowerContext<unknown>
 
 /** Time to copy an element, to transpose an element, and for a multiply-add, in ns. Measured on one AVX-512 thread of ONNX Runtime. */
 const cost = { copy: 1.2, move: 4, product: 0.026 } as const
@@ -48,66 +47,52 @@ export function chooseTile(image: TensorType, filter: TensorType, attrs: ConvAtt
   const isPlain = attrs.groups === 1 && [...attrs.stride, ...attrs.dilation].every((extent) => extent === 1)
   if (!isPlain || attrs.stride.length !== 2) return undefined
   const padding = attrs.padding as readonly [number, number]
-  const [channels, height, width] = image.shape.slice(1).map(Number) as [number, number, number]
-  const [filters, , kernelHeight, kernelWidth] = filter.shape.map(Number) as [number, number, number, number]
-  const kernel: [number, number] = [kernelHeight, kernelWidth]
-  const positions: [number, number] = [height + 2 * padding[0] - kernel[0] + 1, width + 2 * padding[1] - kernel[1] + 1]
+  const [, channels, ...size] = image.shape.map(Number) as [number, number, number, number]
+  const [filters, , ...kernel] = filter.shape.map(Number) as [number, number, number, number]
+  const positions = pair((d) => size[d] + 2 * padding[d] - kernel[d] + 1)
   const pixels = positions[0] * positions[1]
   const window = channels * kernel[0] * kernel[1]
   let best: TiledConv | undefined
   let least = pixels * window * (cost.copy + filters * cost.product)
   for (const tile of [4, 2]) {
     if (positions.some((extent) => extent % tile !== 0)) continue
-    const geometry = geometryOf(tile, channels, filters, kernel, [height, width], padding, positions)
+    const results = pair((d) => positions[d] / tile)
+    const patch = pair((d) => Math.ceil((tile + kernel[d] - 1) / tile))
+    const grid = pair((d) => results[d] + patch[d] - 1)
+    const isAligned = [0, 1].every((d) => padding[d] === 0 && grid[d] * tile === size[d])
     const rows = pixels / tile ** 2
-    const patchElements = geometry.patch[0] * geometry.patch[1] * tile ** 2 * channels
-    const arranged = geometry.isAligned ? 0 : channels * height * width * cost.move
+    const patchElements = patch[0] * patch[1] * tile ** 2 * channels
+    const arranged = isAligned ? 0 : channels * size[0] * size[1] * cost.move
     const time = rows * patchElements * (cost.copy + tile ** 2 * filters * cost.product) + arranged
-    if (time < least) [best, least] = [geometry, time]
+    if (time < least) [best, least] = [{ tile, channels, filters, kernel, size, padding, results, patch, grid, isAligned }, time]
   }
   return best
 }
 
-function geometryOf(
-  tile: number,
-  channels: number,
-  filters: number,
-  kernel: readonly [number, number],
-  size: readonly [number, number],
-  padding: readonly [number, number],
-  positions: readonly [number, number],
-): TiledConv {
-  const pair = (f: (d: 0 | 1) => number): [number, number] => [f(0), f(1)]
-  const results = pair((d) => positions[d] / tile)
-  const patch = pair((d) => Math.ceil((tile + kernel[d] - 1) / tile))
-  const grid = pair((d) => results[d] + patch[d] - 1)
-  const isAligned = [0, 1].every((d) => padding[d] === 0 && grid[d] * tile === size[d])
-  return { tile, channels, filters, kernel, size, padding, results, patch, grid, isAligned }
-}
+const pair = (of: (d: 0 | 1) => number): [number, number] => [of(0), of(1)]
 
 /** Builds P, `[batch · result tiles, patch elements]`. The forward pass and the filter gradient share it. */
-export function patches(context: LowerContext<unknown>, conv: TiledConv, input: number): string {
-  const { emit, constant, shared, inputTypes } = context
-  const batch = Number(inputTypes[input].shape[0])
+export function patches(context: Context, conv: TiledConv): string {
+  const { emit, reshape, integers, shared, inputTypes } = context
+  const batch = Number(inputTypes[0].shape[0])
   const { tile, channels, grid, results, patch } = conv
-  const source = conv.isAligned ? context.inputAs(input, tile) : paddedTiles(context, conv, input, batch)
+  const source = conv.isAligned ? context.inputAs(0, tile) : paddedTiles(context, conv, batch)
   return shared(`patches ${source} ${JSON.stringify(conv)}`, () => {
     const pixels = tile ** 2 * channels
-    const tiles = emitReshape(context, source, [batch, grid[0] * grid[1], pixels])
-    const places = patchPlaces(conv)
-    const gathered = emit('Gather', [tiles, constant(places, [places.length], 'int64')], { axis: 1 })
-    return emitReshape(context, gathered, [batch * results[0] * results[1], patch[0] * patch[1] * pixels])
+    const tiles = reshape(source, [batch, grid[0] * grid[1], pixels])
+    const gathered = emit('Gather', [tiles, integers(patchPlaces(conv))], { axis: 1 })
+    return reshape(gathered, [batch * results[0] * results[1], patch[0] * patch[1] * pixels])
   })
 }
 
 /** The input, padded with zeros to the size of the grid and converted to tiles. */
-function paddedTiles(context: LowerContext<unknown>, conv: TiledConv, input: number, batch: number): string {
-  const { emit, constant, shared } = context
+function paddedTiles(context: Context, conv: TiledConv, batch: number): string {
+  const { emit, integers, shared } = context
   const { tile, channels, size, padding, grid } = conv
-  const image = context.inputs[input]
+  const image = context.inputs[0]
   return shared(`padded tiles ${image} ${JSON.stringify(conv)}`, () => {
     const behind = [0, 1].map((d) => grid[d] * tile - size[d] - padding[d])
-    const padded = emit('Pad', [image, constant([0, 0, ...padding, 0, 0, ...behind], [8], 'int64')])
+    const padded = emit('Pad', [image, integers([0, 0, ...padding, 0, 0, ...behind])])
     return context.toTiles(padded, [batch, channels, grid[0] * tile, grid[1] * tile], tile)
   })
 }
@@ -145,52 +130,52 @@ function patchTaps({ tile, kernel, patch }: TiledConv): number[] {
 
 /** W: the filter `[o, c, kh, kw]` expanded to the patch, `[patch elements, tile²·o]`. */
 export function spreadFilter(context: Context, conv: TiledConv, filter: string): string {
-  const { emit, constant, shared } = context
+  const { emit, integers, reshape, constant, shared } = context
   const { tile, channels, filters, kernel, patch } = conv
   return shared(`spread ${filter} ${JSON.stringify(conv)}`, () => {
     const taps = kernel[0] * kernel[1]
     const pixels = patch[0] * patch[1] * tile ** 2
     // [taps, c·o]: one block per tap, followed by a block of zeros.
-    const byTap = emit('Transpose', [emitReshape(context, filter, [filters, channels, taps])], { perm: [2, 1, 0] })
+    const byTap = emit('Transpose', [reshape(filter, [filters, channels, taps])], { perm: [2, 1, 0] })
     const zeros = constant(new Array<number>(channels * filters).fill(0), [1, channels * filters], 'float32')
-    const blocks = emit('Concat', [emitReshape(context, byTap, [taps, channels * filters]), zeros], { axis: 0 })
+    const blocks = emit('Concat', [reshape(byTap, [taps, channels * filters]), zeros], { axis: 0 })
     const numbers = patchTaps(conv).map((tap) => (tap < 0 ? taps : tap))
-    const spread = emit('Gather', [blocks, constant(numbers, [numbers.length], 'int64')], { axis: 0 })
-    const rows = emitReshape(context, spread, [pixels, tile ** 2, channels, filters])
+    const spread = emit('Gather', [blocks, integers(numbers)], { axis: 0 })
+    const rows = reshape(spread, [pixels, tile ** 2, channels, filters])
     const ordered = channels === 1 ? rows : emit('Transpose', [rows], { perm: [0, 2, 1, 3] })
-    return emitReshape(context, ordered, [pixels * channels, tile ** 2 * filters])
+    return reshape(ordered, [pixels * channels, tile ** 2 * filters])
   })
 }
 
 /** The adjoint of {@link spreadFilter}: sums all copies of each tap, which gives `[o, c, kh, kw]`. */
 export function gatherFilter(context: Context, conv: TiledConv, spread: string): string {
-  const { emit, constant } = context
+  const { emit, reshape, constant } = context
   const { tile, channels, filters, kernel, patch } = conv
   const pixels = patch[0] * patch[1] * tile ** 2
-  const rows = emitReshape(context, spread, [pixels, channels, tile ** 2, filters])
+  const rows = reshape(spread, [pixels, channels, tile ** 2, filters])
   const ordered = channels === 1 ? rows : emit('Transpose', [rows], { perm: [0, 2, 1, 3] })
-  const blocks = emitReshape(context, ordered, [pixels * tile ** 2, channels * filters])
+  const blocks = reshape(ordered, [pixels * tile ** 2, channels * filters])
   // Every tap occurs once for each offset in the result tile.
   const taps = patchTaps(conv)
   const places = Array.from({ length: kernel[0] * kernel[1] }, (_, tap) =>
     taps.flatMap((found, place) => (found === tap ? [place] : [])),
   ).flat()
   const gathered = emit('Gather', [blocks, constant(places, [kernel[0] * kernel[1], tile ** 2], 'int64')], { axis: 0 })
-  const summed = emit('ReduceSum', [gathered, constant([1], [1], 'int64')], { keepdims: 0 })
-  const byTap = emitReshape(context, summed, [kernel[0] * kernel[1], channels, filters])
-  return emitReshape(context, emit('Transpose', [byTap], { perm: [2, 1, 0] }), [filters, channels, ...kernel])
+  const summed = context.sumOver(gathered, 1)
+  const byTap = reshape(summed, [kernel[0] * kernel[1], channels, filters])
+  return reshape(emit('Transpose', [byTap], { perm: [2, 1, 0] }), [filters, channels, ...kernel])
 }
 
 /** The adjoint of {@link patches}: adds dP into the tiles of the grid, `[batch · grid tiles, tile²·c]`. */
 export function addPatches(context: Context, conv: TiledConv, gradient: string, batch: number): string {
-  const { emit, constant } = context
+  const { emit, reshape, integers, constant } = context
   const { tile, channels, grid, results, patch } = conv
   const pixels = tile ** 2 * channels
   const count = results[0] * results[1] * patch[0] * patch[1]
   const tiles = grid[0] * grid[1]
   const places = patchPlaces(conv)
   const numbers = Array.from({ length: batch }, (_, n) => places.map((place) => n * tiles + place)).flat()
-  const zeros = emit('Expand', [constant([0], [1], 'float32'), constant([batch * tiles, pixels], [2], 'int64')])
-  const blocks = emitReshape(context, gradient, [batch * count, pixels])
+  const zeros = emit('Expand', [constant([0], [1], 'float32'), integers([batch * tiles, pixels])])
+  const blocks = reshape(gradient, [batch * count, pixels])
   return emit('ScatterND', [zeros, constant(numbers, [numbers.length, 1], 'int64'), blocks], { reduction: 'add' })
 }

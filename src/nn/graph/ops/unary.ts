@@ -1,7 +1,7 @@
 /** Element-wise functions of one value. */
 import { ConfigError } from '../../../base/errors.ts'
-import { elementwiseLayout, activationGradient, alike, inferLike, unary } from './activations.ts'
-import type { NoAttributes, OpAttributes } from './attributes.ts'
+import { activationGradient, inferLike, unary } from './activations.ts'
+import type { OpAttributes } from './attributes.ts'
 import { erf as errorFunction } from './erf.ts'
 import type { OpRule } from './rule.ts'
 
@@ -39,40 +39,30 @@ export const absGradient = activationGradient(
 )
 
 /** x² */
-export const square: OpRule<NoAttributes> = {
-  ...unary(
-    'Mul',
-    (x) => x * x,
-    ({ add, upstream }, x) => add('scale', [add('mul', [upstream, x], {})], { factor: 2 }),
-  ),
-  lower(context) {
-    const [x] = alike(context) as [string]
-    return context.emit('Mul', [x, x])
-  },
-}
+export const square = unary(
+  (x, { emit }) => emit('Mul', [x, x]),
+  (x) => x * x,
+  ({ add, upstream }, x) => add('scale', [add('mul', [upstream, x], {})], { factor: 2 }),
+)
 
 /** Clips x to `min` and `max`. The derivative is 1 strictly between them, otherwise 0. */
 export const clip: OpRule<OpAttributes['clip']> = {
-  arity: [1, 1],
+  ...unary<OpAttributes['clip']>(
+    (x, { emit, scalar, attrs }) => emit('Clip', [x, scalar(attrs.min), scalar(attrs.max)]),
+    (x, { min, max }) => Math.min(Math.max(x, min), max),
+    ({ add, output, upstream, attrs }) => add('clipGradient', [output, upstream], attrs),
+  ),
   infer(inputs, { min, max }, context) {
     if (!(min < max)) throw new ConfigError(`${context.layer}: the bounds cannot be used — expected min < max, got ${min} and ${max}`)
     return inferLike(inputs, {}, context)
   },
-  gradient: ({ add, output, upstream, attrs }) => [add('clipGradient', [output, upstream], attrs)],
-  ...elementwiseLayout,
-  lower(context) {
-    const bound = (value: number): string => context.constant([value], [], 'float32')
-    return context.emit('Clip', [...alike(context), bound(context.attrs.min), bound(context.attrs.max)])
-  },
-  evaluate: ({ inputs, attrs }) => inputs[0].data.map((x) => Math.min(Math.max(x, attrs.min), attrs.max)),
 }
 
 /** Inputs: the value y of {@link clip} and dL/dy; value: dy where min < y < max, else 0. */
 export const clipGradient = activationGradient<OpAttributes['clipGradient']>(
   (y, dy, { min, max }) => (y > min && y < max ? dy : 0),
-  (y, dy, { emit, constant, attrs }) => {
-    const bound = (value: number): string => constant([value], [], 'float32')
-    const isInside = emit('And', [emit('Greater', [y, bound(attrs.min)]), emit('Less', [y, bound(attrs.max)])])
+  (y, dy, { emit, scalar, attrs }) => {
+    const isInside = emit('And', [emit('Greater', [y, scalar(attrs.min)]), emit('Less', [y, scalar(attrs.max)])])
     return emit('Mul', [dy, emit('Cast', [isInside], { to: 1 })])
   },
 )

@@ -28,8 +28,7 @@ export const upsample: OpRule<OpAttributes['upsample']> = {
       coordinate_transformation_mode: 'asymmetric',
       nearest_mode: 'floor',
     }),
-  evaluate({ inputs, shape, attrs: { factor } }) {
-    const small = inputs[0]
+  evaluate({ inputs: [small], shape, attrs: { factor } }) {
     const result = new Float64Array(elementCount(shape))
     const window = { kernel: factor, stride: factor, padding: factor.map(() => 0) }
     forEachWindowPixel(shape, small.shape, window, (position, pixel) => {

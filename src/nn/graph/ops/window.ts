@@ -1,5 +1,5 @@
 import { ShapeError } from '../../../base/errors.ts'
-import type { Extents, WindowAttributes } from './attributes.ts'
+import type { ConvAttributes, Extents, WindowAttributes } from './attributes.ts'
 import { requireNumber } from './require-shape.ts'
 import type { Shape } from '../graph.ts'
 
@@ -58,6 +58,11 @@ export function requireImage(shape: Shape, attrs: WindowAttributes, layer: strin
 /** Padding in ONNX's format: all starts, then all ends. */
 export function onnxPads(padding: Extents): readonly number[] {
   return [...padding, ...padding]
+}
+
+/** The window attributes of ONNX's Conv and ConvTranspose. */
+export function onnxConv(kernel: Extents, { stride, padding, dilation, groups }: ConvAttributes) {
+  return { kernel_shape: kernel, pads: onnxPads(padding), strides: stride, dilations: dilation, group: groups }
 }
 
 /** A pixel under a window, as flat indices of the output position, the window element and the input pixel. */

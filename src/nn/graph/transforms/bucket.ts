@@ -1,5 +1,6 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { gradientPrefix, type Graph, outputNamed } from '../graph.ts'
+import { ancestorsOf } from '../prune.ts'
 import { companions } from './companions.ts'
 import { splitGraph } from './segments.ts'
 
@@ -39,18 +40,12 @@ export function backwardOrder(graph: Graph): string[] {
  */
 export function bucket(graph: Graph, buckets: readonly (readonly string[])[]): BucketSegment[] {
   requirePartition(graph, buckets)
-  const byId = new Map(graph.nodes.map((node) => [node.id, node]))
   const rest = graph.outputs.filter((output) => !output.name.startsWith(gradientPrefix))
   const owner = new Map<string, number>()
   buckets.forEach((names, k) => {
     const gradients = names.map((name) => outputNamed(graph, gradientPrefix + name))
-    const pending = [...(k === 0 ? rest : []), ...gradients].map((output) => output.value)
-    for (let id = pending.pop(); id !== undefined; id = pending.pop()) {
-      const node = byId.get(id)
-      if (node === undefined || owner.has(id)) continue
-      owner.set(id, k)
-      pending.push(...node.inputs)
-    }
+    const { nodes } = ancestorsOf(graph.nodes, [...(k === 0 ? rest : []), ...gradients])
+    for (const { id } of nodes) if (!owner.has(id)) owner.set(id, k)
   })
   for (const [id, along] of companions(graph)) {
     const first = owner.get(along)

@@ -56,8 +56,8 @@ export interface Cut {
  */
 export function cut(graph: Graph, boundaries: readonly string[], end: 'loss' | 'output' = 'loss'): Cut {
   const stages = boundaries.length + 1
-  const { nodes: forwardNodes, needed: forward } = ancestorsOf(graph.nodes, [outputNamed(graph, end)])
-  const starts = boundaries.map((layer) => firstNodeOf(graph, forward, layer))
+  const { nodes: forwardNodes } = ancestorsOf(graph.nodes, [outputNamed(graph, end)])
+  const starts = boundaries.map((layer) => firstNodeOf(forwardNodes, layer))
   starts.forEach((start, k) => {
     if (k > 0 && start <= starts[k - 1]) {
       throw new ConfigError(`cut: ${boundaries[k]} does not come after ${boundaries[k - 1]} — expected layers in the order of the model`)
@@ -66,11 +66,7 @@ export function cut(graph: Graph, boundaries: readonly string[], end: 'loss' | '
   const stageOf = dealNodes(forwardNodes, boundaries)
   const stageOfLayer = new Map(forwardNodes.flatMap(({ id, layer }) => (layer === undefined ? [] : [[layer, stageOf.get(id) as number]])))
   const owner = new Map<string, number>()
-  for (const node of graph.nodes) {
-    const own = stageOf.get(node.id)
-    if (own !== undefined) owner.set(node.id, own)
-    else owner.set(node.id, backwardSegment(node, owner, stageOfLayer, stages))
-  }
+  for (const node of graph.nodes) owner.set(node.id, stageOf.get(node.id) ?? backwardSegment(node, owner, stageOfLayer, stages))
   for (const [id, along] of companions(graph)) owner.set(id, owner.get(along) as number)
   const stageAt = (segment: number): number => (segment < stages ? segment : 2 * stages - 1 - segment)
   const withCopies = withParameterCopies(graph, owner, stageAt)
@@ -146,9 +142,9 @@ function backwardSegment(
   return Math.max(2 * stages - 1 - stage, ...node.inputs.map((id) => owner.get(id) ?? 0))
 }
 
-function firstNodeOf(graph: Graph, forward: ReadonlySet<string>, layer: string): number {
-  const at = graph.nodes.findIndex((node) => node.layer === layer && forward.has(node.id))
+function firstNodeOf(nodes: readonly Node[], layer: string): number {
+  const at = nodes.findIndex((node) => node.layer === layer)
   if (at >= 0) return at
-  const names = [...new Set(graph.nodes.flatMap((node) => (forward.has(node.id) && node.layer !== undefined ? [node.layer] : [])))]
+  const names = [...new Set(nodes.flatMap((node) => node.layer ?? []))]
   throw new ConfigError(`cut: unknown layer ${layer} — expected one of ${names.join(', ')}${didYouMean(layer, names)}`)
 }

@@ -37,11 +37,9 @@ export function remat(whole: Cut, policy: RematPolicy = 'always'): Cut {
 
 /** Removes the `dropped` outputs, and the nodes and inputs that only they need. */
 function withoutOutputs(graph: Graph, dropped: ReadonlySet<string>): Graph {
-  const { layouts } = graph
-  const rest = { ...graph, outputs: graph.outputs.filter(({ name }) => !dropped.has(name)) }
-  const { nodes, needed } = ancestorsOf(rest.nodes, rest.outputs)
-  const inputs = rest.inputs.filter(({ name }) => needed.has(name))
-  return { inputs, nodes, outputs: rest.outputs, ...(layouts === undefined ? {} : { layouts }) }
+  const outputs = graph.outputs.filter(({ name }) => !dropped.has(name))
+  const { nodes, needed } = ancestorsOf(graph.nodes, outputs)
+  return { ...graph, inputs: graph.inputs.filter(({ name }) => needed.has(name)), nodes, outputs }
 }
 
 /** Prepends the forward nodes that compute the `dropped` inputs of a backward segment. */

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../../base/errors.ts'
-import { edgePrefix, type Graph, type GraphOutput, type Node, type TensorType, valueTypes } from '../graph.ts'
+import { edgePrefix, type Graph, type Node, type TensorType, valueTypes } from '../graph.ts'
 import { planLayouts } from '../layouts.ts'
 
 /** A value that one segment passes to later ones. It is an output of that segment and an input of the others, both called `name`. */
@@ -52,35 +52,22 @@ export function splitGraph(graph: Graph, owner: ReadonlyMap<string, number>, cou
   const layouts = { ...planLayouts(graph) }
   for (const id of readers.keys()) if (layouts[id] !== undefined) layouts[edgePrefix + id] = layouts[id]
   const types = valueTypes(graph)
-  const graphs = Array.from({ length: count }, (_, k) => {
-    const nodes = graph.nodes.filter((node) => owner.get(node.id) === k)
-    const outputs = graph.outputs.filter((output) => (owner.get(output.value) ?? 0) === k)
-    return { ...segmentGraph(graph, k, nodes, outputs, edges, types), layouts }
-  })
-  return { graphs, edges }
-}
-
-function segmentGraph(
-  whole: Graph,
-  k: number,
-  nodes: readonly Node[],
-  outputs: readonly GraphOutput[],
-  edges: readonly Edge[],
-  types: ReadonlyMap<string, TensorType>,
-): Graph {
-  const incoming = new Map(edges.filter((edge) => edge.to.includes(k)).map((edge) => [edge.name.slice(edgePrefix.length), edge.name]))
-  const outgoing = edges.filter((edge) => edge.from === k)
-  const used = new Set([...nodes.flatMap((node) => node.inputs), ...outputs.map((output) => output.value)])
   const typed = (id: string): TensorType => {
     const { shape, dtype } = types.get(id) as TensorType
     return { shape, dtype }
   }
-  return {
-    inputs: [...whole.inputs.filter((input) => used.has(input.name)), ...[...incoming].map(([id, name]) => ({ name, ...typed(id) }))],
-    nodes: nodes.map((node) => ({ ...node, inputs: node.inputs.map((id) => incoming.get(id) ?? id) })),
-    outputs: [
-      ...outputs,
-      ...outgoing.map(({ name }) => ({ name, value: name.slice(edgePrefix.length), ...typed(name.slice(edgePrefix.length)) })),
-    ],
-  }
+  const graphs = Array.from({ length: count }, (_, k): Graph => {
+    const nodes = graph.nodes.filter((node) => owner.get(node.id) === k)
+    const outputs = graph.outputs.filter((output) => (owner.get(output.value) ?? 0) === k)
+    const incoming = [...readers.keys()].filter((id) => readers.get(id)?.has(k))
+    const outgoing = [...readers.keys()].filter((id) => owner.get(id) === k)
+    const used = new Set([...nodes.flatMap((node) => node.inputs), ...outputs.map((output) => output.value)])
+    return {
+      inputs: [...graph.inputs.filter((input) => used.has(input.name)), ...incoming.map((id) => ({ name: edgePrefix + id, ...typed(id) }))],
+      nodes: nodes.map((node) => ({ ...node, inputs: node.inputs.map((id) => (readers.get(id)?.has(k) ? edgePrefix + id : id)) })),
+      outputs: [...outputs, ...outgoing.map((id) => ({ name: edgePrefix + id, value: id, ...typed(id) }))],
+      layouts,
+    }
+  })
+  return { graphs, edges }
 }

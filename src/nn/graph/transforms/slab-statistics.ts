@@ -1,3 +1,4 @@
+import { cached } from '../../cached.ts'
 import { GraphBuilder, type Value } from '../builder.ts'
 import type { Graph, Node, NodeOf } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
@@ -19,11 +20,8 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
   for (const { name, shape, dtype } of graph.inputs) made.set(name, builder.input(name, shape, dtype))
   /** The statistics of each normalised value. They are cached, so that they are gathered only once. */
   const statistics = new Map<string, Value>()
-  const statisticsOf = (id: string, layer: string | undefined): Value => {
-    const known = statistics.get(id) ?? addStatistics(builder, made.get(id) as Value, ranks, layer)
-    statistics.set(id, known)
-    return known
-  }
+  const statisticsOf = (id: string, layer: string | undefined): Value =>
+    cached(statistics, id, () => addStatistics(builder, made.get(id) as Value, ranks, layer))
   const rules: { readonly [O in OpName]?: (node: NodeOf<O>, inputs: readonly Value[]) => Value } = {
     batchStatistics: ({ inputs: [x], layer }) => statisticsOf(x, layer),
     batchNormTrain: ({ inputs: [x], attrs, layer }, inputs) => {

@@ -1,5 +1,5 @@
-import { bindShape, elementCount, gradientPrefix, rowGradientPrefix, rowsPrefix, sameShape } from '../graph.ts'
-import type { Graph, GraphOutput, Node, NodeOf } from '../graph.ts'
+import { bindShape, elementCount, gradientPrefix, rowGradientPrefix, rowsPrefix, sameShape, valueTypes } from '../graph.ts'
+import type { Graph, GraphOutput, Node, NodeOf, Shape, TensorType } from '../graph.ts'
 import { prune } from '../prune.ts'
 
 /** The two outputs that hold the gradient from one lookup in a table. */
@@ -32,9 +32,11 @@ export interface SparseRows {
  */
 export function sparseRows(graph: Graph, batchSize: number, among?: readonly string[]): SparseRows {
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
+  const types = valueTypes(graph)
+  const upstreamOf = (part: Node): TensorType => types.get(part.inputs[1]) as TensorType
   const uses: RowUse[] = []
   const outputs = graph.outputs.flatMap((output): GraphOutput[] => {
-    const parts = output.name.startsWith(gradientPrefix) ? tableUses(byId, output.value, output) : undefined
+    const parts = output.name.startsWith(gradientPrefix) ? tableUses(byId, output.value, output.shape) : undefined
     const count = (part: NodeOf<'embeddingGradient'>): number => elementCount(bindShape(upstreamOf(part).shape, batchSize))
     if (parts === undefined || parts.reduce((sum, part) => sum + count(part), 0) >= elementCount(output.shape.map(Number))) return [output]
     const parameter = output.name.slice(gradientPrefix.length)
@@ -51,21 +53,12 @@ export function sparseRows(graph: Graph, batchSize: number, among?: readonly str
     })
   })
   return { graph: uses.length === 0 ? graph : prune({ ...graph, outputs }), uses }
-
-  function upstreamOf(part: Node): Pick<Node, 'shape'> {
-    const id = part.inputs[1]
-    return byId.get(id) ?? (graph.inputs.find(({ name }) => name === id) as Graph['inputs'][0])
-  }
 }
 
 /** The embedding gradients whose sum is this value, in the order in which they are added. Undefined if the sum has other terms. */
-function tableUses(
-  byId: ReadonlyMap<string, Node>,
-  id: string,
-  table: Pick<GraphOutput, 'shape'>,
-): NodeOf<'embeddingGradient'>[] | undefined {
+function tableUses(byId: ReadonlyMap<string, Node>, id: string, table: Shape): NodeOf<'embeddingGradient'>[] | undefined {
   const node = byId.get(id)
-  if (node === undefined || !sameShape(node.shape, table.shape)) return undefined
+  if (node === undefined || !sameShape(node.shape, table)) return undefined
   if (node.op === 'embeddingGradient') return [node]
   if (node.op !== 'add') return undefined
   const [first, second] = node.inputs.map((input) => tableUses(byId, input, table))

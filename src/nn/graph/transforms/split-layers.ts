@@ -149,14 +149,11 @@ const reshaped: Carries = ({ node, dims, inputs, ranks }) => {
   return dim < 0 || node.shape.slice(dim).some(isBatchDim) ? undefined : dim
 }
 
+const activations = ['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'geluTanh', 'silu', 'scale', 'exp', 'square', 'abs', 'clip'] as const
+
 /** The rules for the operators that can work on shards. */
 export const carries: Partial<Record<OpName, Carries>> = {
-  ...Object.fromEntries(
-    (['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'geluTanh', 'silu', 'scale', 'exp', 'square', 'abs', 'clip'] as const).map((op) => [
-      op,
-      sameDim,
-    ]),
-  ),
+  ...Object.fromEntries(activations.map((op) => [op, sameDim])),
   ...{ add: elementwise, sub: elementwise, mul: elementwise, div: elementwise },
   ...{ avgPool: channels, maxPool: channels, batchNorm: channels },
   reshape: reshaped,
