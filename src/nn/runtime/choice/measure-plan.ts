@@ -42,48 +42,43 @@ export async function measurePlan(graph: Graph, options: MeasureOptions): Promis
   if ('problem' in library) return { driver: 'onnxruntime' }
   const anchors = anchorsOf(bound)
   if (anchors.length === 0) return { driver: 'onnxruntime' }
-  const key = planKey(bound, intraOpThreads, library.version)
-  const known = readPlan(key, cacheFile)
-  if (known !== undefined) return known
-  const formulations: Record<string, Formulation> = {}
-  for (const { node, shapes } of anchors) {
-    if (!products.has(node.op)) continue
-    const product = productKey(node, shapes)
-    formulations[product] ??= await formulationOf(node, shapes, { library: library.version, intraOpThreads, cacheFile, remember })
+  const fastestFor = async (part: Graph, plansOf: () => Promise<readonly DriverPlan[]>, handicap = 1): Promise<DriverPlan> => {
+    const key = planKey(part, intraOpThreads, library.version)
+    const known = readPlan(key, cacheFile)
+    if (known !== undefined) return known
+    const plan = await fastest(part, intraOpThreads, [...(await plansOf()), { driver: 'onnxruntime' }], handicap)
+    if (remember) writePlan(key, plan, cacheFile)
+    return plan
   }
-  const plan = await fastest(bound, intraOpThreads, [{ driver: 'onednn', products: formulations }, { driver: 'onnxruntime' }])
-  if (remember) writePlan(key, plan, cacheFile)
-  return plan
+  return fastestFor(bound, async () => {
+    const formulations: Record<string, Formulation> = {}
+    for (const { node, shapes } of anchors) {
+      const product = productKey(node, shapes)
+      if (!products.has(node.op) || product in formulations) continue
+      const asPlan = (formulation: Formulation): DriverPlan => ({ driver: 'onednn', products: { [product]: formulation } })
+      const plan = await fastestFor(graphOf(node, shapes), async () => [asPlan('copied'), asPlan('packed')], leavingFactor)
+      formulations[product] = plan.driver === 'onnxruntime' ? 'onnxruntime' : (plan.products?.[product] ?? 'copied')
+    }
+    return [{ driver: 'onednn', products: formulations }]
+  })
 }
 
 /** Operators that consist mostly of matrix products. */
 const products: ReadonlySet<string> = new Set(['matmul', 'batchMatmul', 'lstm', 'lstmGradient', 'gru', 'gruRecurrentGradient'])
 
-/** Finds the fastest formulation of one product, by measuring a graph with only that node. */
-async function formulationOf(
-  node: Node,
-  shapes: Anchor['shapes'],
-  { library, intraOpThreads, cacheFile, remember }: Required<Omit<MeasureOptions, 'batchSize'>> & { readonly library: string },
-): Promise<Formulation> {
-  const product = productKey(node, shapes)
+/** A graph with only one node. */
+function graphOf(node: Node, shapes: Anchor['shapes']): Graph {
   const inputs = shapes.map((shape, i) => ({ name: `x${i}`, shape, dtype: 'float32' as const }))
   const only: Node = { ...node, id: 'y', inputs: inputs.map(({ name }) => name) }
   const outputs = [{ name: 'y', value: 'y', shape: node.shape, dtype: node.dtype }]
-  const graph: Graph = { inputs, nodes: [only], outputs, layouts: {} }
-  const key = planKey(graph, intraOpThreads, library)
-  const known = readPlan(key, cacheFile)
-  const asPlan = (formulation: Formulation): DriverPlan => ({ driver: 'onednn', products: { [product]: formulation } })
-  const plan =
-    known ?? (await fastest(graph, intraOpThreads, [asPlan('copied'), asPlan('packed'), { driver: 'onnxruntime' }], leavingFactor))
-  if (known === undefined && remember) writePlan(key, plan, cacheFile)
-  return plan.driver === 'onnxruntime' ? 'onnxruntime' : (plan.products?.[product] ?? 'copied')
+  return { inputs, nodes: [only], outputs, layouts: {} }
 }
 
 /**
  * Runs the graph with each of the `plans` in turn, and returns the one with the best time.
  * @param handicap - The factor by which ONNX Runtime alone must be faster
  */
-async function fastest(graph: Graph, intraOpThreads: number, plans: readonly DriverPlan[], handicap = 1): Promise<DriverPlan> {
+async function fastest(graph: Graph, intraOpThreads: number, plans: readonly DriverPlan[], handicap: number): Promise<DriverPlan> {
   const made: { readonly plan: DriverPlan; readonly executable: Executable; readonly run: () => Promise<void>; best: number }[] = []
   try {
     for (const plan of plans) {

@@ -11,8 +11,8 @@ import { type Measured, readMeasured, writeMeasured } from './measured.ts'
 const plans: Measured<DriverPlan> = { format: 'tutti-driver-plans', version: 4, field: 'plans', isValue: isDriverPlan }
 
 /** The path of the cache file. */
-export function planFile(environment: NodeJS.ProcessEnv = process.env): string {
-  return join(cacheFolder(environment), 'driver-plans.json')
+export function planFile(): string {
+  return join(cacheFolder(), 'driver-plans.json')
 }
 
 /**
@@ -35,11 +35,11 @@ export function planKey(graph: Graph, intraOpThreads: number, libraryVersion: st
 }
 
 /** The cached choice, if there is one. */
-export function readPlan(key: string, file: string = planFile()): DriverPlan | undefined {
+export function readPlan(key: string, file: string): DriverPlan | undefined {
   return readMeasured(plans, file)[key]
 }
 
 /** Adds a choice to the cache. */
-export function writePlan(key: string, plan: DriverPlan, file: string = planFile()): void {
+export function writePlan(key: string, plan: DriverPlan, file: string): void {
   writeMeasured(plans, { [key]: plan }, file)
 }

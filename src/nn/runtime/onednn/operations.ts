@@ -37,11 +37,33 @@ interface Convolved extends Window {
   readonly winograd?: boolean
 }
 
-interface Pooled extends Window {
+/** A pooling, or its gradient. */
+export interface Pooled extends Window {
   readonly kernel: readonly number[]
   readonly method: 'maximum' | 'mean'
   readonly src: Descriptor
   readonly dst: Descriptor
+}
+
+/** An operation whose input and result have the same descriptor, as have their gradients. */
+interface Alike {
+  readonly data: Descriptor
+}
+
+interface Activated extends Alike {
+  readonly activation: Activation
+  readonly alpha: number
+}
+
+interface RowNormalised extends Alike {
+  /** The descriptor of the mean and the variance, which have one value per row. */
+  readonly statistics: Descriptor
+  readonly epsilon: number
+}
+
+interface Normalised extends Alike {
+  readonly epsilon: number
+  readonly flags: NormFlags
 }
 
 /** One operation. Backward operations take the descriptor of the forward operation (`hint`). */
@@ -51,21 +73,15 @@ export type Operation =
   | (Convolved & { readonly kind: 'convolution-weights'; readonly bias: Descriptor | null; readonly hint: Pointer })
   | (Pooled & { readonly kind: 'pooling'; readonly training: boolean })
   | (Pooled & { readonly kind: 'pooling-gradient'; readonly hint: Pointer })
-  | { readonly kind: 'eltwise'; readonly activation: Activation; readonly alpha: number; readonly beta: number; readonly data: Descriptor }
-  | {
-      readonly kind: 'eltwise-gradient'
-      readonly activation: Activation
-      readonly alpha: number
-      readonly data: Descriptor
-      readonly hint: Pointer
-    }
-  | {
-      readonly kind: 'binary'
-      readonly operator: 'add' | 'mul' | 'sub' | 'div'
-      readonly left: Descriptor
-      readonly right: Descriptor
-      readonly dst: Descriptor
-    }
+  | (Activated & { readonly kind: 'eltwise'; readonly beta: number })
+  | (Activated & { readonly kind: 'eltwise-gradient'; readonly hint: Pointer })
+  | (Alike & { readonly kind: 'binary'; readonly operator: 'add' | 'mul' | 'sub' | 'div'; readonly right: Descriptor })
+  | (Alike & { readonly kind: 'softmax'; readonly dim: number })
+  | (Alike & { readonly kind: 'softmax-gradient'; readonly dim: number; readonly hint: Pointer })
+  | (RowNormalised & { readonly kind: 'layer-norm' })
+  | (RowNormalised & { readonly kind: 'layer-norm-gradient'; readonly hint: Pointer })
+  | (Normalised & { readonly kind: 'normalisation'; readonly training: boolean })
+  | (Normalised & { readonly kind: 'normalisation-gradient'; readonly hint: Pointer })
   | {
       readonly kind: 'matmul'
       /** Whether to pack the operands block by block instead of copying them first. */
@@ -74,37 +90,6 @@ export type Operation =
       readonly weights: Descriptor
       readonly bias: Descriptor | null
       readonly dst: Descriptor
-    }
-  | { readonly kind: 'softmax'; readonly data: Descriptor; readonly dim: number }
-  | { readonly kind: 'softmax-gradient'; readonly data: Descriptor; readonly dim: number; readonly hint: Pointer }
-  | {
-      readonly kind: 'layer-norm'
-      readonly data: Descriptor
-      /** The descriptor of the mean and the variance, which have one value per row. */
-      readonly statistics: Descriptor
-      readonly epsilon: number
-    }
-  | {
-      readonly kind: 'layer-norm-gradient'
-      readonly data: Descriptor
-      readonly statistics: Descriptor
-      readonly epsilon: number
-      readonly hint: Pointer
-    }
-  | {
-      readonly kind: 'normalisation'
-      readonly data: Descriptor
-      readonly epsilon: number
-      readonly flags: NormFlags
-      readonly training: boolean
-    }
-  | {
-      readonly kind: 'normalisation-gradient'
-      readonly data: Descriptor
-      readonly upstream: Descriptor
-      readonly epsilon: number
-      readonly flags: NormFlags
-      readonly hint: Pointer
     }
 
 /** Propagation kinds, which have the same numbers in both versions. */

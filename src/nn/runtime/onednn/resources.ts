@@ -1,8 +1,9 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import { cached } from '../../cached.ts'
+import { plainStrides } from '../../graph/graph.ts'
 import type { Precision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
-import { plainStrides } from './dims.ts'
-import { type Library, requireLibrary } from './library.ts'
+import { type Binding, type Library, requireLibrary } from './library.ts'
 import { type Activation, type Descriptor, type Operation, type Pointer, queries } from './operations.ts'
 
 /** A primitive (a compiled oneDNN operation) and its descriptor. */
@@ -75,32 +76,18 @@ export class Resources implements Disposable {
    * @throws {DnnError} BACKEND if the sub-tensor does not align with the blocks of that layout
    */
   part(whole: Descriptor, shape: readonly number[], offsets: readonly number[]): Descriptor {
-    const { pointer, free } = this.library.binding.part(whole, shape, offsets)
-    this.#frees.push(free)
-    return pointer
+    return this.#owned(this.library.binding.part(whole, shape, offsets))
   }
 
   /** The layout that convolutions prefer for an output image. */
   imageOrder(shape: readonly number[]): Descriptor {
-    const key = shape.join(' ')
-    const existing = this.#orders.get(key)
-    if (existing !== undefined) return existing
-    const [, channels] = shape as [number, number]
-    const along = (extent: number): number[] => shape.slice(2).map(() => extent)
-    const primitive = this.primitive({
-      kind: 'convolution',
-      training: true,
-      src: this.any(shape),
-      weights: this.any([channels, channels, ...along(1)]),
-      bias: null,
-      dst: this.any(shape),
-      stride: along(1),
-      dilation: along(0),
-      padding: along(0),
+    return cached(this.#orders, shape.join(' '), () => {
+      const [, channels] = shape as [number, number]
+      const along = (extent: number): number[] => shape.slice(2).map(() => extent)
+      const layouts = { src: this.any(shape), weights: this.any([channels, channels, ...along(1)]), bias: null, dst: this.any(shape) }
+      const window = { stride: along(1), dilation: along(0), padding: along(0) }
+      return this.primitive({ kind: 'convolution', training: true, ...layouts, ...window }).query('dst') ?? this.plain(shape)
     })
-    const order = primitive.query('dst') ?? this.plain(shape)
-    this.#orders.set(key, order)
-    return order
   }
 
   /** The size of a tensor in bytes, including the padding of blocks. */
@@ -145,11 +132,11 @@ export class Resources implements Disposable {
 
   #described(shape: readonly number[], strides: readonly number[] | undefined, type: Precision): Descriptor {
     const key = `${type} ${shape.join(' ')} by ${strides?.join(' ')}`
-    const existing = this.#descriptors.get(key)
-    if (existing !== undefined) return existing
-    const { pointer, free } = this.library.binding.describe(shape, strides, type)
+    return cached(this.#descriptors, key, () => this.#owned(this.library.binding.describe(shape, strides, type)))
+  }
+
+  #owned({ pointer, free }: ReturnType<Binding['describe']>): Descriptor {
     this.#frees.push(free)
-    this.#descriptors.set(key, pointer)
     return pointer
   }
 
@@ -168,11 +155,12 @@ export class Resources implements Disposable {
     return { pointer, operation, kernel: this.library.kernelOf(operation), threads, query }
   }
 
-  /** tutti provides the scratchpad memory, so that all primitives of an executable can share it. */
   #attributesOf({ factor = 1, adds = false, activation }: Afterwards): Pointer {
-    const key = `${factor} ${adds} ${activation}`
-    const existing = this.#attributes.get(key)
-    if (existing !== undefined) return existing
+    return cached(this.#attributes, `${factor} ${adds} ${activation}`, () => this.#newAttributes(factor, adds, activation))
+  }
+
+  /** tutti provides the scratchpad memory, so that all primitives of an executable can share it. */
+  #newAttributes(factor: number, adds: boolean, activation: Activation | undefined): Pointer {
     const { functions, binding } = this.library
     const attributes = created((out) => functions.createAttributes(out))
     this.#frees.push(() => functions.destroyAttributes(attributes))
@@ -186,7 +174,6 @@ export class Resources implements Disposable {
       functions.setPostOps(attributes, postOps)
       functions.destroyPostOps(postOps)
     }
-    this.#attributes.set(key, attributes)
     return attributes
   }
 }

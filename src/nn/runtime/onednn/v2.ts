@@ -1,9 +1,9 @@
 /** Bindings for oneDNN 2, in which the caller allocates descriptors and `…_init` functions fill them. */
 import { koffi } from '../../../base/memory/koffi.ts'
-import type { Binding, Declare, NativeFunction } from './library.ts'
+import type { Binding, Declare } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { anyLayout, dataTypes, dims, poolOf, windowOf } from './dims.ts'
+import { anyLayout, dataTypes, declareAll, dims, poolOf, poolParameters, type Signatures, windowOf, windowParameters } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, propagationOf, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
@@ -39,7 +39,7 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
   const destroyIterator = declare('int dnnl_primitive_desc_iterator_destroy(void *iterator)')
   const destroy = declare('int dnnl_primitive_desc_destroy(void *descriptor)')
   const nameOf = implementationNames(declare)
-  const init = initFunctions(declare)
+  const init = declareAll(declare, signatures, (name, parameters) => `int dnnl_${name}_desc_init(void *out, ${parameters})`)
   // One buffer is enough, because calls are sequential and the library copies it.
   const scratch = new Uint8Array(operationBytes)
   return {
@@ -52,7 +52,7 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
     },
     part: (whole, shape, offsets) => structure((out) => within(out, whole, dims(shape), dims(offsets))),
     operation(operation, attributes) {
-      fill(init, scratch, operation)
+      init[operation.kind](scratch, ...argumentsOf(operation))
       if (wantsPacking(operation)) {
         const iterator = created((out) => iterate(out, scratch, attributes, engine, null))
         try {
@@ -72,13 +72,11 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
       } catch (error) {
         // Winograd kernels exist only for AVX-512, and only for some shapes.
         if (!('winograd' in operation && operation.winograd)) throw error
-        fill(init, scratch, { ...operation, winograd: false })
+        init[operation.kind](scratch, ...argumentsOf({ ...operation, winograd: false }))
         return described()
       }
     },
-    appendActivation: (postOps, activation, alpha) => {
-      append(postOps, 1, activations[activation], alpha, 0)
-    },
+    appendActivation: (postOps, activation, alpha) => void append(postOps, 1, activations[activation], alpha, 0),
     appendSum: (postOps) => void appendSum(postOps, 1),
   }
 }
@@ -95,90 +93,62 @@ function structure(init: (out: Uint8Array) => void): ReturnType<Binding['describ
   }
 }
 
-type InitFunctions = ReturnType<typeof initFunctions>
-
-function initFunctions(declare: Declare) {
-  const window = 'void *strides, void *dilates, void *before, void *after'
-  const pool = 'void *strides, void *kernel, void *dilates, void *before, void *after'
-  return {
-    convolution: declare(
-      `int dnnl_dilated_convolution_forward_desc_init(void *out, int prop, int alg, void *src, void *weights, void *bias, void *dst, ${window})`,
-    ),
-    data: declare(
-      `int dnnl_dilated_convolution_backward_data_desc_init(void *out, int alg, void *src, void *weights, void *dst, ${window})`,
-    ),
-    weights: declare(
-      `int dnnl_dilated_convolution_backward_weights_desc_init(void *out, int alg, void *src, void *weights, void *bias, void *dst, ${window})`,
-    ),
-    pool: declare(`int dnnl_pooling_v2_forward_desc_init(void *out, int prop, int alg, void *src, void *dst, ${pool})`),
-    poolGradient: declare(`int dnnl_pooling_v2_backward_desc_init(void *out, int alg, void *src, void *dst, ${pool})`),
-    eltwise: declare('int dnnl_eltwise_forward_desc_init(void *out, int prop, int alg, void *data, float alpha, float beta)'),
-    eltwiseGradient: declare('int dnnl_eltwise_backward_desc_init(void *out, int alg, void *diff, void *data, float alpha, float beta)'),
-    binary: declare('int dnnl_binary_desc_init(void *out, int alg, void *left, void *right, void *dst)'),
-    softmax: declare('int dnnl_softmax_v2_forward_desc_init(void *out, int prop, int alg, void *src, void *dst, int dim)'),
-    softmaxGradient: declare(
-      'int dnnl_softmax_v2_backward_desc_init(void *out, int alg, void *diffSrc, void *diffDst, void *dst, int dim)',
-    ),
-    matmul: declare('int dnnl_matmul_desc_init(void *out, void *src, void *weights, void *bias, void *dst)'),
-    layerNorm: declare(
-      'int dnnl_layer_normalization_forward_desc_init(void *out, int prop, void *data, void *statistics, float epsilon, uint32_t flags)',
-    ),
-    layerNormGradient: declare(
-      'int dnnl_layer_normalization_backward_desc_init(void *out, int prop, void *diff, void *data, void *statistics, float epsilon, uint32_t flags)',
-    ),
-    norm: declare('int dnnl_batch_normalization_forward_desc_init(void *out, int prop, void *data, float epsilon, uint32_t flags)'),
-    normGradient: declare(
-      'int dnnl_batch_normalization_backward_desc_init(void *out, int prop, void *diff, void *data, float epsilon, uint32_t flags)',
-    ),
-  } satisfies Record<string, NativeFunction>
+const signatures: Signatures = {
+  convolution: ['dilated_convolution_forward', `int prop, int alg, void *src, void *weights, void *bias, void *dst, ${windowParameters}`],
+  'convolution-data': ['dilated_convolution_backward_data', `int alg, void *src, void *weights, void *dst, ${windowParameters}`],
+  'convolution-weights': [
+    'dilated_convolution_backward_weights',
+    `int alg, void *src, void *weights, void *bias, void *dst, ${windowParameters}`,
+  ],
+  pooling: ['pooling_v2_forward', `int prop, int alg, void *src, void *dst, ${poolParameters}`],
+  'pooling-gradient': ['pooling_v2_backward', `int alg, void *src, void *dst, ${poolParameters}`],
+  eltwise: ['eltwise_forward', 'int prop, int alg, void *data, float alpha, float beta'],
+  'eltwise-gradient': ['eltwise_backward', 'int alg, void *diff, void *data, float alpha, float beta'],
+  binary: ['binary', 'int alg, void *left, void *right, void *dst'],
+  matmul: ['matmul', 'void *src, void *weights, void *bias, void *dst'],
+  softmax: ['softmax_v2_forward', 'int prop, int alg, void *src, void *dst, int dim'],
+  'softmax-gradient': ['softmax_v2_backward', 'int alg, void *diffSrc, void *diffDst, void *dst, int dim'],
+  'layer-norm': ['layer_normalization_forward', 'int prop, void *data, void *statistics, float epsilon, uint32_t flags'],
+  'layer-norm-gradient': [
+    'layer_normalization_backward',
+    'int prop, void *diff, void *data, void *statistics, float epsilon, uint32_t flags',
+  ],
+  normalisation: ['batch_normalization_forward', 'int prop, void *data, float epsilon, uint32_t flags'],
+  'normalisation-gradient': ['batch_normalization_backward', 'int prop, void *diff, void *data, float epsilon, uint32_t flags'],
 }
 
-function fill(init: InitFunctions, out: Uint8Array, op: Operation): void {
+/** The values for the parameters in {@link signatures}. */
+function argumentsOf(op: Operation): unknown[] {
   switch (op.kind) {
     case 'convolution':
-      init.convolution(out, propagationOf(op), algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op))
-      break
+      return [propagationOf(op), algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op)]
     case 'convolution-data':
-      init.data(out, op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op))
-      break
+      return [op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op)]
     case 'convolution-weights':
-      init.weights(out, op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op))
-      break
+      return [op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op)]
     case 'pooling':
-      init.pool(out, propagationOf(op), algorithms[op.method], op.src, op.dst, ...poolOf(op))
-      break
+      return [propagationOf(op), algorithms[op.method], op.src, op.dst, ...poolOf(op)]
     case 'pooling-gradient':
-      init.poolGradient(out, algorithms[op.method], op.src, op.dst, ...poolOf(op))
-      break
+      return [algorithms[op.method], op.src, op.dst, ...poolOf(op)]
     case 'eltwise':
-      init.eltwise(out, propagation.training, activations[op.activation], op.data, op.alpha, op.beta)
-      break
+      return [propagation.training, activations[op.activation], op.data, op.alpha, op.beta]
     case 'eltwise-gradient':
-      init.eltwiseGradient(out, gradientAlgorithms[op.activation] ?? activations[op.activation], op.data, op.data, op.alpha, 0)
-      break
+      return [gradientAlgorithms[op.activation] ?? activations[op.activation], op.data, op.data, op.alpha, 0]
     case 'binary':
-      init.binary(out, algorithms[op.operator], op.left, op.right, op.dst)
-      break
+      return [algorithms[op.operator], op.data, op.right, op.data]
     case 'matmul':
-      init.matmul(out, op.src, op.weights, op.bias, op.dst)
-      break
+      return [op.src, op.weights, op.bias, op.dst]
     case 'softmax':
-      init.softmax(out, propagation.training, algorithms.softmax, op.data, op.data, op.dim)
-      break
+      return [propagation.training, algorithms.softmax, op.data, op.data, op.dim]
     case 'softmax-gradient':
-      init.softmaxGradient(out, algorithms.softmax, op.data, op.data, op.data, op.dim)
-      break
+      return [algorithms.softmax, op.data, op.data, op.data, op.dim]
     case 'layer-norm':
-      init.layerNorm(out, propagation.training, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift))
-      break
+      return [propagation.training, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift)]
     case 'layer-norm-gradient':
-      init.layerNormGradient(out, propagation.backward, op.data, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift))
-      break
+      return [propagation.backward, op.data, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift)]
     case 'normalisation':
-      init.norm(out, propagationOf(op), op.data, op.epsilon, normFlags(op.flags))
-      break
+      return [propagationOf(op), op.data, op.epsilon, normFlags(op.flags)]
     case 'normalisation-gradient':
-      init.normGradient(out, propagation.backward, op.upstream, op.data, op.epsilon, normFlags(op.flags))
-      break
+      return [propagation.backward, op.data, op.data, op.epsilon, normFlags(op.flags)]
   }
 }

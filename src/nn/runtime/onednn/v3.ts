@@ -1,16 +1,12 @@
 /** Bindings for oneDNN 3, in which descriptors are opaque objects that the library creates. */
-import type { Binding, Declare, NativeFunction } from './library.ts'
+import type { Binding, Declare } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { anyLayout, dataTypes, dims, poolOf, windowOf } from './dims.ts'
+import { anyLayout, dataTypes, declareAll, dims, poolOf, poolParameters, type Signatures, windowOf, windowParameters } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, propagationOf, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
 const activations: Readonly<Record<Activation, number>> = { relu: 32, tanh: 33, sigmoid: 41, linear: 38, gelu: 49, geluTanh: 43, silu: 44 }
-
-function gradientOf(activation: Activation): number {
-  return gradientAlgorithms[activation] ?? activations[activation]
-}
 
 function normFlags({ globalStatistics, scale, shift, relu }: NormFlags): number {
   return (globalStatistics ? 1 : 0) | (scale ? 2 : 0) | (shift ? 4 : 0) | (relu ? 8 : 0)
@@ -27,7 +23,7 @@ export function bindVersion3(declare: Declare, engine: Pointer): Binding {
   const next = declare('int32_t dnnl_primitive_desc_next_impl(void *descriptor)')
   const destroyOperation = declare('int dnnl_primitive_desc_destroy(void *descriptor)')
   const nameOf = implementationNames(declare)
-  const make = makers(declare)
+  const make = declareAll(declare, signatures, declarationOf)
   const object = (create: (out: BigUint64Array) => void): ReturnType<Binding['describe']> => {
     const pointer = created(create)
     return { pointer, free: () => void destroy(pointer) }
@@ -42,7 +38,7 @@ export function bindVersion3(declare: Declare, engine: Pointer): Binding {
     },
     part: (whole, shape, offsets) => object((out) => within(out, whole, dims(shape), dims(offsets))),
     operation(operation, attributes) {
-      const offer = (): Pointer => created((out) => create(make, out, engine, operation, attributes))
+      const offer = (): Pointer => created((out) => make[operation.kind](out, engine, ...argumentsOf(operation), attributes))
       const descriptor = offer()
       if (!wantsPacking(operation)) return descriptor
       do {
@@ -51,125 +47,73 @@ export function bindVersion3(declare: Declare, engine: Pointer): Binding {
       destroyOperation(descriptor)
       return offer()
     },
-    appendActivation: (postOps, activation, alpha) => {
-      append(postOps, activations[activation], alpha, 0)
-    },
+    appendActivation: (postOps, activation, alpha) => void append(postOps, activations[activation], alpha, 0),
     appendSum: (postOps) => void appendSum(postOps, 1, 0, 0),
   }
 }
 
-function makers(declare: Declare) {
-  const window = 'void *strides, void *dilates, void *before, void *after'
-  const pool = 'void *strides, void *kernel, void *dilates, void *before, void *after'
-  return {
-    convolution: declare(
-      `int dnnl_convolution_forward_primitive_desc_create(void *out, void *engine, int prop, int alg, void *src, void *weights, void *bias, void *dst, ${window}, void *attr)`,
-    ),
-    data: declare(
-      `int dnnl_convolution_backward_data_primitive_desc_create(void *out, void *engine, int alg, void *src, void *weights, void *dst, ${window}, void *hint, void *attr)`,
-    ),
-    weights: declare(
-      `int dnnl_convolution_backward_weights_primitive_desc_create(void *out, void *engine, int alg, void *src, void *weights, void *bias, void *dst, ${window}, void *hint, void *attr)`,
-    ),
-    pool: declare(
-      `int dnnl_pooling_forward_primitive_desc_create(void *out, void *engine, int prop, int alg, void *src, void *dst, ${pool}, void *attr)`,
-    ),
-    poolGradient: declare(
-      `int dnnl_pooling_backward_primitive_desc_create(void *out, void *engine, int alg, void *src, void *dst, ${pool}, void *hint, void *attr)`,
-    ),
-    eltwise: declare(
-      'int dnnl_eltwise_forward_primitive_desc_create(void *out, void *engine, int prop, int alg, void *src, void *dst, float alpha, float beta, void *attr)',
-    ),
-    eltwiseGradient: declare(
-      'int dnnl_eltwise_backward_primitive_desc_create(void *out, void *engine, int alg, void *diffSrc, void *diffDst, void *data, float alpha, float beta, void *hint, void *attr)',
-    ),
-    binary: declare(
-      'int dnnl_binary_primitive_desc_create(void *out, void *engine, int alg, void *left, void *right, void *dst, void *attr)',
-    ),
-    softmax: declare(
-      'int dnnl_softmax_forward_primitive_desc_create(void *out, void *engine, int prop, int alg, void *src, void *dst, int dim, void *attr)',
-    ),
-    softmaxGradient: declare(
-      'int dnnl_softmax_backward_primitive_desc_create(void *out, void *engine, int alg, void *diffSrc, void *diffDst, void *dst, int dim, void *hint, void *attr)',
-    ),
-    matmul: declare(
-      'int dnnl_matmul_primitive_desc_create(void *out, void *engine, void *src, void *weights, void *bias, void *dst, void *attr)',
-    ),
-    layerNorm: declare(
-      'int dnnl_layer_normalization_forward_primitive_desc_create(void *out, void *engine, int prop, void *src, void *dst, void *statistics, float epsilon, uint32_t flags, void *attr)',
-    ),
-    layerNormGradient: declare(
-      'int dnnl_layer_normalization_backward_primitive_desc_create(void *out, void *engine, int prop, void *diffSrc, void *diffDst, void *src, void *statistics, float epsilon, uint32_t flags, void *hint, void *attr)',
-    ),
-    norm: declare(
-      'int dnnl_batch_normalization_forward_primitive_desc_create(void *out, void *engine, int prop, void *src, void *dst, float epsilon, uint32_t flags, void *attr)',
-    ),
-    normGradient: declare(
-      'int dnnl_batch_normalization_backward_primitive_desc_create(void *out, void *engine, int prop, void *diffSrc, void *diffDst, void *src, float epsilon, uint32_t flags, void *hint, void *attr)',
-    ),
-  } satisfies Record<string, NativeFunction>
+const declarationOf = (name: string, parameters: string): string =>
+  `int dnnl_${name}_primitive_desc_create(void *out, void *engine, ${parameters}, void *attr)`
+
+const signatures: Signatures = {
+  convolution: ['convolution_forward', `int prop, int alg, void *src, void *weights, void *bias, void *dst, ${windowParameters}`],
+  'convolution-data': ['convolution_backward_data', `int alg, void *src, void *weights, void *dst, ${windowParameters}, void *hint`],
+  'convolution-weights': [
+    'convolution_backward_weights',
+    `int alg, void *src, void *weights, void *bias, void *dst, ${windowParameters}, void *hint`,
+  ],
+  pooling: ['pooling_forward', `int prop, int alg, void *src, void *dst, ${poolParameters}`],
+  'pooling-gradient': ['pooling_backward', `int alg, void *src, void *dst, ${poolParameters}, void *hint`],
+  eltwise: ['eltwise_forward', 'int prop, int alg, void *src, void *dst, float alpha, float beta'],
+  'eltwise-gradient': ['eltwise_backward', 'int alg, void *diffSrc, void *diffDst, void *data, float alpha, float beta, void *hint'],
+  binary: ['binary', 'int alg, void *left, void *right, void *dst'],
+  matmul: ['matmul', 'void *src, void *weights, void *bias, void *dst'],
+  softmax: ['softmax_forward', 'int prop, int alg, void *src, void *dst, int dim'],
+  'softmax-gradient': ['softmax_backward', 'int alg, void *diffSrc, void *diffDst, void *dst, int dim, void *hint'],
+  'layer-norm': ['layer_normalization_forward', 'int prop, void *src, void *dst, void *statistics, float epsilon, uint32_t flags'],
+  'layer-norm-gradient': [
+    'layer_normalization_backward',
+    'int prop, void *diffSrc, void *diffDst, void *src, void *statistics, float epsilon, uint32_t flags, void *hint',
+  ],
+  normalisation: ['batch_normalization_forward', 'int prop, void *src, void *dst, float epsilon, uint32_t flags'],
+  'normalisation-gradient': [
+    'batch_normalization_backward',
+    'int prop, void *diffSrc, void *diffDst, void *src, float epsilon, uint32_t flags, void *hint',
+  ],
 }
 
-function create(make: ReturnType<typeof makers>, out: BigUint64Array, engine: Pointer, op: Operation, attr: Pointer | null): void {
+/** The values for the parameters in {@link signatures}. */
+function argumentsOf(op: Operation): unknown[] {
   switch (op.kind) {
     case 'convolution':
-      make.convolution(out, engine, propagationOf(op), algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op), attr)
-      break
+      return [propagationOf(op), algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op)]
     case 'convolution-data':
-      make.data(out, engine, algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op), op.hint, attr)
-      break
+      return [algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op), op.hint]
     case 'convolution-weights':
-      make.weights(out, engine, algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op), op.hint, attr)
-      break
+      return [algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op), op.hint]
     case 'pooling':
-      make.pool(out, engine, propagationOf(op), algorithms[op.method], op.src, op.dst, ...poolOf(op), attr)
-      break
+      return [propagationOf(op), algorithms[op.method], op.src, op.dst, ...poolOf(op)]
     case 'pooling-gradient':
-      make.poolGradient(out, engine, algorithms[op.method], op.src, op.dst, ...poolOf(op), op.hint, attr)
-      break
+      return [algorithms[op.method], op.src, op.dst, ...poolOf(op), op.hint]
     case 'eltwise':
-      make.eltwise(out, engine, propagation.training, activations[op.activation], op.data, op.data, op.alpha, op.beta, attr)
-      break
+      return [propagation.training, activations[op.activation], op.data, op.data, op.alpha, op.beta]
     case 'eltwise-gradient':
-      make.eltwiseGradient(out, engine, gradientOf(op.activation), op.data, op.data, op.data, op.alpha, 0, op.hint, attr)
-      break
+      return [gradientAlgorithms[op.activation] ?? activations[op.activation], op.data, op.data, op.data, op.alpha, 0, op.hint]
     case 'binary':
-      make.binary(out, engine, algorithms[op.operator], op.left, op.right, op.dst, attr)
-      break
+      return [algorithms[op.operator], op.data, op.right, op.data]
     case 'matmul':
-      make.matmul(out, engine, op.src, op.weights, op.bias, op.dst, attr)
-      break
+      return [op.src, op.weights, op.bias, op.dst]
     case 'softmax':
-      make.softmax(out, engine, propagation.training, algorithms.softmax, op.data, op.data, op.dim, attr)
-      break
+      return [propagation.training, algorithms.softmax, op.data, op.data, op.dim]
     case 'softmax-gradient':
-      make.softmaxGradient(out, engine, algorithms.softmax, op.data, op.data, op.data, op.dim, op.hint, attr)
-      break
+      return [algorithms.softmax, op.data, op.data, op.data, op.dim, op.hint]
     case 'layer-norm':
-      make.layerNorm(out, engine, propagation.training, op.data, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift), attr)
-      break
-    case 'layer-norm-gradient': {
-      const flags = normFlags(withScaleAndShift)
-      const { data, statistics, epsilon, hint } = op
-      make.layerNormGradient(out, engine, propagation.backward, data, data, data, statistics, epsilon, flags, hint, attr)
-      break
-    }
+      return [propagation.training, op.data, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift)]
+    case 'layer-norm-gradient':
+      return [propagation.backward, op.data, op.data, op.data, op.statistics, op.epsilon, normFlags(withScaleAndShift), op.hint]
     case 'normalisation':
-      make.norm(out, engine, propagationOf(op), op.data, op.data, op.epsilon, normFlags(op.flags), attr)
-      break
+      return [propagationOf(op), op.data, op.data, op.epsilon, normFlags(op.flags)]
     case 'normalisation-gradient':
-      make.normGradient(
-        out,
-        engine,
-        propagation.backward,
-        op.upstream,
-        op.upstream,
-        op.data,
-        op.epsilon,
-        normFlags(op.flags),
-        op.hint,
-        attr,
-      )
-      break
+      return [propagation.backward, op.data, op.data, op.data, op.epsilon, normFlags(op.flags), op.hint]
   }
 }

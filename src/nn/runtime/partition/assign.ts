@@ -31,15 +31,14 @@ export function assignSides(graph: Graph, { excluded = new Set(), products = {},
   const shapesOf = (node: Node): number[][] => node.inputs.map((id) => (types.get(id)?.shape ?? []).map(Number))
   const consumers = consumersOf(graph)
   const onednn = new Set<string>()
-  const undecided: Node[] = []
+  let followers: Node[] = []
   for (const node of graph.nodes) {
     const rule = dnnRuleOf(node)
-    if (rule === undefined || excluded.has(node.id) || node.dtype !== 'float32' || !rule.supports(node, shapesOf(node))) continue
+    if (rule === undefined || excluded.has(node.id) || node.dtype !== 'float32' || rule.supports?.(node, shapesOf(node)) === false) continue
     if (products[productKey(node, shapesOf(node))] === 'onnxruntime') continue
     if (eager || isAnchor(node, shapesOf(node))) onednn.add(node.id)
-    else undecided.push(node)
+    else followers.push(node)
   }
-  let followers = undecided
   for (let before = -1; before !== followers.length; ) {
     before = followers.length
     followers = followers.filter((node) => {

@@ -101,9 +101,7 @@ function memoryOf({ slot: part, descriptor }: Operand, { resources, block, array
 
 function arrayOf(part: Slot, { shape, dtype }: TensorType, { block, arrays }: Binding): NumericArray {
   const { slot, offset } = wholeOf(part)
-  const length = elementCount(shape.map(Number))
-  if (slot.bound === undefined) return block.arrayOf(slot, offset, dtype, length)
-  const { buffer, byteOffset } = arrays.get(slot.bound) as NumericArray
-  const Constructor = arrayConstructor(dtype) as unknown as new (buffer: ArrayBuffer, offset: number, length: number) => NumericArray
-  return new Constructor(buffer, byteOffset + offset, length)
+  const { buffer, byteOffset } = slot.bound === undefined ? block.bytesOf(slot) : (arrays.get(slot.bound) as NumericArray)
+  const Constructor = arrayConstructor(dtype) as unknown as new (buffer: ArrayBufferLike, offset: number, length: number) => NumericArray
+  return new Constructor(buffer, byteOffset + offset, elementCount(shape.map(Number)))
 }

@@ -1,5 +1,4 @@
 import { koffi } from '../../../base/memory/koffi.ts'
-import { arrayConstructor, type DType, type NumericArray } from '../../../base/memory/dtype.ts'
 import { type MemoryPlan, planMemory } from './memory-plan.ts'
 import type { Slot, Step } from './step.ts'
 
@@ -45,11 +44,7 @@ export class Block {
   }
 
   /** Identifies the current allocation. It changes when a larger block starts to share the memory, which moves all slots. */
-  get place(): object {
-    return this.#place
-  }
-
-  get #place(): Place {
+  get place(): Place {
     if (this.#own !== undefined) return this.#own
     shared ??= placeOf(sharedBytes)
     return shared
@@ -57,14 +52,13 @@ export class Block {
 
   /** The address of a slot. */
   addressOf(slot: Slot): bigint {
-    return this.#place.address + BigInt(this.#plan.offsetOf(slot))
+    return this.place.address + BigInt(this.#plan.offsetOf(slot))
   }
 
-  /** An array view of a slot that starts at `offset` bytes. */
-  arrayOf(slot: Slot, offset: number, dtype: DType, length: number): NumericArray {
-    const Constructor = arrayConstructor(dtype) as unknown as new (buffer: ArrayBuffer, offset: number, length: number) => NumericArray
-    const { buffer, start } = this.#place
-    return new Constructor(buffer, start + this.#plan.offsetOf(slot) + offset, length)
+  /** The memory of a slot. */
+  bytesOf(slot: Slot): Uint8Array {
+    const { buffer, start } = this.place
+    return new Uint8Array(buffer, start + this.#plan.offsetOf(slot))
   }
 
   /** Releases the memory. Can be called more than once. */

@@ -38,15 +38,12 @@ export function fuse(
   for (const node of graph.nodes) {
     if (!onednn.has(node.id) || absorbed.has(node.id)) continue
     const users = consumers.get(node.id) ?? []
-    const [only] = users
-    if (!handedBack.has(node.id) && users.length === 1 && only !== undefined && isActivation(only) && canApply(node, only)) {
-      if (onednn.has(only.id)) {
-        activationOf.set(node.id, { id: only.id, op: only.op })
-        absorbed.add(only.id)
-      }
+    const only = users.length === 1 && !handedBack.has(node.id) && onednn.has(users[0]!.id) ? users[0] : undefined
+    if (only !== undefined && isActivation(only) && canApply(node, only)) {
+      activationOf.set(node.id, { id: only.id, op: only.op })
+      absorbed.add(only.id)
     }
-    const added =
-      users.length === 1 && !handedBack.has(node.id) && onednn.has(only?.id ?? '') ? addedTo(graph, node, only as Node) : undefined
+    const added = only && addedTo(graph, node, only)
     if (added !== undefined) {
       sumOf.set(node.id, added)
       absorbed.add(added.id)

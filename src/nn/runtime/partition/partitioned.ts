@@ -1,5 +1,5 @@
 import { BackendError } from '../../../base/errors.ts'
-import { type Graph, type NodeOf, valueTypes } from '../../graph/graph.ts'
+import { type Graph, valueTypes } from '../../graph/graph.ts'
 import { simplify } from '../../graph/transforms/simplify.ts'
 import type { OpName } from '../../graph/ops/attributes.ts'
 import type { Precision, Products } from '../choice/driver-plan.ts'
@@ -7,19 +7,18 @@ import { bufferFor, interfaceOf } from '../bind-buffers.ts'
 import { DnnError } from '../onednn/library.ts'
 import { Resources } from '../onednn/resources.ts'
 import { dnnRuleOf } from '../onednn/rules/table.ts'
-import type { RememberedNorm, RememberedPool } from '../onednn/rules/rule.ts'
 import type { Bound, Buffers, Executable } from '../executable.ts'
 import { lowerGraph } from '../lower.ts'
 import { type ArenaKind, OrtSession } from '../ort.ts'
 import { threadsForNode, threadsForSession } from '../threads-for.ts'
 import { takeTurn } from '../turn.ts'
-import { type Assignment, assignSides } from './assign.ts'
+import { assignSides } from './assign.ts'
 import { Block } from './block.ts'
 import { planParts } from './parts.ts'
 import { Recorder } from './recorder.ts'
 import { rewrite } from './rewrite.ts'
 import { bindSteps } from './bind-steps.ts'
-import type { Operand, Step } from './step.ts'
+import type { Step } from './step.ts'
 
 /** Options of {@link compilePartitioned}. */
 export interface PartitionOptions {
@@ -96,60 +95,31 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
 }
 
 /** Records all steps. If oneDNN rejects a node, that node moves to ONNX Runtime and the recording starts again. */
-function recordSteps(graph: Graph, resources: Resources, { eager = false, products = {} }: PartitionOptions): readonly Step[] {
-  const excluded = new Set<string>()
-  for (;;) {
-    const refused = { node: '' }
-    try {
-      return record(graph, resources, assignSides(graph, { excluded, products, eager }), products, refused)
-    } catch (error) {
-      if (!(error instanceof DnnError && error.isUnimplemented) || refused.node === '') throw error
-      excluded.add(refused.node)
-    }
-  }
-}
-
-function record(
-  graph: Graph,
-  resources: Resources,
-  assignment: Assignment,
-  products: Products,
-  refused: { node: string },
-): readonly Step[] {
-  const recorder = new Recorder(graph, resources)
-  const pools = new Map<string, RememberedPool>()
-  const norms = new Map<string, RememberedNorm>()
+function recordSteps(graph: Graph, resources: Resources, options: PartitionOptions, excluded = new Set<string>()): readonly Step[] {
+  const { eager = false, products = {} } = options
+  const assignment = assignSides(graph, { excluded, products, eager })
+  const { fusions } = assignment
+  const record = new Recorder(graph, resources)
   const uses = new Set(graph.nodes.flatMap((node) => node.inputs.map((id, i) => `${node.op} ${i} ${id}`)))
   const usedBy = (id: string, op: OpName, input: number): boolean => uses.has(`${op} ${input} ${id}`)
-  const { fusions } = assignment
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
+  const context = { record, resources, fusions, products, usedBy, nodes: byId, pools: new Map(), norms: new Map(), rectified: new Map() }
   const types = valueTypes(graph)
-  const rectified = new Map<string, Operand>()
   for (const { side, nodes } of planParts(graph, assignment)) {
     if (side === 'onnxruntime') {
-      recorder.session(nodes)
+      record.session(nodes)
       continue
     }
     for (const node of nodes) {
       resources.threads = threadsForNode(node, types, resources.mostThreads)
-      if (!fusions.absorbed.has(node.id)) {
-        refused.node = node.id
-        dnnRuleOf(node)?.emit({
-          node: node as NodeOf<OpName>,
-          record: recorder,
-          resources,
-          fusions,
-          products,
-          pools,
-          norms,
-          rectified,
-          nodes: byId,
-          usedBy,
-        })
-        refused.node = ''
+      try {
+        if (!fusions.absorbed.has(node.id)) dnnRuleOf(node)?.emit({ ...context, node })
+      } catch (error) {
+        if (!(error instanceof DnnError && error.isUnimplemented)) throw error
+        return recordSteps(graph, resources, options, excluded.add(node.id))
       }
-      recorder.settle(node.id)
+      record.settle(node.id)
     }
   }
-  return recorder.finish()
+  return record.finish()
 }

@@ -1,4 +1,6 @@
 import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { cached } from '../../cached.ts'
 import { elementCount, type Graph, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { bytesPerElement, type NumericArray } from '../../../base/memory/dtype.ts'
 import type { Precision } from '../choice/driver-plan.ts'
@@ -93,39 +95,39 @@ export class Recorder {
    * @param shape - A different shape for the same elements, as for grouped filters
    */
   read(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
-    const stored = this.#stored(value)
-    const existing = stored.blocked.find((operand) => this.resources.isEqual(operand.descriptor, descriptor))
+    return this.readAs('float32', value, descriptor, shape)
+  }
+
+  /** Like {@link read}, for a layout of this precision. A value is rounded at most once for each layout. */
+  readAs(precision: Precision, value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
+    const { rounded, blocked, type } = this.#stored(value)
+    const copies = precision === 'float32' ? blocked : rounded
+    const existing = copies.find((operand) => this.resources.isEqual(operand.descriptor, descriptor))
     if (existing !== undefined) return existing
-    const plain = this.resources.plain(shape)
-    if (this.resources.isEqual(plain, descriptor)) return { slot: this.plainSlot(value), descriptor: plain }
+    if (this.resources.isEqual(this.resources.plain(shape), descriptor)) return this.readPlain(value, shape)
     // A blocked value is converted directly. If the shape differs, it goes through the plain layout first.
-    const isReshaped = shape.length !== stored.type.shape.length
-    const source = isReshaped ? undefined : stored.blocked[0]
+    const source = shape.length === type.shape.length ? blocked[0] : undefined
     const made = this.temporary(descriptor)
-    this.reorder(source ?? { slot: this.plainSlot(value), descriptor: plain }, made)
-    stored.blocked.push(made)
+    this.reorder(source ?? this.readPlain(value, shape), made)
+    copies.push(made)
     return made
   }
 
-  /** Returns a value in a layout of this precision. It is rounded at most once for each layout. */
-  readAs(precision: Precision, value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
-    if (precision === 'float32') return this.read(value, descriptor, shape)
-    const { rounded, blocked, type } = this.#stored(value)
-    const existing = rounded.find((operand) => this.resources.isEqual(operand.descriptor, descriptor))
-    if (existing !== undefined) return existing
-    const source = shape.length === type.shape.length ? blocked[0] : undefined
-    const made = this.temporary(descriptor)
-    this.reorder(source ?? { slot: this.plainSlot(value), descriptor: this.resources.plain(shape) }, made)
-    rounded.push(made)
-    return made
+  /** Returns a value in the plain layout. */
+  readPlain(value: string, shape = this.shapeOf(value)): Operand {
+    return { slot: this.plainSlot(value), descriptor: this.resources.plain(shape) }
+  }
+
+  /** Allocates the output of a primitive in the plain layout. */
+  writePlain(value: string, shape = this.shapeOf(value)): Operand {
+    return { slot: this.defineNew(value), descriptor: this.resources.plain(shape) }
   }
 
   /**
    * Allocates the output of a primitive. If `shape` differs from the value's shape, {@link run} converts the result to the plain layout.
    */
   write(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
-    const plain = this.resources.plain(shape)
-    if (this.resources.isEqual(plain, descriptor)) return { slot: this.defineNew(value), descriptor: plain }
+    if (this.resources.isEqual(this.resources.plain(shape), descriptor)) return this.writePlain(value, shape)
     const operand = this.temporary(descriptor)
     const stored: Stored = { type: this.#typeOf(value), plain: undefined, blocked: [operand], rounded: [] }
     this.#values.set(value, stored)
@@ -143,10 +145,10 @@ export class Recorder {
     return { bytes: length * Float32Array.BYTES_PER_ELEMENT }
   }
 
-  /** Adds a primitive. */
-  run(primitive: Primitive, operands: Partial<Record<ArgumentName, Operand>>, inPlace?: readonly [Operand, Operand]): void {
+  /** Adds a primitive. Undefined operands are left out. */
+  run(primitive: Primitive, operands: { [N in ArgumentName]?: Operand | undefined }, inPlace?: readonly [Operand, Operand]): void {
     const scratch = primitive.query('scratchpad')
-    const all = { ...operands, ...(scratch === undefined ? {} : { scratchpad: this.temporary(scratch) }) }
+    const all = present({ ...operands, scratchpad: scratch === undefined ? undefined : this.temporary(scratch) })
     this.steps.push({
       kind: 'primitive',
       primitive,
@@ -156,9 +158,7 @@ export class Recorder {
     if (this.#unsettled !== undefined) {
       const { value, shape } = this.#unsettled
       this.#unsettled = undefined
-      const slot = this.#newPlain(value)
-      this.reorder((this.#stored(value).blocked as [Operand])[0], { slot, descriptor: this.resources.plain(shape) })
-      this.define(value, slot)
+      this.reorder(this.#stored(value).blocked[0]!, this.writePlain(value, shape))
     }
   }
 
@@ -174,8 +174,7 @@ export class Recorder {
 
   /** A slot with `length` float32 ones, which is filled once per run. */
   ones(length: number): Slot {
-    if (!this.#ones.has(length)) this.#ones.set(length, this.filled(length, 1))
-    return this.#ones.get(length) as Slot
+    return cached(this.#ones, length, () => this.filled(length, 1))
   }
 
   /** A new slot with `length` copies of a float32 value. */
@@ -240,8 +239,7 @@ export class Recorder {
   }
 
   #newPlain(value: string): Slot {
-    const target = this.#targets.get(value)
-    return target ?? { bytes: bytesOf(this.#typeOf(value)) }
+    return this.#targets.get(value) ?? { bytes: bytesOf(this.#typeOf(value)) }
   }
 
   #stored(value: string): Stored {

@@ -1,8 +1,7 @@
 /** Rules for reshape, transpose, concat, slice and pad. */
-import { elementCount } from '../../../graph/graph.ts'
+import { elementCount, plainStrides } from '../../../graph/graph.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
-import { plainStrides } from '../dims.ts'
 import { DnnError } from '../library.ts'
 import type { Descriptor } from '../operations.ts'
 import type { Resources } from '../resources.ts'
@@ -10,25 +9,17 @@ import { type DnnRule, firstIsImage, inputsOf, isImage } from './rule.ts'
 
 /** A view, which is free unless the input must be converted to the plain layout. */
 export const reshape: DnnRule<'reshape'> = {
-  role: 'follower',
-  supports: () => true,
   emit: ({ node, record }) => record.view(node.id, node.inputs[0] as string),
 }
 
 /** Dimension d of the result is dimension `permutation[d]` of the input. */
 export const transpose: DnnRule<'transpose'> = {
-  role: 'follower',
-  supports: () => true,
   emit({ node, record, resources }) {
     const [x] = inputsOf(node)
     const strides = plainStrides(record.shapeOf(x))
-    const shape = node.shape.map(Number)
-    const seen = resources.strided(
-      shape,
-      node.attrs.permutation.map((dim) => strides[dim] as number),
-    )
-    const from = { slot: record.plainSlot(x), descriptor: seen }
-    record.reorder(from, { slot: record.defineNew(node.id), descriptor: resources.plain(shape) })
+    const permuted = node.attrs.permutation.map((dim) => strides[dim] as number)
+    const from = { slot: record.plainSlot(x), descriptor: resources.strided(node.shape.map(Number), permuted) }
+    record.reorder(from, record.writePlain(node.id))
   },
 }
 
@@ -63,7 +54,6 @@ function inCurrentLayout(record: Recorder, value: string): Operand {
 
 /** Concatenates images along a dimension. */
 export const concat: DnnRule<'concat'> = {
-  role: 'follower',
   supports: firstIsImage,
   emit({ node, record, resources }) {
     const shape = node.shape.map(Number)
@@ -82,7 +72,6 @@ export const concat: DnnRule<'concat'> = {
 
 /** Slices along a dimension. A contiguous slice needs no copy. */
 export const slice: DnnRule<'slice'> = {
-  role: 'follower',
   supports: (node, [shape]) => isImage(shape) || node.attrs.dim === 0,
   emit({ node, record, resources }) {
     const [x] = inputsOf(node)
@@ -102,7 +91,6 @@ export const slice: DnnRule<'slice'> = {
 
 /** Pads an image with zeros. */
 export const pad: DnnRule<'pad'> = {
-  role: 'follower',
   supports: firstIsImage,
   emit({ node, record, resources }) {
     const [x] = inputsOf(node)

@@ -23,8 +23,7 @@ const blockQueries = 96
 
 /** The rule of both `attention` and `attentionGradient`. */
 export const attention: DnnRule<'attention' | 'attentionGradient'> = {
-  role: 'anchor',
-  supports: () => true,
+  anchors: () => true,
   emit(context) {
     const { node, record, resources } = context
     const all = elementCount(node.shape.slice(0, -2).map(Number))
@@ -67,7 +66,7 @@ function emitHeads(context: Context, parts: Matrices[]): void {
     multiply(context, own(wideDy), transposed(visible(wideV)), slopes)
     const [src1, dst] = padded.map((x) => operand(context, x)) as [Operand, Operand]
     const data = dst.descriptor
-    record.run(resources.primitive({ kind: 'binary', operator: 'mul', left: data, right: data, dst: data }), { src: dst, src1, dst })
+    record.run(resources.primitive({ kind: 'binary', operator: 'mul', data, right: data }), { src: dst, src1, dst })
     multiply(context, slopes, visible(k), own(result))
     multiply(context, transposed(slopes), own(q), visible(result, queries), true)
   }

@@ -8,11 +8,6 @@ import { type DnnRule, firstIsImage } from './rule.ts'
 const withRunning: NormFlags = { globalStatistics: true, scale: true, shift: true }
 const bare: NormFlags = { globalStatistics: false, scale: false, shift: false }
 
-/** Reads a vector with one value per channel. */
-function ofChannels(record: Recorder, resources: Resources, value: string): Operand {
-  return record.read(value, resources.plain(record.shapeOf(value)))
-}
-
 /** The rows of a `[2, channels]` value. */
 function rowsOf(resources: Resources, slot: Slot, channels: number): readonly [Operand, Operand] {
   const descriptor = resources.plain([channels])
@@ -33,14 +28,9 @@ function training(resources: Resources, data: Descriptor, epsilon: number, flags
   return resources.primitive({ kind: 'normalisation', data, epsilon, flags, training: true })
 }
 
-/** The argument with the mask of a fused ReLU, if there is one. */
-function maskOf(relu: string | undefined, rectified: ReadonlyMap<string, Operand>): { readonly workspace?: Operand } {
-  return relu === undefined ? {} : { workspace: rectified.get(relu) as Operand }
-}
-
 /** Inputs: x, γ, β, running mean, running variance. */
 export const batchNorm: DnnRule<'batchNorm'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports: firstIsImage,
   emit({ node, record, resources }) {
     const [x, gamma, beta, mean, variance] = node.inputs as [string, string, string, string, string]
@@ -49,10 +39,10 @@ export const batchNorm: DnnRule<'batchNorm'> = {
     const primitive = resources.primitive({ kind: 'normalisation', data, epsilon, flags: withRunning, training: false })
     record.run(primitive, {
       src: record.read(x, data),
-      scale: ofChannels(record, resources, gamma),
-      shift: ofChannels(record, resources, beta),
-      mean: ofChannels(record, resources, mean),
-      variance: ofChannels(record, resources, variance),
+      scale: record.readPlain(gamma),
+      shift: record.readPlain(beta),
+      mean: record.readPlain(mean),
+      variance: record.readPlain(variance),
       dst: record.write(node.id, data),
     })
   },
@@ -60,7 +50,7 @@ export const batchNorm: DnnRule<'batchNorm'> = {
 
 /** Inputs: x, γ, β. Also computes the statistics of the batch, and a ReLU that follows. */
 export const batchNormTrain: DnnRule<'batchNormTrain'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports: firstIsImage,
   emit({ node, record, resources, fusions, rectified }) {
     const [x, gamma, beta] = node.inputs as [string, string, string]
@@ -74,11 +64,11 @@ export const batchNormTrain: DnnRule<'batchNormTrain'> = {
     if (relu !== undefined) rectified.set(relu, record.temporary(primitive.query('workspace') ?? 0n))
     record.run(primitive, {
       src: record.read(x, data),
-      scale: ofChannels(record, resources, gamma),
-      shift: ofChannels(record, resources, beta),
+      scale: record.readPlain(gamma),
+      shift: record.readPlain(beta),
       mean,
       variance,
-      ...maskOf(relu, rectified),
+      workspace: relu === undefined ? undefined : rectified.get(relu),
       dst: record.write(relu ?? node.id, data),
     })
   },
@@ -86,7 +76,7 @@ export const batchNormTrain: DnnRule<'batchNormTrain'> = {
 
 /** Input: x. Used only if x is normalised in another graph. */
 export const batchStatistics: DnnRule<'batchStatistics'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports: firstIsImage,
   emit({ node, record, resources }) {
     const [x] = node.inputs as [string]
@@ -98,7 +88,7 @@ export const batchStatistics: DnnRule<'batchStatistics'> = {
 
 /** Inputs: x, dL/dy, statistics. Also computes dL/dx, and first applies the gradient of a fused ReLU. */
 export const batchNormReductions: DnnRule<'batchNormReductions'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports: firstIsImage,
   emit({ node, record, resources, fusions, nodes, rectified }) {
     const [x, upstream, statistics] = node.inputs as [string, string, string]
@@ -109,7 +99,7 @@ export const batchNormReductions: DnnRule<'batchNormReductions'> = {
     const mask = fusions.masks.get(upstream)
     const flags = { ...withScaleAndShift, relu: mask !== undefined }
     const hint = training(resources, data, epsilon, flags).operation
-    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, upstream: data, epsilon, flags, hint })
+    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, epsilon, flags, hint })
     const [mean, variance] = rowsOf(resources, record.plainSlot(statistics), channels)
     const gamma = companion === undefined ? undefined : nodes.get(companion)?.inputs[2]
     const one = (): Operand => ({ slot: record.newSlot(channels), descriptor: resources.plain([channels]) })
@@ -118,12 +108,9 @@ export const batchNormReductions: DnnRule<'batchNormReductions'> = {
     const [diffShift, diffScale] = rowsOf(resources, record.defineNew(node.id), channels)
     const diffSrc = companion === undefined ? record.temporary(data) : record.write(companion, data)
     // Without a companion, dL/dx is unused. γ affects only dL/dx, so any values will do.
-    const scale = gamma === undefined ? one() : ofChannels(record, resources, gamma)
-    const beta = resources.library.binding.asksForShift ? { shift: one() } : {}
-    record.run(
-      primitive,
-      { src, diffDst, mean, variance, scale, ...beta, ...maskOf(mask?.relu, rectified), diffSrc, diffScale, diffShift },
-      [diffDst, diffSrc],
-    )
+    const scale = gamma === undefined ? one() : record.readPlain(gamma)
+    const shift = resources.library.binding.asksForShift ? one() : undefined
+    const workspace = mask && rectified.get(mask.relu)
+    record.run(primitive, { src, diffDst, mean, variance, scale, shift, workspace, diffSrc, diffScale, diffShift }, [diffDst, diffSrc])
   },
 }

@@ -2,6 +2,7 @@
  * Building blocks for recurrent layers on oneDNN. A block holds the `batch · hidden` values of one gate or state at one step. oneDNN's own
  * RNN primitives are not used, because they hide the gates and cells, which other segments of a cut graph need.
  */
+import { cached } from '../../../cached.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
@@ -62,8 +63,8 @@ export class Blocks {
   /** to = left ∘ right, or to += left ∘ right */
   combine(operator: 'add' | 'sub' | 'mul', [left, right]: readonly [Slot, Slot], to: Slot, adds = false): void {
     const data = this.#line(to)
-    const primitive = this.#primitive(`${operator} ${adds} ${to.bytes}`, () =>
-      this.#resources.primitive({ kind: 'binary', operator, left: data, right: data, dst: data }, { adds }, this.#threadsFor(to)),
+    const primitive = cached(this.#primitives, `${operator} ${adds} ${to.bytes}`, () =>
+      this.#resources.primitive({ kind: 'binary', operator, data, right: data }, { adds }, this.#threadsFor(to)),
     )
     const operand = (slot: Slot) => ({ slot, descriptor: data })
     this.#record.run(primitive, { src: operand(left), src1: operand(right), dst: operand(to) })
@@ -80,7 +81,7 @@ export class Blocks {
   activationGradient(activation: 'sigmoid' | 'tanh', value: Slot, upstream: Slot, to: Slot): void {
     const data = this.#line(to)
     const hint = this.#activation(activation, to, 0, 0).operation
-    const primitive = this.#primitive(`${activation} gradient ${to.bytes}`, () =>
+    const primitive = cached(this.#primitives, `${activation} gradient ${to.bytes}`, () =>
       this.#resources.primitive({ kind: 'eltwise-gradient', activation, alpha: 0, data, hint }, {}, this.#threadsFor(to)),
     )
     const operand = (slot: Slot) => ({ slot, descriptor: data })
@@ -97,7 +98,7 @@ export class Blocks {
   arrange(extents: readonly [steps: number, gates: number], from: Slot, apart: Distances, to: Slot, toApart: Distances): void {
     const shape = [...extents, this.#batch, this.#hidden]
     const [source, target] = [apart, toApart].map((distances) => this.#resources.strided(shape, [...distances, 1])) as [bigint, bigint]
-    const primitive = this.#primitive(`${extents.join(' ')} from ${apart.join(' ')} to ${toApart.join(' ')}`, () =>
+    const primitive = cached(this.#primitives, `${extents.join(' ')} from ${apart.join(' ')} to ${toApart.join(' ')}`, () =>
       this.#resources.reorder(source, target, this.#threadsFor(to)),
     )
     this.#record.run(primitive, { src: { slot: from, descriptor: source }, dst: { slot: to, descriptor: target } })
@@ -143,35 +144,28 @@ export class Blocks {
   backward(recurrent: string, gates: number, packs: boolean): (dy: Slot, dx: Slot) => void {
     const [batch, hidden] = [this.#batch, this.#hidden]
     const shape = [1, gates * hidden, hidden]
-    const seen = { slot: this.#record.plainSlot(recurrent), descriptor: this.#resources.plain(shape) }
+    const seen = this.#record.readPlain(recurrent, shape)
     return this.#product({ x: [1, batch, gates * hidden], weights: shape, y: [1, batch, hidden] }, seen, packs)
   }
 
   #product(
     shapes: Readonly<Record<'x' | 'weights' | 'y', readonly number[]>>,
-    weights: { readonly slot: Slot; readonly descriptor: bigint },
+    weights: Operand,
     packs: boolean,
     bias?: string,
   ): (x: Slot, y: Slot) => void {
     const resources = this.#resources
     const { precision } = resources
-    const [src, dst, row] = [resources.plain(shapes.x, precision), resources.plain(shapes.y), resources.plain([1, 1, this.#hidden])]
-    const operation = {
-      kind: 'matmul',
-      packs,
-      src,
-      weights: resources.any(shapes.weights, precision),
-      bias: bias === undefined ? null : row,
-      dst,
-    } as const
-    const primitive = resources.primitive(operation, { adds: bias === undefined }, threadsOfStep)
+    const [src, dst, row] = [resources.plain(shapes.x, precision), resources.plain(shapes.y), [1, 1, this.#hidden]]
+    const layouts = { src, weights: resources.any(shapes.weights, precision), bias: bias === undefined ? null : resources.plain(row), dst }
+    const primitive = resources.primitive({ kind: 'matmul', packs, ...layouts }, { adds: bias === undefined }, threadsOfStep)
     // The weights are converted to the kernel's layout once for all steps.
     const liked = this.#record.temporary(primitive.query('weights') ?? weights.descriptor)
     this.#record.reorder(weights, liked)
-    const shift = bias === undefined ? {} : { bias: { slot: this.#record.plainSlot(bias), descriptor: row } }
+    const shift = bias === undefined ? undefined : this.#record.readPlain(bias, row)
     const read = this.#reader(resources.plain(shapes.x), src)
     return (x, y) => {
-      this.#record.run(primitive, { src: read(x), weights: liked, ...shift, dst: { slot: y, descriptor: dst } })
+      this.#record.run(primitive, { src: read(x), weights: liked, bias: shift, dst: { slot: y, descriptor: dst } })
     }
   }
 
@@ -195,16 +189,8 @@ export class Blocks {
   }
 
   #activation(activation: Activation, to: Slot, alpha: number, beta: number): Primitive {
-    return this.#primitive(`${activation} ${alpha} ${beta} ${to.bytes}`, () =>
+    return cached(this.#primitives, `${activation} ${alpha} ${beta} ${to.bytes}`, () =>
       this.#resources.primitive({ kind: 'eltwise', activation, alpha, beta, data: this.#line(to) }, {}, this.#threadsFor(to)),
     )
-  }
-
-  #primitive(key: string, make: () => Primitive): Primitive {
-    const existing = this.#primitives.get(key)
-    if (existing !== undefined) return existing
-    const made = make()
-    this.#primitives.set(key, made)
-    return made
   }
 }

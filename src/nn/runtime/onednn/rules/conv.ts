@@ -1,6 +1,7 @@
 /** Convolution and its two gradients. */
 import type { ConvAttributes } from '../../../graph/ops/attributes.ts'
 import type { Precision } from '../../choice/driver-plan.ts'
+import type { Recorder } from '../../partition/recorder.ts'
 import type { Activation, Window } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
 import { type DnnRule, inputsOf, isImage } from './rule.ts'
@@ -17,10 +18,10 @@ function windowOf({ stride, padding, dilation }: ConvAttributes): Window {
   return { stride, padding, dilation: dilation.map((distance) => distance - 1) }
 }
 
-function grouped(filter: readonly number[], groups: number): readonly number[] {
-  if (groups === 1) return filter
-  const [filters, ...rest] = filter as [number, ...number[]]
-  return [groups, filters / groups, ...rest]
+/** @param values - The image, the filter and the result, or their gradients */
+function shapesOf(record: Recorder, values: readonly [string, string, string], { groups }: ConvAttributes): Shapes {
+  const [image, filter, result] = values.map((value) => record.shapeOf(value)) as [number[], number[], number[]]
+  return { image, filter: groups === 1 ? filter : [groups, filter[0]! / groups, ...filter.slice(1)], result }
 }
 
 /** With fewer channels, kernels for bfloat16 leave most of each vector empty. */
@@ -44,54 +45,31 @@ function suitsWinograd({ image, filter }: Shapes, { stride, padding, dilation }:
   return isLarge && pixels * Math.max(channels, filters) <= 2 ** 23
 }
 
-interface ForwardOptions {
-  readonly hasBias: boolean
-  readonly activation?: Activation
-}
-
-function forward(resources: Resources, shapes: Shapes, attrs: ConvAttributes, options: ForwardOptions): Primitive {
+function forward(resources: Resources, shapes: Shapes, attrs: ConvAttributes, hasBias: boolean, activation?: Activation): Primitive {
   const { image, filter, result } = shapes
   const precision = precisionOf(resources, shapes, attrs)
-  const { hasBias, activation } = options
-  const filters = result[1] as number
-  return resources.primitive(
-    {
-      kind: 'convolution',
-      // Evaluation and forward-only segments also use the training kernel, so that the results are bit-identical.
-      training: true,
-      src: resources.any(image, precision),
-      weights: resources.any(filter, precision),
-      bias: hasBias ? resources.plain([filters]) : null,
-      dst: resources.any(result),
-      ...windowOf(attrs),
-    },
-    { activation },
-  )
+  const bias = hasBias ? resources.plain([result[1] as number]) : null
+  const layouts = { src: resources.any(image, precision), weights: resources.any(filter, precision), bias, dst: resources.any(result) }
+  // Evaluation and forward-only segments also use the training kernel, so that the results are bit-identical.
+  return resources.primitive({ kind: 'convolution', training: true, ...layouts, ...windowOf(attrs) }, { activation })
 }
 
 const supports = (_: unknown, shapes: readonly (readonly number[])[]): boolean => shapes.slice(0, 2).every(isImage)
 
 /** Inputs: image, filter, bias. An activation that follows is applied by the same primitive. */
 export const conv: DnnRule<'conv'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports,
   emit({ node, record, resources, fusions }) {
     const [image, filter, bias] = node.inputs as [string, string, string?]
     const activation = fusions.activationOf.get(node.id)
-    const shapes = {
-      image: record.shapeOf(image),
-      filter: grouped(record.shapeOf(filter), node.attrs.groups),
-      result: node.shape.map(Number),
-    }
+    const shapes = shapesOf(record, [image, filter, node.id], node.attrs)
     const precision = precisionOf(resources, shapes, node.attrs)
-    const primitive = forward(resources, shapes, node.attrs, {
-      hasBias: bias !== undefined,
-      ...(activation === undefined ? {} : { activation: activation.op }),
-    })
+    const primitive = forward(resources, shapes, node.attrs, bias !== undefined, activation?.op)
     record.run(primitive, {
       src: record.readAs(precision, image, primitive.query('src') ?? 0n),
       weights: record.readAs(precision, filter, primitive.query('weights') ?? 0n, shapes.filter),
-      ...(bias === undefined ? {} : { bias: record.read(bias, resources.plain(record.shapeOf(bias))) }),
+      bias: bias === undefined ? undefined : record.readPlain(bias),
       dst: record.write(activation?.id ?? node.id, primitive.query('dst') ?? 0n),
     })
   },
@@ -99,17 +77,13 @@ export const conv: DnnRule<'conv'> = {
 
 /** Inputs: filter, dL/dy. */
 export const convInputGradient: DnnRule<'convInputGradient'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports,
   emit({ node, record, resources }) {
     const [filter, upstream] = inputsOf(node)
-    const shapes = {
-      image: node.shape.map(Number),
-      filter: grouped(record.shapeOf(filter), node.attrs.groups),
-      result: record.shapeOf(upstream),
-    }
+    const shapes = shapesOf(record, [node.id, filter, upstream], node.attrs)
     const precision = precisionOf(resources, shapes, node.attrs)
-    const hint = forward(resources, shapes, node.attrs, { hasBias: false }).operation
+    const hint = forward(resources, shapes, node.attrs, false).operation
     const primitive = resources.primitive({
       kind: 'convolution-data',
       src: resources.any(shapes.image),
@@ -129,24 +103,19 @@ export const convInputGradient: DnnRule<'convInputGradient'> = {
 
 /** Inputs: image, dL/dy. Also computes the gradient of the bias. */
 export const convFilterGradient: DnnRule<'convFilterGradient'> = {
-  role: 'anchor',
+  anchors: () => true,
   supports,
   emit({ node, record, resources, fusions }) {
     const [image, upstream] = inputsOf(node)
     const [bias] = fusions.companionsOf.get(node.id) ?? []
-    const shapes = {
-      image: record.shapeOf(image),
-      filter: grouped(node.shape.map(Number), node.attrs.groups),
-      result: record.shapeOf(upstream),
-    }
+    const shapes = shapesOf(record, [image, node.id, upstream], node.attrs)
     const precision = precisionOf(resources, shapes, node.attrs)
-    const hint = forward(resources, shapes, node.attrs, { hasBias: bias !== undefined }).operation
-    const filters = shapes.result[1] as number
+    const hint = forward(resources, shapes, node.attrs, bias !== undefined).operation
     const primitive = resources.primitive({
       kind: 'convolution-weights',
       src: resources.any(shapes.image, precision),
       weights: resources.any(shapes.filter),
-      bias: bias === undefined ? null : resources.plain([filters]),
+      bias: bias === undefined ? null : resources.plain(record.shapeOf(bias)),
       dst: resources.any(shapes.result, precision),
       hint,
       winograd: precision === 'float32' && suitsWinograd(shapes, node.attrs),
@@ -156,7 +125,7 @@ export const convFilterGradient: DnnRule<'convFilterGradient'> = {
       src: record.readAs(precision, image, primitive.query('src') ?? 0n),
       diffDst: record.readAs(precision, upstream, primitive.query('diffDst') ?? 0n),
       diffWeights: record.write(node.id, primitive.query('diffWeights') ?? 0n, shapes.filter),
-      ...(bias === undefined ? {} : { diffBias: record.write(bias, resources.plain([filters])) }),
+      diffBias: bias === undefined ? undefined : record.writePlain(bias),
     })
   },
 }

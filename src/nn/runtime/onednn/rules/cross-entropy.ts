@@ -6,7 +6,6 @@ import { DataError } from '../../../../base/errors.ts'
 import type { NumericArray } from '../../../../base/memory/dtype.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Slot } from '../../partition/step.ts'
-import type { Primitive } from '../resources.ts'
 import { forward } from './softmax.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
 
@@ -23,8 +22,6 @@ export const blockLength = 2 ** 16
  * times the row's weight, except at the target, which a loop corrects. Also computes the loss, and may add the bias of the last layer.
  */
 export const softmaxCrossEntropyGradient: DnnRule<'softmaxCrossEntropyGradient'> = {
-  role: 'follower',
-  supports: () => true,
   emit(context) {
     const { node, record, fusions, nodes } = context
     const scores = node.inputs[0] as string
@@ -37,8 +34,6 @@ export const softmaxCrossEntropyGradient: DnnRule<'softmaxCrossEntropyGradient'>
 
 /** The loss alone, for graphs without its gradient. */
 export const softmaxCrossEntropy: DnnRule<'softmaxCrossEntropy'> = {
-  role: 'follower',
-  supports: () => true,
   emit: (context) => emitBlocks(context, { loss: context.node.id }),
 }
 
@@ -96,14 +91,10 @@ function primitivesFor({ resources }: Recorder, rows: number, classes: number) {
   // The matrix is scaled as an image with one channel per row, because oneDNN has a fast kernel for per-channel factors but not for
   // per-row factors.
   const [image, channels] = [resources.plain([1, rows, classes, 1]), resources.plain([1, rows, 1, 1])]
-  const binary = (operator: 'add' | 'mul', left: bigint, right: bigint): Primitive =>
-    resources.primitive({ kind: 'binary', operator, left, right, dst: left })
-  const primitives = {
-    add: binary('add', matrix, row),
-    softmax: forward(resources, [rows, classes]),
-    scale: binary('mul', image, channels),
-  }
-  return { matrix, row, image, channels, ...primitives }
+  const add = resources.primitive({ kind: 'binary', operator: 'add', data: matrix, right: row })
+  const softmax = forward(resources, [rows, classes])
+  const scale = resources.primitive({ kind: 'binary', operator: 'mul', data: image, right: channels })
+  return { matrix, row, image, channels, add, softmax, scale }
 }
 
 type Arrays = Readonly<Record<'scores' | 'probabilities' | 'targets' | 'weights' | 'divisor' | 'factors' | 'loss', NumericArray>>

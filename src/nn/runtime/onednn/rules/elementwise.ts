@@ -1,5 +1,5 @@
 /** Activations, their gradients, and sums and products. */
-import { sameShape } from '../../../graph/graph.ts'
+import { elementCount, sameShape } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
@@ -27,7 +27,7 @@ function emitActivation({ node, record, resources }: EmitContext<OpName>, activa
 type ActivationOp = 'relu' | 'tanh' | 'sigmoid' | 'gelu' | 'geluTanh' | 'silu'
 
 function activation<O extends ActivationOp>(name: O): DnnRule<O> {
-  return { role: 'follower', supports: hasElements, emit: (context) => emitActivation(context as EmitContext<OpName>, name, alphaOf(name)) }
+  return { supports: hasElements, emit: (context) => emitActivation(context as EmitContext<OpName>, name, alphaOf(name)) }
 }
 
 /** SiLU is x·σ(αx). */
@@ -38,7 +38,6 @@ function alphaOf(name: ActivationOp): number {
 /** Inputs: the activation's output y (or its input x if `takes` is `src`), and dL/dy. */
 function activationGradient<O extends `${ActivationOp}Gradient`>(name: ActivationOp, takes: 'dst' | 'src'): DnnRule<O> {
   return {
-    role: 'follower',
     supports: hasElements,
     emit({ node, record, resources }) {
       const [known, upstream] = inputsOf(node)
@@ -72,7 +71,6 @@ export const activations = {
 
 /** factor · x */
 export const scale: DnnRule<'scale'> = {
-  role: 'follower',
   supports: hasElements,
   emit: (context) => emitActivation(context as EmitContext<OpName>, 'linear', context.node.attrs.factor),
 }
@@ -80,15 +78,14 @@ export const scale: DnnRule<'scale'> = {
 type Operator = 'add' | 'mul' | 'sub' | 'div'
 
 /** If `other` has one value per channel, returns its shape with all dimensions of the image. */
-function ofChannels(image: readonly number[], other: readonly number[] | undefined): readonly number[] | undefined {
-  if (other === undefined) return undefined
+function ofChannels(image: readonly number[], other: readonly number[]): readonly number[] | undefined {
   const spread = [...new Array<number>(image.length - other.length).fill(1), ...other]
   return spread.every((extent, d) => extent === (d === 1 ? image[1] : 1)) ? spread : undefined
 }
 
 /** If `other` equals the trailing dimensions of `shape`, returns its shape as a single row. */
 function asRow(shape: readonly number[], other: readonly number[]): readonly number[] | undefined {
-  const length = other.reduce((product, extent) => product * extent, 1)
+  const length = elementCount(other)
   const isLast = other.length > 0 && length > 1 && other.every((extent, d) => extent === shape[shape.length - other.length + d])
   return isLast && other.length < shape.length ? [1, length] : undefined
 }
@@ -104,7 +101,6 @@ function inPlaceOf(src: Operand, dst: Operand, followedBy: unknown): readonly [O
 /** Supports equal shapes, and a second operand that is per channel or a single row. oneDNN has no fast kernel for other broadcasts. */
 function binary<O extends Operator>(operator: O): DnnRule<O> {
   return {
-    role: 'follower',
     supports(node, [shape = [], other = []]) {
       if (shape.length === 0 || !sameShape(shape, node.shape.map(Number))) return false
       return sameShape(other, shape) || (isImage(shape) && ofChannels(shape, other) !== undefined) || asRow(shape, other) !== undefined
@@ -116,15 +112,12 @@ function binary<O extends Operator>(operator: O): DnnRule<O> {
       const [shape, other] = [record.shapeOf(a), record.shapeOf(b)]
       const isSame = sameShape(shape, other)
       const row = isSame || (isImage(shape) && ofChannels(shape, other) !== undefined) ? undefined : asRow(shape, other)
-      if (row !== undefined) {
-        emitWithRow(context as EmitContext<OpName>, operator, row)
-        return
-      }
+      if (row !== undefined) return emitWithRow(context as EmitContext<OpName>, operator, row)
       const spread = isSame ? undefined : ofChannels(shape, other)
       const data = commonOrder(record, spread === undefined ? [a, b] : [a])
       const src = record.read(a, data)
       const create = (right: bigint): Primitive =>
-        resources.primitive({ kind: 'binary', operator, left: data, right, dst: data }, { activation: followedBy?.op })
+        resources.primitive({ kind: 'binary', operator, data, right }, { activation: followedBy?.op })
       // The fast kernels need values per channel in the kind of layout that the image has.
       const orders = spread === undefined ? [data] : [resources.plain(spread), resources.imageOrder(spread)]
       const order = orders.find((each) => each === orders.at(-1) || !create(each).kernel.startsWith('ref')) as bigint
@@ -141,15 +134,11 @@ function emitWithRow({ node, record, resources, fusions }: EmitContext<OpName>, 
   const [a, b] = inputsOf(node)
   const followedBy = fusions.activationOf.get(node.id)
   const [, length] = row as [number, number]
-  const rows = resources.plain([record.shapeOf(a).reduce((product, extent) => product * extent, 1) / length, length])
-  const src = { slot: record.plainSlot(a), descriptor: rows }
-  const src1 = { slot: record.plainSlot(b), descriptor: resources.plain(row) }
-  const primitive = resources.primitive(
-    { kind: 'binary', operator, left: rows, right: src1.descriptor, dst: rows },
-    { activation: followedBy?.op },
-  )
-  const dst = { slot: record.defineNew(followedBy?.id ?? node.id), descriptor: rows }
-  record.run(primitive, { src, src1, dst }, inPlaceOf(src, dst, followedBy))
+  const rows = [elementCount(record.shapeOf(a)) / length, length]
+  const [src, src1] = [record.readPlain(a, rows), record.readPlain(b, row)]
+  const operation = { kind: 'binary', operator, data: src.descriptor, right: src1.descriptor } as const
+  const dst = record.writePlain(followedBy?.id ?? node.id, rows)
+  record.run(resources.primitive(operation, { activation: followedBy?.op }), { src, src1, dst }, inPlaceOf(src, dst, followedBy))
 }
 
 /** a + b */
@@ -166,7 +155,6 @@ export const div = binary('div')
 
 /** x · mask; without a mask, x. */
 export const dropout: DnnRule<'dropout'> = {
-  role: 'follower',
   supports: hasElements,
   emit(context) {
     if (context.node.inputs.length === 2) mul.emit(context as unknown as EmitContext<'mul'>)

@@ -6,9 +6,7 @@ import type { DnnRule } from './rule.ts'
 
 /** Inputs: projected, recurrent, bias, state. Also outputs the gates. */
 export const gru: DnnRule<'gru'> = {
-  role: 'anchor',
   anchors: (node, [projected = []]) => isLarge(projected, Number(node.shape[2])),
-  supports: () => true,
   emit(context) {
     const { node, record, fusions } = context
     const [projected, recurrent, bias, state] = node.inputs as [string, string, string, string?]
@@ -42,9 +40,7 @@ export const gru: DnnRule<'gru'> = {
 
 /** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. Also computes dL/dprojected and dL/dstate. */
 export const gruRecurrentGradient: DnnRule<'gruRecurrentGradient'> = {
-  role: 'anchor',
   anchors: (node, [gates]) => isLarge(node.shape.map(Number), gates?.[3]),
-  supports: () => true,
   emit(context) {
     const { node, record, fusions, nodes } = context
     const [gates, recurrent, value, upstream, state] = node.inputs as [string, string, string, string, string?]

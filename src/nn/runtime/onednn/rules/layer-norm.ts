@@ -1,17 +1,6 @@
 /** Layer normalisation over the last dim, and its gradients, which one primitive computes together. */
-import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
-import type { Primitive, Resources } from '../resources.ts'
 import { type DnnRule, type EmitContext, hasRows, type RememberedNorm, rowsOf } from './rule.ts'
-
-function forward(resources: Resources, rows: readonly [number, number], epsilon: number): Primitive {
-  return resources.primitive({ kind: 'layer-norm', data: resources.plain(rows), statistics: resources.plain([rows[0]]), epsilon })
-}
-
-/** Reads a value as a plain tensor of this shape. */
-function seen(record: Recorder, resources: Resources, value: string, shape: readonly number[]): Operand {
-  return { slot: record.plainSlot(value), descriptor: resources.plain(shape) }
-}
 
 function keyOf(x: string, epsilon: number): string {
   return `${x} ${epsilon}`
@@ -21,13 +10,13 @@ function keyOf(x: string, epsilon: number): string {
 function normalise({ record, resources, norms }: Context, x: string, epsilon: number, given: Given): RememberedNorm {
   const rows = rowsOf(record.shapeOf(x))
   const width = resources.plain([rows[1]])
-  const primitive = forward(resources, rows, epsilon)
   const column = resources.plain([rows[0]])
+  const primitive = resources.primitive({ kind: 'layer-norm', data: resources.plain(rows), statistics: column, epsilon })
   const [mean, variance] = [record.temporary(column), record.temporary(column)]
-  const scale = given.gain === undefined ? record.temporary(width) : seen(record, resources, given.gain, [rows[1]])
-  const shift = given.bias === undefined ? record.temporary(width) : seen(record, resources, given.bias, [rows[1]])
-  const src = seen(record, resources, x, rows)
-  const dst = given.dst === undefined ? record.temporary(src.descriptor) : { slot: record.defineNew(given.dst), descriptor: src.descriptor }
+  const scale = given.gain === undefined ? record.temporary(width) : record.readPlain(given.gain)
+  const shift = given.bias === undefined ? record.temporary(width) : record.readPlain(given.bias)
+  const src = record.readPlain(x, rows)
+  const dst = given.dst === undefined ? record.temporary(src.descriptor) : record.writePlain(given.dst, rows)
   record.run(primitive, { src, scale, shift, mean, variance, dst })
   const made = { hint: primitive.operation, mean, variance }
   norms.set(keyOf(x, epsilon), made)
@@ -45,7 +34,6 @@ interface Given {
 
 /** Inputs: x, gain, bias. */
 export const layerNorm: DnnRule<'layerNorm'> = {
-  role: 'follower',
   supports: hasRows,
   emit(context) {
     const { node } = context
@@ -56,7 +44,6 @@ export const layerNorm: DnnRule<'layerNorm'> = {
 
 /** Inputs: x, gain, dL/dy. Also computes the gradients of gain and bias. */
 export const layerNormGradient: DnnRule<'layerNormGradient'> = {
-  role: 'follower',
   supports: hasRows,
   emit(context) {
     const { node, record, resources, fusions, norms, nodes } = context
@@ -69,15 +56,15 @@ export const layerNormGradient: DnnRule<'layerNormGradient'> = {
     const width = resources.plain([rows[1]])
     const companion = (op: 'layerNormGainGradient' | 'reduceSum'): Operand => {
       const id = fusions.companionsOf.get(node.id)?.find((other) => nodes.get(other)?.op === op)
-      return id === undefined ? record.temporary(width) : { slot: record.defineNew(id), descriptor: width }
+      return id === undefined ? record.temporary(width) : record.writePlain(id)
     }
-    const diffDst = seen(record, resources, upstream, rows)
-    const src = seen(record, resources, x, rows)
-    const scale = seen(record, resources, gain, [rows[1]])
+    const diffDst = record.readPlain(upstream, rows)
+    const src = record.readPlain(x, rows)
+    const scale = record.readPlain(gain)
     // oneDNN requires the bias, although no gradient depends on it.
     const shift = record.temporary(width)
     const [diffScale, diffShift] = [companion('layerNormGainGradient'), companion('reduceSum')]
-    const diffSrc = { slot: record.defineNew(node.id), descriptor: data }
+    const diffSrc = record.writePlain(node.id, rows)
     record.run(primitive, { src, diffDst, mean, variance, scale, shift, diffSrc, diffScale, diffShift }, [diffDst, diffSrc])
   },
 }

@@ -6,9 +6,7 @@ import type { DnnRule } from './rule.ts'
 
 /** Inputs: projected, recurrent, state. Also outputs the gates. */
 export const lstm: DnnRule<'lstm'> = {
-  role: 'anchor',
   anchors: (node, [projected = []]) => isLarge(projected, Number(node.shape[3])),
-  supports: () => true,
   emit(context) {
     const { node, record, fusions } = context
     const [projected, recurrent, state] = node.inputs as [string, string, string?]
@@ -42,9 +40,7 @@ export const lstm: DnnRule<'lstm'> = {
 
 /** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. Also computes dL/dstate. */
 export const lstmGradient: DnnRule<'lstmGradient'> = {
-  role: 'anchor',
   anchors: (node, [gates]) => isLarge(node.shape.map(Number), gates?.[3]),
-  supports: () => true,
   emit(context) {
     const { node, record, fusions } = context
     const [gates, recurrent, value, upstream, state] = node.inputs as [string, string, string, string, string?]

@@ -1,10 +1,13 @@
 /** Single and batched matrix products. A transposed operand is read through its strides, without a copy. */
+import { elementCount } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { type Precision, productKey } from '../../choice/driver-plan.ts'
 import { isPacked, type ProductShape } from '../../choice/kernel-table.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
+
+type ProductContext = EmitContext<'matmul'> | EmitContext<'batchMatmul'>
 
 /** The minimum number of multiplications for which a product moves to oneDNN. Below it, the extra calls cost more than they save. */
 const anchorSize = 2 ** 21
@@ -40,7 +43,7 @@ function spaced(record: Recorder, value: string, transpose: boolean): Operand {
 }
 
 /** The sizes of the matrices of a product. */
-function sizesOf({ node, record }: EmitContext<'matmul'> | EmitContext<'batchMatmul'>): ProductShape {
+function sizesOf({ node, record }: ProductContext): ProductShape {
   const { transposeA, transposeB } = node.attrs
   const [rows, columns] = node.shape.slice(-2).map(Number) as [number, number]
   const inner = record.shapeOf(node.inputs[0] as string).at(transposeA ? -2 : -1) as number
@@ -51,19 +54,12 @@ function sizesOf({ node, record }: EmitContext<'matmul'> | EmitContext<'batchMat
 const shortestRounded = { matmul: 32, batchMatmul: 96 } as const
 
 /** The format in which a product reads its operands. */
-function precisionOf(
-  { rows, inner, columns }: ProductShape,
-  { node, resources }: EmitContext<'matmul'> | EmitContext<'batchMatmul'>,
-): Precision {
+function precisionOf({ rows, inner, columns }: ProductShape, { node, resources }: ProductContext): Precision {
   return Math.min(rows, inner, columns) >= shortestRounded[node.op] ? resources.precision : 'float32'
 }
 
 /** Whether packing was measured to be faster for a node. Undefined if it was not measured. */
-export function isMeasuredPacked({
-  products,
-  node,
-  record,
-}: Pick<EmitContext<OpName>, 'products' | 'node' | 'record'>): boolean | undefined {
+export function isMeasuredPacked({ products, node, record }: EmitContext<OpName>): boolean | undefined {
   const shapes = node.inputs.map((id) => record.shapeOf(id))
   const formulation = products[productKey(node, shapes)]
   return formulation === undefined ? undefined : formulation === 'packed'
@@ -71,14 +67,12 @@ export function isMeasuredPacked({
 
 /** @param inner - The size of the dimension that is summed over */
 export function isLarge(result: readonly number[], inner = 0): boolean {
-  return result.reduce((product, extent) => product * extent, inner) >= anchorSize
+  return elementCount(result) * inner >= anchorSize
 }
 
 /** Inputs: A, B, bias. The same primitive applies an activation that follows, or adds the product to an input of the graph. */
 export const matmul: DnnRule<'matmul'> = {
-  role: 'anchor',
   anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),
-  supports: () => true,
   emit(context) {
     const { node, record, resources, fusions } = context
     const loss = fusions.lossOf.get(node.id)
@@ -97,40 +91,25 @@ export const matmul: DnnRule<'matmul'> = {
     const weights = spaces ? spaced(record, b, transposeB) : matrices(record, b, [], transposeB, precision)
     const row = resources.plain([1, columns])
     const dst = resources.plain([rows, columns])
-    const primitive = resources.primitive(
-      {
-        kind: 'matmul',
-        packs,
-        src: src.descriptor,
-        weights: weights.descriptor,
-        bias: bias === undefined ? null : row,
-        dst,
-      },
-      { activation: activation?.op, adds: sum !== undefined },
-    )
+    const layouts = { src: src.descriptor, weights: weights.descriptor, bias: bias === undefined ? null : row, dst }
+    const primitive = resources.primitive({ kind: 'matmul', packs, ...layouts }, { activation: activation?.op, adds: sum !== undefined })
     const slot = record.defineNew(loss ?? (activation ?? sum ?? node).id)
     if (loss !== undefined) record.define(node.id, slot)
     if (sum !== undefined) record.copy(record.plainSlot(sum.input), slot)
-    record.run(primitive, {
-      src,
-      weights,
-      ...(bias === undefined ? {} : { bias: { slot: record.plainSlot(bias), descriptor: row } }),
-      dst: { slot, descriptor: dst },
-    })
+    const shift = bias === undefined ? undefined : record.readPlain(bias, [1, columns])
+    record.run(primitive, { src, weights, bias: shift, dst: { slot, descriptor: dst } })
   },
 }
 
 /** Inputs: A and B, with the same leading dimensions. */
 export const batchMatmul: DnnRule<'batchMatmul'> = {
-  role: 'anchor',
   anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),
-  supports: () => true,
   emit(context) {
     const { node, record, resources } = context
     const [a, b] = node.inputs as [string, string]
     const { transposeA, transposeB, factor } = node.attrs
     const shape = node.shape.map(Number)
-    const stack = [shape.slice(0, -2).reduce((product, extent) => product * extent, 1)]
+    const stack = [elementCount(shape.slice(0, -2))]
     const precision = precisionOf(sizesOf(context), context)
     const src = matrices(record, a, stack, transposeA, precision)
     const weights = matrices(record, b, stack, transposeB, precision)

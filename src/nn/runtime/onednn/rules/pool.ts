@@ -1,4 +1,5 @@
 /** Pooling and its gradients. */
+import { cached } from '../../../cached.ts'
 import type { PoolAttributes } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Descriptor } from '../operations.ts'
@@ -16,31 +17,16 @@ function operationOf(method: Method, { kernel, stride, padding }: PoolAttributes
   return { method, kernel, stride, padding, dilation: kernel.map(() => 0) }
 }
 
-function forward(
-  resources: Resources,
-  method: Method,
-  src: Descriptor,
-  pooled: readonly number[],
-  attrs: PoolAttributes,
-  training: boolean,
-) {
-  return resources.primitive({ kind: 'pooling', training, src, dst: resources.any(pooled), ...operationOf(method, attrs) })
+function forward(resources: Resources, method: Method, src: Descriptor, dst: readonly number[], attrs: PoolAttributes, training: boolean) {
+  return resources.primitive({ kind: 'pooling', training, src, dst: resources.any(dst), ...operationOf(method, attrs) })
 }
 
-/** Records the forward pooling, and returns what its gradient needs. */
-function runForward(
-  record: Recorder,
-  primitive: Primitive,
-  image: string,
-  dst: (descriptor: Descriptor) => ReturnType<Recorder['write']>,
-): RememberedPool {
+/** Records the forward pooling, and returns what its gradient needs. @param result - The value to write, if it is needed */
+function runForward(record: Recorder, primitive: Primitive, image: string, result?: string): RememberedPool {
   const descriptor = primitive.query('workspace')
   const workspace = descriptor === undefined ? undefined : record.temporary(descriptor)
-  record.run(primitive, {
-    src: record.read(image, primitive.query('src') ?? 0n),
-    ...(workspace === undefined ? {} : { workspace }),
-    dst: dst(primitive.query('dst') ?? 0n),
-  })
+  const [src, order] = [record.read(image, primitive.query('src') ?? 0n), primitive.query('dst') ?? 0n]
+  record.run(primitive, { src, workspace, dst: result === undefined ? record.temporary(order) : record.write(result, order) })
   return { primitive, workspace }
 }
 
@@ -49,7 +35,7 @@ function emitPool(context: EmitContext<'maxPool'> | EmitContext<'avgPool'>, meth
   const [image] = inputsOf(node)
   const training = method === 'mean' || usedBy(image, 'maxPoolGradient', 0)
   const primitive = forward(resources, method, record.orderOf(image), node.shape.map(Number), node.attrs, training)
-  const remembered = runForward(record, primitive, image, (descriptor) => record.write(node.id, descriptor))
+  const remembered = runForward(record, primitive, image, node.id)
   const what = method === 'mean' ? record.shapeOf(image).join() : image
   pools.set(keyOf(method, what, node.attrs), remembered)
 }
@@ -69,7 +55,7 @@ function emitGradient(
   })
   record.run(primitive, {
     diffDst: record.read(upstream, primitive.query('diffDst') ?? 0n),
-    ...(workspace === undefined ? {} : { workspace }),
+    workspace,
     diffSrc: record.write(node.id, primitive.query('diffSrc') ?? 0n),
   })
 }
@@ -77,42 +63,33 @@ function emitGradient(
 const supports = (_: unknown, shapes: readonly (readonly number[])[]): boolean => shapes.every(isImage)
 
 /** Inputs: image. */
-export const maxPool: DnnRule<'maxPool'> = { role: 'follower', supports, emit: (context) => emitPool(context, 'maximum') }
+export const maxPool: DnnRule<'maxPool'> = { supports, emit: (context) => emitPool(context, 'maximum') }
 
 /** Inputs: image. */
-export const avgPool: DnnRule<'avgPool'> = { role: 'follower', supports, emit: (context) => emitPool(context, 'mean') }
+export const avgPool: DnnRule<'avgPool'> = { supports, emit: (context) => emitPool(context, 'mean') }
 
 /** Inputs: image, dL/dy. If the forward pooling is not in this graph, it runs again to find the positions of the maxima. */
 export const maxPoolGradient: DnnRule<'maxPoolGradient'> = {
-  role: 'follower',
   supports,
   emit(context) {
     const { node, record, resources, pools } = context
     const [image, upstream] = inputsOf(node)
-    const key = keyOf('maximum', image, node.attrs)
-    const again = (): RememberedPool => {
-      const primitive = forward(resources, 'maximum', record.orderOf(image), record.shapeOf(upstream), node.attrs, true)
-      return runForward(record, primitive, image, (descriptor) => record.temporary(descriptor))
-    }
-    const pool = pools.get(key) ?? again()
-    pools.set(key, pool)
+    const pool = cached(pools, keyOf('maximum', image, node.attrs), () =>
+      runForward(record, forward(resources, 'maximum', record.orderOf(image), record.shapeOf(upstream), node.attrs, true), image),
+    )
     emitGradient(context, 'maximum', upstream, pool)
   },
 }
 
 /** Inputs: dL/dy. */
 export const avgPoolGradient: DnnRule<'avgPoolGradient'> = {
-  role: 'follower',
   supports,
   emit(context) {
     const { node, record, resources, pools } = context
     const [upstream] = inputsOf(node)
     const shape = node.shape.map(Number)
-    const known = pools.get(keyOf('mean', shape.join(), node.attrs))
-    const made = (): RememberedPool => ({
-      primitive: forward(resources, 'mean', resources.imageOrder(shape), record.shapeOf(upstream), node.attrs, true),
-      workspace: undefined,
-    })
-    emitGradient(context, 'mean', upstream, known ?? made())
+    const known = pools.get(keyOf('mean', shape.join(), node.attrs))?.primitive
+    const primitive = known ?? forward(resources, 'mean', resources.imageOrder(shape), record.shapeOf(upstream), node.attrs, true)
+    emitGradient(context, 'mean', upstream, { primitive, workspace: undefined })
   },
 }

@@ -1,5 +1,5 @@
 /** The interface of the rules that run graph operators on oneDNN. `table.ts` lists all rules. */
-import type { Node, NodeOf } from '../../../graph/graph.ts'
+import { elementCount, type Node, type NodeOf } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Products } from '../../choice/driver-plan.ts'
 import type { Recorder } from '../../partition/recorder.ts'
@@ -58,14 +58,12 @@ export interface Fusions {
 /** How one operator runs on oneDNN. */
 export interface DnnRule<O extends OpName> {
   /**
-   * An `anchor` gains enough to move to oneDNN by itself. A `follower` moves only if a neighbouring node does, because its operands then
-   * have layouts that only oneDNN reads.
+   * Whether the node is an anchor, which gains enough to move to oneDNN by itself (default: false). Other nodes are followers. They move
+   * only if a neighbouring node does, because their operands then have layouts that only oneDNN reads.
    */
-  readonly role: 'anchor' | 'follower'
-  /** Restricts the anchor role to some nodes. The others are followers. */
   anchors?(node: NodeOf<O>, shapes: readonly (readonly number[])[]): boolean
-  /** Whether oneDNN has a primitive for this node. Shapes are concrete. */
-  supports(node: NodeOf<O>, shapes: readonly (readonly number[])[]): boolean
+  /** Whether oneDNN has a primitive for this node (default: true). Shapes are concrete. */
+  supports?(node: NodeOf<O>, shapes: readonly (readonly number[])[]): boolean
   /** Records the primitives. */
   emit(context: EmitContext<O>): void
 }
@@ -80,7 +78,7 @@ export function isImage(shape: readonly number[] | undefined): boolean {
 
 /** The shape as a matrix, with all dimensions except the last merged. */
 export function rowsOf(shape: readonly number[]): readonly [number, number] {
-  return [shape.slice(0, -1).reduce((product, extent) => product * extent, 1), shape.at(-1) ?? 1]
+  return [elementCount(shape.slice(0, -1)), shape.at(-1) ?? 1]
 }
 
 /** The inputs of a node, typed as always present. */

@@ -12,31 +12,27 @@ export function forward(resources: Resources, rows: readonly number[]): Primitiv
 
 /** Input: scores `[…, classes]`. */
 export const softmax: DnnRule<'softmax'> = {
-  role: 'follower',
   supports: hasRows,
   emit({ node, record, resources }) {
     const [x] = inputsOf(node)
     const rows = rowsOf(record.shapeOf(x))
-    const descriptor = resources.plain(rows)
-    const src = { slot: record.plainSlot(x), descriptor }
-    const dst = { slot: record.defineNew(node.id), descriptor }
+    const src = record.readPlain(x, rows)
+    const dst = record.writePlain(node.id, rows)
     record.run(forward(resources, rows), { src, dst }, [src, dst])
   },
 }
 
 /** Inputs: probabilities, dL/dprobabilities. */
 export const softmaxGradient: DnnRule<'softmaxGradient'> = {
-  role: 'follower',
   supports: hasRows,
   emit({ node, record, resources }) {
     const [y, upstream] = inputsOf(node)
     const rows = rowsOf(record.shapeOf(y))
-    const descriptor = resources.plain(rows)
     const hint = forward(resources, rows).operation
-    const primitive = resources.primitive({ kind: 'softmax-gradient', data: descriptor, dim: 1, hint })
-    const dst = { slot: record.plainSlot(y), descriptor }
-    const diffDst = { slot: record.plainSlot(upstream), descriptor }
-    const diffSrc = { slot: record.defineNew(node.id), descriptor }
+    const primitive = resources.primitive({ kind: 'softmax-gradient', data: resources.plain(rows), dim: 1, hint })
+    const dst = record.readPlain(y, rows)
+    const diffDst = record.readPlain(upstream, rows)
+    const diffSrc = record.writePlain(node.id, rows)
     if (primitive.kernel.startsWith('ref')) emitInParts(record, rows, dst, diffDst, diffSrc)
     else record.run(primitive, { dst, diffDst, diffSrc }, [diffDst, diffSrc])
   },
@@ -45,7 +41,7 @@ export const softmaxGradient: DnnRule<'softmaxGradient'> = {
 /** y·(dy − Σ y·dy). Without AVX-512, oneDNN 2 has only a general kernel for this, which is several times slower than these parts. */
 function emitInParts(record: Recorder, [rows, classes]: readonly [number, number], y: Operand, dy: Operand, dx: Operand): void {
   const { resources } = record
-  const mul = resources.primitive({ kind: 'binary', operator: 'mul', left: y.descriptor, right: y.descriptor, dst: y.descriptor })
+  const mul = resources.primitive({ kind: 'binary', operator: 'mul', data: y.descriptor, right: y.descriptor })
   const sums = record.temporary(resources.plain([rows, 1]))
   record.run(mul, { src: dy, src1: y, dst: dx })
   emitProduct(record, dx, { slot: record.filled(classes, -1), descriptor: resources.plain([classes, 1]) }, sums)

@@ -1,4 +1,4 @@
-import { type Graph, type Node, type NodeOf, valueTypes } from '../../../graph/graph.ts'
+import { type Graph, type Node, valueTypes } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { concat, pad, reshape, slice, transpose } from './arrange.ts'
 import { attention } from './attention.ts'
@@ -64,8 +64,7 @@ export function dnnRuleOf(node: Node): DnnRule<OpName> | undefined {
 
 /** Whether a node gains enough to move to oneDNN by itself. */
 export function isAnchor(node: Node, shapes: readonly (readonly number[])[]): boolean {
-  const rule = dnnRuleOf(node)
-  return rule?.role === 'anchor' && (rule.anchors?.(node as NodeOf<OpName>, shapes) ?? true)
+  return dnnRuleOf(node)?.anchors?.(node, shapes) ?? false
 }
 
 /** An anchor, and the shapes of its inputs. */
