@@ -1,11 +1,12 @@
 /** Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors. */
-import { elementCount, isBatchDim, withExtent } from '../graph/graph.ts'
+import { upTo } from '../../base/up-to.ts'
+import { elementCount, isBatchDim, plainStrides, type Shape, withExtent } from '../graph/graph.ts'
+import { logistic } from '../graph/ops/activations.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../graph/ops/broadcast.ts'
 import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'
 import { gatherings } from './gatherings.ts'
-import { axisOf, type Element, floatTypes, known, knownList, type Static } from './operand.ts'
+import { axisOf, type Element, floatTypes, known, knownList, rangeOf, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
-import { rangeOf } from './slice-range.ts'
 import { requireIntegerType, roundedTo, smallFloats } from './small-floats.ts'
 
 /** Evaluates one node. Omitted inputs are undefined. */
@@ -26,7 +27,7 @@ export const folds: Readonly<Record<string, Fold>> = {
       Reciprocal: (x: number) => 1 / x,
       Sin: Math.sin,
       Cos: Math.cos,
-      Sigmoid: (x: number) => 1 / (1 + Math.exp(-x)),
+      Sigmoid: logistic,
       Tanh: Math.tanh,
       Sign: Math.sign,
     }).map(([op, compute]) => [op, elementwise(compute)]),
@@ -38,11 +39,7 @@ export const folds: Readonly<Record<string, Fold>> = {
   Identity: ([x]) => need(x),
   Dropout: ([x]) => need(x),
   Cast: ([x], attributes) => cast(need(x), attributes.int('to', 1), attributes.int('saturate', 1) === 1),
-  Shape: ([x], attributes) => {
-    const { shape } = need(x)
-    const [start, end] = rangeOf(attributes.int('start', 0), attributes.int('end', shape.length), shape.length)
-    return knownList(shape.slice(start, end))
-  },
+  Shape: ([x], attributes) => shapeSlice(need(x).shape, attributes),
   Size: ([x]) => known('int64', [], [elementCount(need(x).shape)]),
   Reshape: ([x, to]) => reshaped(need(x), resolve(need(x).shape, listOf(to))),
   Flatten: ([x], attributes) => {
@@ -70,12 +67,8 @@ export const folds: Readonly<Record<string, Fold>> = {
     const [source, at] = [need(x), need(indices)]
     const dim = axisOf(attributes.int('axis', 0), source.shape.length)
     const extent = source.shape[dim] as number
-    const chosen = taken(
-      source,
-      dim,
-      listOf(at).map((index) => (index < 0 ? index + extent : index)),
-    )
-    return { ...chosen, shape: [...source.shape.slice(0, dim), ...at.shape, ...source.shape.slice(dim + 1)] }
+    const chosen = listOf(at).map((index) => axisOf(index, extent))
+    return reshaped(taken(source, dim, chosen), source.shape.toSpliced(dim, 1, ...at.shape))
   },
   GatherElements: gathered('GatherElements'),
   GatherND: gathered('GatherND'),
@@ -92,11 +85,7 @@ export const folds: Readonly<Record<string, Fold>> = {
   Range: ([start, limit, delta]) => {
     const [first, end, step] = [start, limit, delta].map((each) => listOf(each)[0] as number) as [number, number, number]
     const length = limited(Math.max(0, Math.ceil((end - first) / step)))
-    return known(
-      need(start).dtype,
-      [length],
-      Array.from({ length }, (_, i) => first + i * step),
-    )
+    return known(need(start).dtype, [length], progression(first, length, step))
   },
   Where: ([condition, a, b]) => {
     const [mask, x, y] = [need(condition), need(a), need(b)]
@@ -123,16 +112,8 @@ export const folds: Readonly<Record<string, Fold>> = {
   Split: ([x, sizes], attributes, outputs) => {
     const source = need(x)
     const dim = axisOf(attributes.int('axis', 0), source.shape.length)
-    let start = 0
-    return splitSizes(source.shape[dim] as number, outputs, sizes && listOf(sizes)).map((size) => {
-      const first = start
-      start += size
-      return taken(
-        source,
-        dim,
-        Array.from({ length: limited(size) }, (_, i) => first + i),
-      )
-    })
+    const ranges = splitRanges(source.shape[dim] as number, outputs, sizes && listOf(sizes))
+    return ranges.map(([start, end]) => taken(source, dim, progression(start, limited(end - start), 1)))
   },
   Trilu: ([x, k], attributes) => {
     const source = need(x)
@@ -164,11 +145,24 @@ function inType(dtype: Static['dtype'], element: Element): Element {
   return dtype === 'float32' && typeof element === 'number' ? Math.fround(element) : element
 }
 
-/** The output sizes of a split: `sizes` if given, otherwise equal sizes with a smaller last one. */
-export function splitSizes(extent: number, count: number, sizes: readonly number[] | undefined): readonly number[] {
-  if (sizes !== undefined) return sizes
+/** The result of `Shape`, which may select a range of the dimensions. */
+export function shapeSlice(shape: Shape, attributes: Attributes): Static {
+  return knownList(shape.slice(attributes.int('start', 0), attributes.int('end', shape.length)))
+}
+
+/** The start and the end of each output of a split. Without `sizes`, the outputs are equally long, except for a smaller last one. */
+export function splitRanges(extent: number, count: number, sizes: readonly number[] | undefined): [number, number][] {
   const size = Math.ceil(extent / count)
-  return Array.from({ length: count }, (_, i) => Math.min(size, extent - i * size))
+  let end = 0
+  return (sizes ?? upTo(count).map((i) => Math.min(size, extent - i * size))).map((length) => {
+    end += length
+    return [end - length, end]
+  })
+}
+
+/** `length` numbers from `first` on, `step` apart. */
+export function progression(first: number, length: number, step: number): number[] {
+  return Array.from({ length }, (_, i) => first + i * step)
 }
 
 /** Inserts dimensions of size 1 at these axes of the result. */
@@ -203,11 +197,8 @@ function gathered(op: string): Fold {
   return ([x, indices], attributes) => {
     const { dtype, shape: from, data } = need(x)
     const { shape, places: chosen } = gatherings[op]!(from, need(indices), attributes)
-    return known(
-      dtype,
-      shape,
-      chosen.map((place) => data[place] as Element),
-    )
+    const elements = chosen.map((place) => data[place] as Element)
+    return known(dtype, shape, elements)
   }
 }
 
@@ -258,7 +249,7 @@ function spread(source: Static, shape: readonly number[]): Static {
 
 /** Permutes the dimensions of a tensor. */
 function transposed(source: Static, permutation: readonly number[]): Static {
-  const strides = source.shape.map((_, d) => elementCount(source.shape.slice(d + 1)))
+  const strides = plainStrides(source.shape)
   const shape = permutation.map((dim) => source.shape[dim] as number)
   const data = source.data instanceof Float32Array ? new Float32Array(source.data.length) : new Array<Element>(source.data.length)
   const permuted = permutation.map((dim) => strides[dim] as number)
@@ -282,15 +273,11 @@ function taken(source: Static, dim: number, at: readonly number[]): Static {
 
 /** The product along a dimension, which is kept with size 1. */
 function multiplied(source: Static, dim: number): Static {
-  const first = known(
-    source.dtype,
-    withExtent(source.shape, dim, 1),
-    new Array<Element>(elementCount(source.shape.filter((_, d) => d !== dim))).fill(1),
-  )
-  return Array.from({ length: source.shape[dim] as number }, (_, place) => taken(source, dim, [place])).reduce(
-    (product, slice) => pairs(product, slice, source.dtype, (a, b) => combine('Mul', a, b, true)),
-    first,
-  )
+  const shape = withExtent(source.shape, dim, 1)
+  let product = known(source.dtype, shape, new Array<Element>(elementCount(shape)).fill(1))
+  for (let place = 0; place < source.shape[dim]!; place++)
+    product = pairs(product, taken(source, dim, [place]), source.dtype, (a, b) => combine('Mul', a, b, true))
+  return product
 }
 
 function joined(inputs: readonly Static[], axis: number): Static {
@@ -310,8 +297,7 @@ function joined(inputs: readonly Static[], axis: number): Static {
 
 function places(extent: number, start: number, end: number, step: number): number[] {
   const [first, last] = rangeOf(start, end, extent, step)
-  const count = Math.max(0, Math.ceil((last - first) / step))
-  return Array.from({ length: count }, (_, i) => first + i * step)
+  return progression(first, Math.max(0, Math.ceil((last - first) / step)), step)
 }
 
 function cast(source: Static, to: number, saturates: boolean): Static {

@@ -1,5 +1,5 @@
 /** The elements that Gather, GatherElements and GatherND select for known indices. */
-import { elementCount } from '../graph/graph.ts'
+import { elementCount, plainStrides } from '../graph/graph.ts'
 import type { Attributes } from './attributes.ts'
 import { axisOf, type Static } from './operand.ts'
 
@@ -46,7 +46,7 @@ function placeOf(shape: readonly number[], at: readonly number[]): number {
 
 /** @param sourceOf - Maps coordinates of the result to those of the source */
 function selected(from: readonly number[], shape: readonly number[], sourceOf: (at: readonly number[]) => readonly number[]): Gathering {
-  const strides = shape.map((_, d) => elementCount(shape.slice(d + 1)))
+  const strides = plainStrides(shape)
   const coordinates = (element: number): number[] => shape.map((extent, d) => Math.floor(element / strides[d]!) % extent)
   return { shape, places: Array.from({ length: elementCount(shape) }, (_, element) => placeOf(from, sourceOf(coordinates(element)))) }
 }

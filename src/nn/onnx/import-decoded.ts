@@ -19,9 +19,9 @@ export function importDecoded(file: ModelProto, options: ImportOptions): Importe
 
 function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
   const metadata = new Map((file.metadataProps ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
-  const { external, ...foreign } = options
+  const { external } = options
   const json = metadata.get(metadataKeys.model)
-  if (json === undefined) return importForeign(readGraph(file, external), foreign)
+  if (json === undefined) return importForeign(readGraph(file, external), options)
   const model = modelFromJSON(parseJson(json) as ModelJSON)
   const table = metadata.has(metadataKeys.table) ? (parseJson(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
   // Files from the first release have no fingerprint.
@@ -32,7 +32,7 @@ function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
       throw new DataError(
         'import: another program has changed the graph — expected the original file, because the preprocessing cannot be recovered from a graph',
       )
-    return importForeign(readGraph(file, external), foreign)
+    return importForeign(readGraph(file, external), options)
   }
   return { model, values: valuesOf(model, file, external), ...(table ? { table } : {}) }
 }

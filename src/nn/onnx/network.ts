@@ -1,4 +1,5 @@
 import { DataError } from '../../base/errors.ts'
+import { cached } from '../cached.ts'
 import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -16,7 +17,7 @@ export interface Form {
   readonly shape?: readonly number[]
   readonly transposed?: boolean
   /** The name to use if the file has only a generated one. */
-  readonly name?: string
+  readonly name?: string | undefined
 }
 
 const roles: Readonly<
@@ -34,11 +35,6 @@ const roles: Readonly<
 /** Constants with at most this many elements stay in the graph. Larger ones become frozen parameters. */
 const smallConstant = 4096
 
-interface Declared {
-  readonly value: Value
-  readonly form: Form
-}
-
 /** The state of an import: the graph so far, and the operand for each name in the file. */
 export class Network {
   readonly builder = new GraphBuilder()
@@ -48,8 +44,8 @@ export class Network {
   readonly batchSize: number | undefined
   readonly #operands = new Map<string, Operand>()
   readonly #users = new Map<string, FileNode[]>()
-  readonly #results: ReadonlySet<string>
-  readonly #declared = new Map<string | Static, Declared>()
+  readonly #output: string
+  readonly #declared = new Map<string | Static, { readonly value: Value; readonly isTransposed: boolean }>()
   /** The arrays of the parameters. One tensor of the file can become several parameters, which must not share an array. */
   readonly #arrays = new Set<F32>()
   /** The stored tensors that only one product reads. */
@@ -68,9 +64,9 @@ export class Network {
   /** Nodes that were fused into an earlier node. */
   readonly done = new Set<FileNode>()
 
-  constructor(graph: FileGraph, nodes: readonly FileNode[], results: readonly string[]) {
+  constructor(graph: FileGraph, nodes: readonly FileNode[], output: string) {
     this.batchSize = graph.inputs.map(({ shape }) => shape[0]).find((extent) => typeof extent === 'number')
-    this.#results = new Set(results)
+    this.#output = output
     for (const [name, tensor] of graph.initializers) this.#operands.set(name, asWeight(name, tensor))
     for (const node of nodes) {
       for (const name of node.inputs) this.#users.set(name, [...(this.#users.get(name) ?? []), node])
@@ -86,10 +82,10 @@ export class Network {
     this.#operands.set(name, operand)
   }
 
-  /** The only node that reads a value. Undefined if there are several, or if the value is an output of the graph. */
+  /** The only node that reads a value. Undefined if there are several, or if the value is the output of the graph. */
   onlyUser(name: string): FileNode | undefined {
     const users = this.#users.get(name)
-    return users?.length === 1 && !this.#results.has(name) ? users[0] : undefined
+    return users?.length === 1 && name !== this.#output ? users[0] : undefined
   }
 
   /** Chooses the layer name for a node, from its parameters, from `hint` or from the node's own name. */
@@ -114,10 +110,14 @@ export class Network {
   parameter(tensor: Static, role: Role, layer: string, form: Form = {}): Value {
     const key = this.#keyOf(tensor, role, layer)
     const declared = this.#declared.get(key)
-    if (declared !== undefined) return this.#inForm(declared, tensor, form, layer)
+    const shape = form.shape ?? (form.transposed === true ? tensor.shape.toReversed() : tensor.shape)
+    if (declared !== undefined) {
+      const isTurned = declared.isTransposed !== (form.transposed ?? false)
+      const turned = isTurned ? this.builder.add('transpose', [declared.value], { permutation: [1, 0] }, layer) : declared.value
+      return sameShape(turned.shape, shape) ? turned : this.builder.add('reshape', [turned], { shape }, layer)
+    }
     const name = this.#nameOf(tensor, role, layer, form.name)
     const { init: first, decay, update } = roles[role]
-    const shape = form.shape ?? (form.transposed === true ? tensor.shape.toReversed() : tensor.shape)
     const isWeight = shape.length >= 2
     const start = !isWeight && first.kind === 'he-normal' ? init.zeros() : first
     this.parameters.push({ name, shape, init: start, decay: decay && isWeight, ...(update === undefined ? {} : { update }) })
@@ -125,7 +125,7 @@ export class Network {
     this.values[name] = this.#arrays.has(values) ? values.slice() : values
     this.#arrays.add(values)
     const value = this.builder.input(parameterPrefix + name, shape, 'float32')
-    this.#declared.set(key, { value, form })
+    this.#declared.set(key, { value, isTransposed: form.transposed ?? false })
     if (role === 'table' && shape.length === 2) this.#tables.push({ tensor, value })
     return value
   }
@@ -157,14 +157,6 @@ export class Network {
     return uniqueName(isAutomatic(weight) || isOthers ? own : usableName(weight), this.#names)
   }
 
-  /** Converts a stored parameter to another layout. */
-  #inForm({ value, form: stored }: Declared, tensor: Static, form: Form, layer: string): Value {
-    const isTransposed = (stored.transposed ?? false) !== (form.transposed ?? false)
-    const turned = isTransposed ? this.builder.add('transpose', [value], { permutation: [1, 0] }, layer) : value
-    const shape = form.shape ?? (form.transposed === true ? [...tensor.shape].reverse() : tensor.shape)
-    return sameShape(turned.shape, shape) ? turned : this.builder.add('reshape', [turned], { shape }, layer)
-  }
-
   /**
    * The embedding table that a weight is tied to. Exporters store a transposed copy of a tied table under a generated name.
    * @param isTransposed - Whether the tensor is `[in, out]`
@@ -176,19 +168,14 @@ export class Network {
 
   /** Whether an earlier node stored the matrix transposed. Undefined if it is not stored yet. */
   isTransposed(tensor: Static): boolean | undefined {
-    const declared = this.#declared.get(tensor.weight ?? tensor)
-    return declared === undefined ? undefined : (declared.form.transposed ?? false)
+    return this.#declared.get(tensor.weight ?? tensor)?.isTransposed
   }
 
   /** Converts any operand to a value of the graph. @throws {DataError} DATA if it depends on the batch size */
   materialise(operand: Operand, layer: string): Value {
     if (operand.kind === 'computed') return operand.value
     if (operand.weight !== undefined) return this.parameter(operand, 'value', layer)
-    const known = this.#constants.get(operand)
-    if (known !== undefined) return known
-    const value = this.#constant(operand, layer)
-    this.#constants.set(operand, value)
-    return value
+    return cached(this.#constants, operand, () => this.#constant(operand, layer))
   }
 
   #constant({ dtype, shape, data }: Static, layer: string): Value {

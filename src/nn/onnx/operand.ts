@@ -32,6 +32,13 @@ export function axisOf(axis: number, rank: number): number {
   return axis < 0 ? axis + rank : axis
 }
 
+/** Resolves the start and the exclusive end of a slice. Negative indices count from the end, and indices out of range are clamped. */
+export function rangeOf(start: number, end: number, extent: number, step = 1): [number, number] {
+  const between = (place: number, low: number, high: number): number => Math.min(Math.max(axisOf(place, extent), low), high)
+  if (step > 0) return [between(start, 0, extent), between(end, 0, extent)]
+  return [between(start, 0, extent - 1), between(end, -1, extent - 1)]
+}
+
 /** Replaces infinity in a constant, because masks are applied as products, and 0 · ∞ is NaN. */
 export function finite(value: number): number {
   return Math.min(Math.max(value, -3e38), 3e38)

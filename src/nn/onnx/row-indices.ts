@@ -2,16 +2,16 @@
  * Indices that count the rows of a batch, as in `mask[arange(batch), columns]`. They are not constants, because the batch size is unknown.
  * So they are folded for two batch sizes. If every row then selects the same elements of its own, the selection becomes slices.
  */
+import { cached } from '../cached.ts'
 import type { Value } from '../graph/builder.ts'
 import { bindShape, elementCount, isBatchDim, perSample, type Shape, timesBatch } from '../graph/graph.ts'
 import { Attributes } from './attributes.ts'
-import { folds } from './fold.ts'
+import { folds, shapeSlice } from './fold.ts'
 import { gatherings, type Gathering } from './gatherings.ts'
 import type { Network } from './network.ts'
-import { computed, isFoldable, knownList, type Static } from './operand.ts'
+import { computed, isFoldable, type Static } from './operand.ts'
 import { picked } from './operators/pieces.ts'
 import type { FileNode } from './proto.ts'
-import { rangeOf } from './slice-range.ts'
 import { Step } from './step.ts'
 
 /** A tensor that is known as soon as the batch size is. */
@@ -49,22 +49,11 @@ export class RowIndices {
     const attributes = new Attributes(node)
     const results = new Map<number, Static>()
     const result: ForBatch = (rows) => {
-      if (!results.has(rows))
-        results.set(
-          rows,
-          folds[op]!(
-            given.map((each) => each?.(rows)),
-            attributes,
-            1,
-          ) as Static,
-        )
-      return results.get(rows)!
+      const operands = (): (Static | undefined)[] => given.map((each) => each?.(rows))
+      return cached(results, rows, () => folds[op]!(operands(), attributes, 1) as Static)
     }
-    if (op !== 'Shape') this.#known.set(output, result)
-    else {
-      const shape = shapeOf(given[0]!)
-      network.set(output, knownList(shape.slice(...rangeOf(attributes.int('start', 0), attributes.int('end', shape.length), shape.length))))
-    }
+    if (op === 'Shape') network.set(output, shapeSlice(shapeOf(given[0]!), attributes))
+    else this.#known.set(output, result)
     return isOnlyHere
   }
 

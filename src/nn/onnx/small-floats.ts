@@ -1,4 +1,4 @@
-/** The element types of ONNX that have 8 or 4 bits for a floating-point number. */
+/** The element types of ONNX that have 16, 8 or 4 bits for a floating-point number. */
 
 interface SmallFloat {
   readonly name: string
@@ -29,4 +29,20 @@ export function roundedTo({ name, fractionBits, lowestExponent, largest }: Small
 /** @throws {RangeError} unless the target of a cast is an integer type of 8 to 64 bits */
 export function requireIntegerType(to: number): void {
   if (![2, 3, 4, 5, 6, 7, 12, 13].includes(to)) throw new RangeError(`it casts to ${smallFloats[to]?.name ?? `the element type ${to}`}`)
+}
+
+const tables: Float32Array[] = []
+
+/** The value of every bit pattern of float16, which has 10 fraction bits, or of bfloat16, which has 7. */
+export function sixteenBitValues(fractionBits: 7 | 10): Float32Array {
+  tables[fractionBits] ??= new Float32Array(2 ** 16).map((_, bits) => floatValue(bits, fractionBits))
+  return tables[fractionBits]
+}
+
+function floatValue(bits: number, fractionBits: number): number {
+  const highest = 2 ** (15 - fractionBits) - 1
+  const [exponent, fraction] = [(bits >> fractionBits) & highest, (bits % 2 ** fractionBits) / 2 ** fractionBits]
+  const sign = bits >> 15 ? -1 : 1
+  if (exponent === highest) return fraction === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN
+  return sign * (exponent === 0 ? 2 * fraction : 1 + fraction) * 2 ** (exponent - (highest - 1) / 2)
 }

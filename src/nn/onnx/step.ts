@@ -64,12 +64,10 @@ export class Step {
   }
 
   /** An input that is usually a stored tensor. If so, it becomes a parameter; otherwise the computed value is used. */
-  parameter(input: number, role: Role, form: Form = {}): Value {
+  parameter(input: number, role: Role, form: Pick<Form, 'shape'> = {}): Value {
     const operand = this.operand(input)
     if (operand.kind === 'static') return this.network.parameter(operand, role, this.layer, form)
-    const { value } = operand
-    const turned = form.transposed === true ? this.add('transpose', [value], { permutation: [1, 0] }) : value
-    return form.shape === undefined ? turned : this.reshape(turned, form.shape)
+    return this.reshape(operand.value, form.shape ?? operand.value.shape)
   }
 
   /** The elements of an input that must be static. They may be multiples of the batch size. */
@@ -114,6 +112,11 @@ export class Step {
   /** Slices `start` to `end` − 1 along a dimension. Adds no node if that is the full range. */
   slice(value: Value, dim: number, start: number, end: number): Value {
     return start === 0 && end === value.shape[dim] ? value : this.add('slice', [value], { dim, start, end })
+  }
+
+  /** Multiplies by a number. Adds no node for 1. */
+  scale(value: Value, factor: number): Value {
+    return factor === 1 ? value : this.add('scale', [value], { factor })
   }
 
   filled(value: number, shape: Shape): Value {

@@ -4,6 +4,7 @@ import { elementCount } from '../graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { type messages, onnx } from '../../base/files/onnx-proto.ts'
 import { floatTypes, type Static } from './operand.ts'
+import { sixteenBitValues } from './small-floats.ts'
 
 type TensorProto = messages.ITensorProto
 
@@ -14,7 +15,7 @@ const raw: Readonly<Record<number, { readonly bytes: number; readonly read: (vie
   [kinds.FLOAT]: { bytes: 4, read: (view, at) => view.getFloat32(at, true) },
   [kinds.DOUBLE]: { bytes: 8, read: (view, at) => view.getFloat64(at, true) },
   [kinds.FLOAT16]: { bytes: 2, read: (view, at) => halfToNumber(view.getUint16(at, true)) },
-  [kinds.BFLOAT16]: { bytes: 2, read: (view, at) => topToNumber(view.getUint16(at, true)) },
+  [kinds.BFLOAT16]: { bytes: 2, read: (view, at) => bfloatToNumber(view.getUint16(at, true)) },
   [kinds.INT64]: { bytes: 8, read: (view, at) => Number(view.getBigInt64(at, true)) },
   [kinds.INT32]: { bytes: 4, read: (view, at) => view.getInt32(at, true) },
   [kinds.INT16]: { bytes: 2, read: (view, at) => view.getInt16(at, true) },
@@ -86,22 +87,8 @@ function lists(tensor: TensorProto, type: number): readonly number[] {
   if (type === kinds.INT64) return (tensor.int64Data ?? []).map(Number)
   const numbers = (tensor.int32Data ?? []).map(Number)
   if (type === kinds.FLOAT16) return numbers.map(halfToNumber)
-  return type === kinds.BFLOAT16 ? numbers.map(topToNumber) : numbers
+  return type === kinds.BFLOAT16 ? numbers.map(bfloatToNumber) : numbers
 }
 
-/** IEEE 754 half precision. */
-function halfToNumber(bits: number): number {
-  const sign = bits & 0x8000 ? -1 : 1
-  const exponent = (bits >> 10) & 0x1f
-  const fraction = bits & 0x3ff
-  if (exponent === 0) return sign * fraction * 2 ** -24
-  if (exponent === 0x1f) return fraction === 0 ? sign * Infinity : Number.NaN
-  return sign * (1 + fraction / 1024) * 2 ** (exponent - 15)
-}
-
-/** bfloat16: the upper half of a float32. */
-function topToNumber(bits: number): number {
-  const view = new DataView(new ArrayBuffer(4))
-  view.setUint32(0, bits << 16)
-  return view.getFloat32(0)
-}
+const halfToNumber = (bits: number): number => sixteenBitValues(10)[bits & 0xffff]!
+const bfloatToNumber = (bits: number): number => sixteenBitValues(7)[bits & 0xffff]!

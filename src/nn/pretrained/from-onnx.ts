@@ -8,13 +8,12 @@ import { DataError } from '../../base/errors.ts'
 import { GraphBuilder } from '../graph/builder.ts'
 import { formatShape, outputNamed } from '../graph/graph.ts'
 import { Model } from '../model.ts'
-import { decodeFile } from './onnx-file/decode-file.ts'
+import { decodeFile, readBeside } from './onnx-file/decode-file.ts'
+import { progression } from '../onnx/fold.ts'
 import { importForeign } from '../onnx/foreign.ts'
 import { known } from '../onnx/operand.ts'
 import { type FileGraph, type FileNode, readGraph } from '../onnx/proto.ts'
-import { readBeside } from './onnx-file/read-beside.ts'
 import { Trace } from '../trace.ts'
-import { upTo } from '../../base/up-to.ts'
 import type { Built, Source } from './architectures/architecture.ts'
 import { type Pooling, readEmbedding, readPromptAndWidth } from './architectures/pooling.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
@@ -153,11 +152,7 @@ function readingTokens(graph: FileGraph, steps: number, padding: number, firstPo
   const constants = {
     'tokens:padding': known('int64', [], [padding]),
     'tokens:one': known('int64', [], [1]),
-    'tokens:positions': known(
-      'int64',
-      [1, steps],
-      upTo(steps).map((step) => firstPosition + step),
-    ),
+    'tokens:positions': known('int64', [1, steps], progression(firstPosition, steps, 1)),
   }
   return {
     ...graph,

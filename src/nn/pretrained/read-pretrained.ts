@@ -20,13 +20,10 @@ export interface PretrainedOptions extends InputOptions, ReadContext {
   readonly offline?: boolean
 }
 
-/** A pretrained model, and how it reads rows. */
-export interface Pretrained extends Weighted {
-  readonly table: Built['table'] & { readonly origin: Origin }
-}
-
 /** A pretrained model with the files that it was read from. */
-export interface PretrainedFiles extends Pretrained {
+export interface PretrainedFiles extends Weighted {
+  /** How the model reads rows. */
+  readonly table: Built['table'] & { readonly origin: Origin }
   readonly folder: ModelFolder
   readonly config: Settings
   /** The `model_type` of `config.json`. */
@@ -39,12 +36,7 @@ export interface PretrainedFiles extends Pretrained {
  * @param isLegacy - Whether to read a text encoder as tutti 0.3.0 did
  * @throws {DataError} if a file is missing or damaged, or the architecture is not supported
  */
-export async function readPretrained(from: string, options: PretrainedOptions, isLegacy = false): Promise<Pretrained> {
-  const { model, values, table } = await readPretrainedFiles(from, options, isLegacy)
-  return { model, values, table }
-}
-
-export async function readPretrainedFiles(from: string, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
+export async function readPretrained(from: string, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
   const whole = await openModelFolder(from, options)
   const folder = isLegacy ? await legacyFolder(whole) : whole
   const { origin } = folder

@@ -2,6 +2,7 @@
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { cached } from '../cached.ts'
 import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
@@ -38,13 +39,9 @@ export function textsOf(rows: unknown, column: string | undefined): Texts {
   if (!rows.some((row) => typeof row === 'object' && row !== null)) return { texts: rows.map(cellText) }
   // The cells are read directly, because a table would turn a text such as `None` or `1984` into something else.
   const cell = (row: unknown, name: string): unknown => (row as Readonly<Record<string, unknown>> | undefined)?.[name]
-  const names = [...new Set(rows.slice(0, sampleRows).flatMap((row) => (typeof row === 'object' && row ? Object.keys(row as object) : [])))]
-  const name = chosenColumn('the list', names, column, (each) =>
-    rows
-      .slice(0, sampleRows)
-      .map((row) => cell(row, each))
-      .filter(isText),
-  )
+  const first = rows.slice(0, sampleRows)
+  const names = [...new Set(first.flatMap((row) => (typeof row === 'object' && row ? Object.keys(row as object) : [])))]
+  const name = chosenColumn('the list', names, column, (each) => first.map((row) => cell(row, each)).filter(isText))
   return { texts: rows.map((row) => cellText(cell(row, name))), column: name }
 }
 
@@ -91,10 +88,7 @@ function chosenColumn(
 export function tokensOf(texts: readonly string[], text: TextJSON, maxTokens: number): readonly (readonly number[])[] {
   const tokenizer = tokenizerOf(text)
   const known = new Map<string, readonly number[]>()
-  return texts.map((each) => {
-    if (!known.has(each)) known.set(each, tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd))
-    return known.get(each)!
-  })
+  return texts.map((each) => cached(known, each, () => tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd)))
 }
 
 /** Lays out lists of tokens as rows of one width. */

@@ -6,6 +6,7 @@ import { DataError } from '../../base/errors.ts'
 import { elementCount, formatShape, sameShape } from '../graph/graph.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { type ByteSource, fileSource, readHeader, type TensorPlace } from '../../base/files/safetensors-header.ts'
+import { sixteenBitValues } from '../onnx/small-floats.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { readSettings } from './settings.ts'
 
@@ -105,7 +106,7 @@ export class Weights implements Disposable {
     const values = new Float32Array(new SharedArrayBuffer(4 * elementCount(shape)))
     const stored = code === 'F32' ? values : new Uint16Array(values.length)
     source.copy(at, new Uint8Array(stored.buffer))
-    if (stored instanceof Uint16Array) widen(stored, code === 'F16' ? halfValue : brainValue, values)
+    if (stored instanceof Uint16Array) widen(stored, sixteenBitValues(code === 'F16' ? 10 : 7), values)
     return values
   }
 
@@ -131,27 +132,6 @@ function modernName(name: string): string {
   return name.replace(/LayerNorm\.gamma$/, 'LayerNorm.weight').replace(/LayerNorm\.beta$/, 'LayerNorm.bias')
 }
 
-function widen(stored: Uint16Array, decode: (bits: number) => number, values: Float32Array): void {
-  if (!tables.has(decode))
-    tables.set(
-      decode,
-      new Float32Array(2 ** 16).map((_, bits) => decode(bits)),
-    )
-  const table = tables.get(decode)!
+function widen(stored: Uint16Array, table: Float32Array, values: Float32Array): void {
   for (let i = 0; i < stored.length; i++) values[i] = table[stored[i]!]!
-}
-
-/** For each 16-bit format, the value of every bit pattern. */
-const tables = new Map<unknown, Float32Array>()
-
-const halfValue = (bits: number): number => floatValue(bits, 10)
-const brainValue = (bits: number): number => floatValue(bits, 7)
-
-/** Decodes a 16-bit floating-point number. */
-function floatValue(bits: number, fractionBits: number): number {
-  const highest = 2 ** (15 - fractionBits) - 1
-  const [exponent, fraction] = [(bits >> fractionBits) & highest, (bits % 2 ** fractionBits) / 2 ** fractionBits]
-  const sign = bits >> 15 ? -1 : 1
-  if (exponent === highest) return fraction === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN
-  return sign * (exponent === 0 ? 2 * fraction : 1 + fraction) * 2 ** (exponent - (highest - 1) / 2)
 }

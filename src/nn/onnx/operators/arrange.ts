@@ -1,25 +1,16 @@
 /** Imports operators that read or change shapes. */
 import type { Value } from '../../graph/builder.ts'
-import { elementCount, elementsPerSample, formatShape, isBatchDim, perSample, timesBatch } from '../../graph/graph.ts'
-import type { Dim, Shape } from '../../graph/graph.ts'
+import { elementCount, elementsPerSample, formatShape, isBatchDim, mergedDim, perSample, timesBatch } from '../../graph/graph.ts'
+import type { Shape } from '../../graph/graph.ts'
 import { broadcastShapes } from '../../graph/ops/broadcast.ts'
-import { squeezed, unsqueezed } from '../fold.ts'
-import { axisOf, type Element, finite, known, knownList } from '../operand.ts'
-import { rangeOf } from '../slice-range.ts'
+import { shapeSlice, squeezed, unsqueezed } from '../fold.ts'
+import { axisOf, type Element, finite, known } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 
 /** The dimensions of a value, which may be multiples of the batch size. */
-export const shape: Reader = (step) => {
-  const all = step.shape(0)
-  const [start, end] = rangeOf(step.attributes.int('start', 0), step.attributes.int('end', all.length), all.length)
-  return knownList(all.slice(start, end))
-}
+export const shape: Reader = (step) => shapeSlice(step.shape(0), step.attributes)
 
-export const size: Reader = (step) => {
-  const all = step.shape(0)
-  const count = elementsPerSample(all)
-  return known('int64', [], [all.some(isBatchDim) ? timesBatch(count) : count])
-}
+export const size: Reader = (step) => known('int64', [], [mergedDim(step.shape(0))])
 
 export const reshape: Reader = (step) => {
   const x = step.value(0)
@@ -99,13 +90,8 @@ function unbound(from: Shape, wanted: readonly number[], rows: number): Shape | 
 export const flatten: Reader = (step) => {
   const x = step.value(0)
   const axis = axisOf(step.attributes.int('axis', 1), x.shape.length)
-  if (step.network.batchSize === 1)
-    return inShape(step, x, [elementsPerSample(x.shape.slice(0, axis)), elementsPerSample(x.shape.slice(axis))])
-  const together = (extents: Shape): Dim => {
-    const count = elementsPerSample(extents)
-    return extents.some(isBatchDim) ? timesBatch(count) : count
-  }
-  return step.reshape(x, [together(x.shape.slice(0, axis)), together(x.shape.slice(axis))])
+  const parts = [x.shape.slice(0, axis), x.shape.slice(axis)]
+  return step.network.batchSize === 1 ? inShape(step, x, parts.map(elementsPerSample)) : step.reshape(x, parts.map(mergedDim))
 }
 
 export const transpose: Reader = (step) => {

@@ -1,27 +1,20 @@
 /** Imports matrix products. */
 import type { Value } from '../../graph/builder.ts'
-import { type Dim, formatShape, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../../graph/graph.ts'
+import { type Dim, formatShape, mergedDim, sameShape, type Shape } from '../../graph/graph.ts'
 import { broadcastShapes } from '../../graph/ops/broadcast.ts'
 import { isAutomatic, layerOfParameter, usableName } from '../names.ts'
 import type { Static } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 
-/**
- * Returns a weight matrix and whether the product must transpose it. It is stored as `[out, in]`, unless it is already stored otherwise.
- */
-function weightOf(
-  step: Step,
-  tensor: Static,
-  isTransposed: boolean,
-  name?: string,
-): { readonly value: Value; readonly transposeB: boolean } {
+/** The second matrix of a product, and whether the product must transpose it. */
+type Factor = { readonly value: Value; readonly transposeB: boolean }
+
+/** A weight matrix. It is stored as `[out, in]`, unless it is already stored otherwise. */
+function weightOf(step: Step, tensor: Static, isTransposed: boolean, name?: string): Factor {
   const table = step.network.tiedTable(tensor, !isTransposed)
   if (table !== undefined) return { value: table, transposeB: true }
   const stored = step.network.isTransposed(tensor) ?? !isTransposed
-  return {
-    value: step.network.parameter(tensor, 'weight', step.layer, { transposed: stored, ...(name === undefined ? {} : { name }) }),
-    transposeB: stored !== isTransposed,
-  }
+  return { value: step.network.parameter(tensor, 'weight', step.layer, { transposed: stored, name }), transposeB: stored !== isTransposed }
 }
 
 /** Finds a bias to fuse: the product's only consumer must be an Add with a stored vector of length n. */
@@ -36,9 +29,7 @@ function biasBehind(step: Step, n: number): { readonly bias: Static; readonly ta
 
 /** Flattens a value to a matrix, `[rows, width]`. */
 function asRows(step: Step, value: Value): Value {
-  const outer = value.shape.slice(0, -1)
-  const count = outer.reduce<number>((product, extent) => product * perSample(extent), 1)
-  return step.reshape(value, [outer.some(isBatchDim) ? timesBatch(count) : count, value.shape.at(-1) as Dim])
+  return step.reshape(value, [mergedDim(value.shape.slice(0, -1)), value.shape.at(-1) as Dim])
 }
 
 /** Multiplies one dimension of a value by a constant matrix `[new size, old size]`. */
@@ -71,7 +62,7 @@ export const matMul: Reader = (step) => {
 }
 
 /** If `value` is the result of a transpose, returns the original and sets `transposeB` instead. */
-function untransposed(step: Step, value: Value): { readonly value: Value; readonly transposeB: boolean } {
+function untransposed(step: Step, value: Value): Factor {
   const node = step.network.builder.node(value.id)
   const rank = value.shape.length
   const isSwapped = (permutation: readonly number[]): boolean =>
@@ -116,19 +107,11 @@ export const gemm: Reader = (step) => {
   const units = Number(weight.value.shape[weight.transposeB ? 0 : 1])
   const flags = { transposeA, transposeB: weight.transposeB }
   const inputs = [step.value(0), weight.value]
-  const isRow =
-    step.has(2) &&
-    (step.shape(2).at(-1) ?? 1) === units &&
-    step
-      .shape(2)
-      .slice(0, -1)
-      .every((extent) => extent === 1)
+  const ofBias = step.has(2) ? step.shape(2) : undefined
+  const isRow = ofBias && (ofBias.at(-1) ?? 1) === units && ofBias.slice(0, -1).every((extent) => extent === 1)
   if (isRow && alpha === 1 && beta === 1) {
     return step.add('matmul', [...inputs, step.parameter(2, 'bias', { shape: [units] })], flags)
   }
-  const product = step.add('matmul', inputs, flags)
-  const scaled = alpha === 1 ? product : step.add('scale', [product], { factor: alpha })
-  if (!step.has(2)) return scaled
-  const c = step.parameter(2, 'bias')
-  return step.add('add', [scaled, beta === 1 ? c : step.add('scale', [c], { factor: beta })], {})
+  const product = step.scale(step.add('matmul', inputs, flags), alpha)
+  return step.has(2) ? step.add('add', [product, step.scale(step.parameter(2, 'bias'), beta)], {}) : product
 }

@@ -1,10 +1,9 @@
 /** Imports operators that slice, concatenate, pad and gather. */
 import type { Value } from '../../graph/builder.ts'
 import { elementCount, isBatchDim } from '../../graph/graph.ts'
-import { splitSizes } from '../fold.ts'
+import { progression, splitRanges } from '../fold.ts'
 import { gatherings } from '../gatherings.ts'
-import { axisOf } from '../operand.ts'
-import { rangeOf } from '../slice-range.ts'
+import { axisOf, rangeOf } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { asFloats, requireExact } from './integers.ts'
 
@@ -48,13 +47,7 @@ function strided(step: Step, value: Value, dim: number, start: number, end: numb
   const [first, last] = rangeOf(start, end, extent, stride)
   const count = Math.ceil((last - first) / stride)
   if (count < 1) throw step.fault('gives an empty slice', 'at least one element', `${start} to ${end} of ${extent}`)
-  if (stride === 1) return step.slice(value, dim, first, last)
-  return picked(
-    step,
-    value,
-    dim,
-    Array.from({ length: count }, (_, i) => first + i * stride),
-  )
+  return stride === 1 ? step.slice(value, dim, first, last) : picked(step, value, dim, progression(first, count, stride))
 }
 
 /** The maximum number of slices that one node may become. */
@@ -78,12 +71,8 @@ export const split: Reader = (step) => {
   const dim = axisOf(step.attributes.int('axis', 0), x.shape.length)
   const extent = x.shape[dim]
   if (typeof extent !== 'number') throw step.fault('splits the batch dimension', 'another axis', dim)
-  let end = 0
-  return splitSizes(extent, step.node.outputs.length, step.has(1) ? step.numbers(1) : undefined).map((length) => {
-    const start = end
-    end += length
-    return step.slice(x, dim, start, end)
-  })
+  const ranges = splitRanges(extent, step.node.outputs.length, step.has(1) ? step.numbers(1) : undefined)
+  return ranges.map(([start, end]) => step.slice(x, dim, start, end))
 }
 
 /** Pads with zeros. Negative padding crops. */
@@ -94,11 +83,8 @@ export const pad: Reader = (step) => {
   const x = step.value(0)
   const pads = step.numbers(1)
   const axes = step.has(3) ? step.numbers(3).map((axis) => axisOf(axis, x.shape.length)) : x.shape.map((_, d) => d)
-  const around = (offset: number): number[] => x.shape.map((_, d) => pads[axes.indexOf(d) + offset] ?? 0)
-  const [before, after] = [around(0), around(axes.length)].map((side) => side.map((zeros, d) => (axes.includes(d) ? zeros : 0))) as [
-    number[],
-    number[],
-  ]
+  const around = (offset: number): number[] => x.shape.map((_, d) => (axes.includes(d) ? (pads[axes.indexOf(d) + offset] ?? 0) : 0))
+  const [before, after] = [around(0), around(axes.length)]
   const cut = x.shape.reduce<Value>((value, extent, d) => {
     const [front, back] = [Math.max(0, -(before[d] as number)), Math.max(0, -(after[d] as number))]
     return front + back === 0 ? value : step.slice(value, d, front, Number(extent) - back)
@@ -116,7 +102,7 @@ export const gather: Reader = (step) => {
   const dim = axisOf(axis, x.shape.length)
   const extent = x.shape[dim]
   if (typeof extent !== 'number') throw step.fault('indexes the batch dimension', 'another axis', dim)
-  const places = step.numbers(1).map((index) => (index < 0 ? index + extent : index))
+  const places = step.numbers(1).map((index) => axisOf(index, extent))
   const isTable = dim === 0 && x.shape.length === 2 && indices.shape.length > 0
   const isRun = places.every((place, i) => i === 0 || place === (places[i - 1] as number) + 1)
   if (isTable && !isRun) {

@@ -1,7 +1,7 @@
 /** Imports pooling. */
 import type { Value } from '../../graph/builder.ts'
 import type { Reader, Step } from '../step.ts'
-import { asImage, fromImage, type Window, windowOf } from './window.ts'
+import { asImage, fromImage, padded, type Window, windowOf } from './window.ts'
 
 /** A window with the extra padding `behind` the image that `ceil_mode` needs for the last, incomplete positions. */
 interface Rounded extends Window {
@@ -56,13 +56,11 @@ export const averagePool: Reader = (step) => {
   const window = roundedWindow(step, x)
   const { kernel, stride, before, after, behind } = window
   const back = after.map((extent, d) => extent + (behind[d] as number))
-  const isEven = before.every((extent, d) => extent === back[d])
-  const image = isEven ? x : step.add('pad', [x], { before: [0, 0, ...before], after: [0, 0, ...back] })
-  const pooled = step.add('avgPool', [image], { kernel, stride, padding: isEven ? before : before.map(() => 0) })
-  const factors = countFactors(window, pooled.shape.slice(2).map(Number), step.attributes.int('count_include_pad', 0) === 1)
-  const corrected = factors.every((factor) => factor === 1)
-    ? pooled
-    : step.add('mul', [pooled, step.constant(factors, pooled.shape.slice(2).map(Number))], {})
+  const { image, padding } = padded(step, x, { before, after: back })
+  const pooled = step.add('avgPool', [image], { kernel, stride, padding })
+  const positions = pooled.shape.slice(2).map(Number)
+  const factors = countFactors(window, positions, step.attributes.int('count_include_pad', 0) === 1)
+  const corrected = factors.every((factor) => factor === 1) ? pooled : step.add('mul', [pooled, step.constant(factors, positions)], {})
   return fromImage(step, corrected, window)
 }
 

@@ -68,11 +68,7 @@ function sides(mode: string, { kernel, stride, dilation, size }: Omit<Window, 'b
 }
 
 /** If the padding is symmetric, returns it for the operator to apply. Otherwise pads the image with zeros here. */
-export function padded(
-  step: Step,
-  image: Value,
-  { before, after }: Window,
-): { readonly image: Value; readonly padding: readonly number[] } {
+export function padded(step: Step, image: Value, { before, after }: Pick<Window, 'before' | 'after'>) {
   if (before.every((extent, d) => extent === after[d])) return { image, padding: before }
   const around = step.add('pad', [image], { before: [0, 0, ...before], after: [0, 0, ...after] })
   return { image: around, padding: before.map(() => 0) }

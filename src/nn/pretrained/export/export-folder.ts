@@ -9,7 +9,8 @@ import type { ReadContext } from '../../../data/read-context.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 import { unitLengthLayer } from '../../pool-tokens.ts'
 import { stepsOf } from '../../shorten.ts'
-import { cannotExport, type Matrix, type PythonModel, pythonModel } from './python-model.ts'
+import type { StoredTensor } from '../../tensor-names.ts'
+import { cannotExport, type PythonModel, pythonModel } from './python-model.ts'
 import { adapterTensors, modelTensors } from './python-tensors.ts'
 
 export interface FolderExport extends ReadContext {
@@ -68,7 +69,7 @@ function hubName({ origin }: TrainedModel): string {
   throw new ConfigError(`export: the model began as the local folder ${origin.name} — expected its path (add --base FOLDER)`)
 }
 
-const tensorFile = (tensors: Readonly<Record<string, Matrix>>): Uint8Array =>
+const tensorFile = (tensors: Readonly<Record<string, StoredTensor>>): Uint8Array =>
   encodeSafetensors(tensors as Record<string, NamedTensor>, { format: 'pt' })
 
 function configOf({ classes, table }: TrainedModel, { base, className, head }: PythonModel): object {

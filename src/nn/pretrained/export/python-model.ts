@@ -6,8 +6,9 @@ import type { TrainedModel } from '../../inference/trained-model.ts'
 import type { Model } from '../../model.ts'
 import { replaceHead, unitsLayer } from '../../replace-head.ts'
 import { stepsOf } from '../../shorten.ts'
+import type { StoredTensor } from '../../tensor-names.ts'
 import { nameInFile } from '../architectures/architecture.ts'
-import { type PretrainedFiles, type PretrainedOptions, readPretrainedFiles } from '../read-pretrained.ts'
+import { type PretrainedFiles, type PretrainedOptions, readPretrained } from '../read-pretrained.ts'
 
 /** By `model_type`: the start of the names of its classes, and the prefix of the body in a class with a head. */
 const families: Readonly<Record<string, readonly [name: string, prefix: string]>> = {
@@ -25,11 +26,6 @@ const families: Readonly<Record<string, readonly [name: string, prefix: string]>
 /** tutti's new head for texts reads a pooled embedding. No class of transformers does that, but sentence-transformers does. */
 export type Task = 'SequenceClassification' | 'ImageClassification' | 'CausalLM' | 'sentences'
 
-export interface Matrix {
-  readonly shape: readonly number[]
-  readonly values: Float32Array
-}
-
 export interface PythonModel {
   readonly task: Task
   /** The start of the names of its classes, such as `Bert`. */
@@ -39,7 +35,7 @@ export interface PythonModel {
   /** The model with merged adapters. */
   readonly plain: ReturnType<typeof merge>
   /** The weight and the bias of the head, by those names. Undefined without a head. */
-  readonly head: Readonly<Record<'weight' | 'bias', Matrix>> | undefined
+  readonly head: Readonly<Record<'weight' | 'bias', StoredTensor>> | undefined
   /** The name of one of tutti's parameters in the class. */
   nameOf(parameter: string): string
 }
@@ -53,7 +49,7 @@ export const cannotExport = (what: string, expected: string, got: string, fix = 
  */
 export async function pythonModel(trained: TrainedModel, from: string, options: PretrainedOptions): Promise<PythonModel> {
   const { text, image } = trained.table
-  const base = await readPretrainedFiles(from, { ...options, ...(text && { maxTokens: stepsOf(trained.model) }) })
+  const base = await readPretrained(from, { ...options, ...(text && { maxTokens: stepsOf(trained.model) }) })
   const { type, names } = base
   if (!names || !Object.hasOwn(families, type))
     throw cannotExport('transformers has no class for this model', `one of ${Object.keys(families).join(', ')}, with safetensors`, type)

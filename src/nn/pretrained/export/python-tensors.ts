@@ -2,11 +2,12 @@
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import { adapterScale, hasAdapters, isOfHead } from '../../adapt.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
+import type { StoredTensor } from '../../tensor-names.ts'
 import { transposeColumns } from '../architectures/gpt2.ts'
 import { Weights } from '../weights.ts'
-import { cannotExport, type Matrix, type PythonModel } from './python-model.ts'
+import { cannotExport, type PythonModel } from './python-model.ts'
 
-type Tensors = Record<string, Matrix>
+type Tensors = Record<string, StoredTensor>
 
 /** Groups parameters by their name in Python. GPT-2 has one tensor for the query, the key and the value. */
 function groupedBy(names: readonly string[], nameOf: (name: string) => string): Map<string, string[]> {
@@ -17,7 +18,7 @@ function groupedBy(names: readonly string[], nameOf: (name: string) => string): 
 }
 
 /** The rows of several parameters, one below the other. */
-function stacked({ model, values }: PythonModel['plain'], names: readonly string[]): Matrix {
+function stacked({ model, values }: PythonModel['plain'], names: readonly string[]): StoredTensor {
   const [rows, ...rest] = model.parameters.find(({ name }) => name === names[0])!.shape
   const parts = names.map((name) => values[name]!)
   return { shape: [rows! * names.length, ...rest], values: parts.length === 1 ? parts[0]! : concatenate(Float32Array, parts) }
@@ -67,38 +68,24 @@ async function unusedTensors({ base, task, nameOf }: PythonModel): Promise<Tenso
  */
 export function adapterTensors(trained: TrainedModel, python: PythonModel): { readonly tensors: Tensors; readonly settings: object } {
   const { base, nameOf, task } = python
-  if (!hasAdapters(trained.model)) throw cannotExport('the model has no adapters', 'a run with --adapt', 'none', 'leave out --adapter')
+  const refuse = (what: string, expected: string, got: string) => cannotExport(what, expected, got, 'leave out --adapter')
+  if (!hasAdapters(trained.model)) throw refuse('the model has no adapters', 'a run with --adapt', 'none')
   // An adapter names its layers, and peft silently skips those that it does not find.
   if (base.type === 'vit' || base.type === 'dinov2')
-    throw cannotExport(
-      'the layers have other names in each version of transformers',
-      'a ResNet or a model for texts',
-      base.type,
-      'leave out --adapter',
-    )
+    throw refuse('the layers have other names in each version of transformers', 'a ResNet or a model for texts', base.type)
   const changed = Object.entries(base.values).find(
     ([name, own]) => !isOfHead(name) && !own.every((value, at) => value === trained.values[name]![at]),
   )
-  if (changed)
-    throw cannotExport(
-      'the adapters belong to other weights',
-      'those of the pretrained model',
-      `another ${changed[0]}`,
-      'leave out --adapter',
-    )
+  if (changed) throw refuse('the adapters belong to other weights', 'those of the pretrained model', `another ${changed[0]}`)
 
   const layers = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
   const tensors = headTensors(python, 'base_model.model.')
   const [ranks, alphas]: [Record<string, number>, Record<string, number>] = [{}, {}]
   for (const [module, parts] of groupedBy(layers, (layer) => nameOf(`${layer}.weight`).replace(/\.weight$/, ''))) {
     if (module.endsWith('c_attn') && parts.length < 3)
-      throw cannotExport('GPT-2 has one layer for the query, key and value', 'adapters on all three', 'fewer', 'leave out --adapter')
-    const [down, up] = ['down', 'up'].map((factor) =>
-      stacked(
-        trained,
-        parts.map((layer) => `${layer}.adapter.${factor}`),
-      ),
-    ) as [Matrix, Matrix]
+      throw refuse('GPT-2 has one layer for the query, key and value', 'adapters on all three', 'fewer')
+    const names = (factor: string): string[] => parts.map((layer) => `${layer}.adapter.${factor}`)
+    const [down, up] = [stacked(trained, names('down')), stacked(trained, names('up'))]
     tensors[`base_model.model.${module}.lora_A.weight`] = down
     tensors[`base_model.model.${module}.lora_B.weight`] = blockDiagonal(up, parts.length)
     ranks[module] = down.shape[0]!
@@ -112,7 +99,7 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
 }
 
 /** Moves each of the stacked matrices into its own columns, so that it multiplies only its own part of the other factor. */
-function blockDiagonal({ shape, values }: Matrix, blocks: number): Matrix {
+function blockDiagonal({ shape, values }: StoredTensor, blocks: number): StoredTensor {
   const [rows, rank, ...rest] = shape as [number, number, ...number[]]
   const result = new Float32Array(blocks * values.length)
   for (let row = 0; row < rows; row++)

@@ -8,13 +8,8 @@ import type { ReadContext } from '../../../data/read-context.ts'
 import { DataError } from '../../../base/errors.ts'
 import { HubCache, isSwitchedOn, nameWithoutChecksum } from './hub-cache.ts'
 import { damageOf, HubClient, HubUnavailable } from './hub-client.ts'
-import type { HubName } from './names.ts'
-
-/** The files of a model at one commit. */
-export interface HubModel {
-  readonly commit: string
-  file(name: string): Promise<string | undefined>
-}
+import type { ModelFolder } from './model-folder.ts'
+import { type HubName, hubPrefix } from './names.ts'
 
 /** A model also loads if these files cannot be fetched, because Python and older versions of tutti do not always cache them. */
 const optionalFiles =
@@ -28,7 +23,7 @@ const substitutes = new Map([
 ])
 
 /** Opens a model of the hub. The hub is only asked for what the cache does not know, so a cached branch stays at its commit. */
-export async function openHubModel({ repository, revision }: HubName, context: ReadContext, offline?: boolean): Promise<HubModel> {
+export async function openHubModel({ repository, revision }: HubName, context: ReadContext, offline?: boolean): Promise<ModelFolder> {
   const cache = new HubCache(repository)
   const offlineBy = offlineSwitch(offline)
   let unavailable = offlineBy && new HubUnavailable(`no download because of ${offlineBy}`)
@@ -112,7 +107,7 @@ export async function openHubModel({ repository, revision }: HubName, context: R
     }
   }
 
-  return { commit, file }
+  return { origin: { name: `${hubPrefix}${repository}`, commit }, file }
 }
 
 /** Every response of the hub names the commit. Mirrors name it only for files that exist, so two common files are tried. */

@@ -47,10 +47,8 @@ export async function openModelFolder(name: string, options: FolderOptions = {})
   }
 }
 
-async function onHub(name: string, { signal, onProgress, offline }: FolderOptions): Promise<ModelFolder> {
-  const parsed = parseHubName(name)
-  const model = await openHubModel(parsed, { ...(signal && { signal }), ...(onProgress && { onProgress }) }, offline)
-  return { origin: { name: `${hubPrefix}${parsed.repository}`, commit: model.commit }, file: (wanted) => model.file(wanted) }
+function onHub(name: string, { signal, onProgress, offline }: FolderOptions): Promise<ModelFolder> {
+  return openHubModel(parseHubName(name), { ...(signal && { signal }), ...(onProgress && { onProgress }) }, offline)
 }
 
 async function onDisk(name: string): Promise<ModelFolder> {
