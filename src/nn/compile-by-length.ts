@@ -2,7 +2,9 @@
  * Runs a graph of a text model only as far as the longest text of each batch. The caller sees the graph for all tokens. The graph for each
  * rounded length is compiled when a batch first needs it.
  */
+import { upTo } from '../base/up-to.ts'
 import { roundedLength, textLength } from '../data/text-length.ts'
+import { cached } from './cached.ts'
 import type { Graph } from './graph/graph.ts'
 import { arrayConstructor, type NumericArray } from '../base/memory/dtype.ts'
 import { compile, type CompileOptions } from './runtime/compile.ts'
@@ -31,7 +33,7 @@ export async function compileByLength(
 
   const bind = (buffers: Buffers): Bound => {
     const runs = new Map([[steps, whole.bind(buffers)]])
-    const cutter = new Cutter(buffers, options.batchSize)
+    const cuts = new Map<string, NumericArray>()
     const tokens = buffers[input]!
     return {
       async run() {
@@ -39,7 +41,7 @@ export async function compileByLength(
         for (let row = 0; row < options.batchSize; row++) longest = Math.max(longest, textLength(tokens, row, steps, padding))
         const length = Math.min(steps, roundedLength(longest))
         if (!compiled.has(length)) compiled.set(length, await compile(graphOf(shorten(model, length)), alike))
-        if (!runs.has(length)) runs.set(length, cutter.bind(compiled.get(length)!))
+        if (!runs.has(length)) runs.set(length, bindShorter(compiled.get(length)!, buffers, options.batchSize, cuts))
         await runs.get(length)!.run()
       },
     }
@@ -50,43 +52,27 @@ export async function compileByLength(
   return { ...whole, bind, close, [Symbol.asyncDispose]: close }
 }
 
-/** Binds the graph of a shorter length to the arrays of the longest. */
-class Cutter {
-  readonly #buffers: Buffers
-  readonly #rows: number
-  /** For each input with a value for every token: the start of each row, without gaps. All lengths share it. */
-  readonly #cut = new Map<string, NumericArray>()
-
-  constructor(buffers: Buffers, rows: number) {
-    this.#buffers = buffers
-    this.#rows = rows
-  }
-
-  bind(executable: Executable): Bound {
-    const buffers = this.#buffers
-    const isShorter = ({ name, length }: TensorInfo): boolean => length < buffers[name]!.length
-    const inputs = executable.inputs.filter(isShorter).map((info) => [info.name, this.#scratch(info)] as const)
-    const outputs = executable.outputs.filter(isShorter).map(({ name, length }) => [name, buffers[name]!.subarray(0, length)] as const)
-    const bound = executable.bind({ ...buffers, ...Object.fromEntries([...inputs, ...outputs]) })
-    const copies = inputs.flatMap(([name, cut]) => {
-      const [from, to] = [buffers[name]!.length / this.#rows, cut.length / this.#rows]
-      return Array.from({ length: this.#rows }, (_, row) => ({
-        cut,
-        at: row * to,
-        start: buffers[name]!.subarray(row * from, row * from + to),
-      }))
-    })
-    return {
-      run() {
-        for (const { cut, at, start } of copies) cut.set(start, at)
-        for (const [name, { length }] of outputs) buffers[name]!.fill(0, length)
-        return bound.run()
-      },
-    }
-  }
-
-  #scratch({ name, dtype, length }: TensorInfo): NumericArray {
-    if (!this.#cut.has(name)) this.#cut.set(name, new (arrayConstructor(dtype))(this.#buffers[name]!.length))
-    return this.#cut.get(name)!.subarray(0, length)
+/**
+ * Binds the graph of a shorter length to the arrays of the longest.
+ * @param cuts - For each input with a value for every token: the start of each row, without gaps. All lengths share them
+ */
+function bindShorter(executable: Executable, buffers: Buffers, rows: number, cuts: Map<string, NumericArray>): Bound {
+  const isShorter = ({ name, length }: TensorInfo): boolean => length < buffers[name]!.length
+  const inputs = executable.inputs.filter(isShorter).map(({ name, dtype, length }) => {
+    const cut = cached(cuts, name, () => new (arrayConstructor(dtype))(buffers[name]!.length))
+    return [name, cut.subarray(0, length)] as const
+  })
+  const outputs = executable.outputs.filter(isShorter).map(({ name, length }) => [name, buffers[name]!.subarray(0, length)] as const)
+  const bound = executable.bind({ ...buffers, ...Object.fromEntries([...inputs, ...outputs]) })
+  const copies = inputs.flatMap(([name, cut]) => {
+    const [from, to] = [buffers[name]!.length / rows, cut.length / rows]
+    return upTo(rows).map((row) => ({ cut, at: row * to, start: buffers[name]!.subarray(row * from, row * from + to) }))
+  })
+  return {
+    run() {
+      for (const { cut, at, start } of copies) cut.set(start, at)
+      for (const [name, { length }] of outputs) buffers[name]!.fill(0, length)
+      return bound.run()
+    },
   }
 }

@@ -8,11 +8,6 @@ export function trainingForm(model: Pick<Model, 'graph' | 'parameters'>): Graph 
   return withMasks(withBatchStatistics(model))
 }
 
-/** The forward graph for inference, without dropout. */
-export function inferenceForm(graph: Graph): Graph {
-  return withoutDropout(graph)
-}
-
 /** Adds a mask input for every dropout. The batch is always the first dimension of a mask, so that a mask depends only on its sample. */
 function withMasks(graph: Graph): Graph {
   const inputs = [...graph.inputs]
@@ -31,8 +26,8 @@ function withMasks(graph: Graph): Graph {
   return { ...graph, inputs, nodes }
 }
 
-/** Removes dropout nodes. Their consumers read the unmasked input instead. */
-function withoutDropout(graph: Graph): Graph {
+/** The forward graph for inference, without dropout nodes. Their consumers read the unmasked input instead. */
+export function inferenceForm(graph: Graph): Graph {
   const replaced = new Map<string, string>()
   const resolve = (id: string): string => replaced.get(id) ?? id
   const nodes = graph.nodes.flatMap((node) => {

@@ -1,77 +1,44 @@
+import type { AdagradOptions, AdamOptions, LambOptions, LarsOptions, LbfgsOptions, RmspropOptions, SgdOptions } from './optim.ts'
+
 /** Stochastic gradient descent: v ← momentum·v + g, w ← w − rate·v (Nesterov: w ← w − rate·(g + momentum·v)). */
-export interface SgdSpec {
+export interface SgdSpec extends Required<SgdOptions> {
   readonly kind: 'sgd'
-  readonly learningRate: number
-  readonly momentum: number
-  readonly nesterov: boolean
-  readonly weightDecay: number
 }
 
 /** Adam. With `decoupled` (AdamW), weight decay shrinks the parameter directly instead of being added to the gradient. */
-export interface AdamSpec {
+export interface AdamSpec extends Required<AdamOptions> {
   readonly kind: 'adam'
-  readonly learningRate: number
-  readonly beta1: number
-  readonly beta2: number
-  readonly epsilon: number
-  readonly weightDecay: number
   readonly decoupled: boolean
 }
 
 /** Adagrad: a ← a + g², w ← w − rate·g / (√a + epsilon). */
-export interface AdagradSpec {
+export interface AdagradSpec extends Required<AdagradOptions> {
   readonly kind: 'adagrad'
-  readonly learningRate: number
-  /** Initial value of a. */
-  readonly initialAccumulator: number
-  readonly epsilon: number
-  readonly weightDecay: number
 }
 
 /**
  * RMSProp: s ← decay·s + (1 − decay)·g², w ← w − rate·g / √s. The published variants differ in where they add ε and in whether they
  * subtract the squared mean. They are not interchangeable.
  */
-export interface RmspropSpec {
+export interface RmspropSpec extends Required<RmspropOptions> {
   readonly kind: 'rmsprop'
-  readonly learningRate: number
-  readonly decay: number
-  readonly epsilon: number
-  /** `outside`: √s + ε. `inside`: √(s + ε). */
-  readonly epsilonPlacement: 'outside' | 'inside'
-  /** Whether the square of the running mean of g is subtracted from s. */
-  readonly centered: boolean
-  readonly momentum: number
-  readonly weightDecay: number
 }
 
 /** Layer-wise learning rates from a trust ratio. `lars` applies them to SGD with momentum, and `lamb` to Adam. */
-export interface LarsSpec {
+export interface LarsSpec extends Required<LarsOptions> {
   readonly kind: 'lars'
-  readonly learningRate: number
-  readonly momentum: number
-  readonly weightDecay: number
-  /** η: the norm of an update relative to the norm of its layer's weights. */
-  readonly trust: number
 }
 
 /** See {@link LarsSpec}. */
-export interface LambSpec extends Omit<AdamSpec, 'kind' | 'decoupled'> {
+export interface LambSpec extends Required<LambOptions> {
   readonly kind: 'lamb'
 }
 
 /** Full-batch L-BFGS with a weak Wolfe line search. */
-export interface LbfgsSpec {
+export interface LbfgsSpec extends Required<LbfgsOptions> {
   readonly kind: 'lbfgs'
   /** Initial step size of each line search; normally 1. */
   readonly learningRate: number
-  /** Number of past updates that approximate the curvature. */
-  readonly history: number
-  /** c₁: the fraction of the predicted decrease that a step must achieve. */
-  readonly sufficientDecrease: number
-  /** c₂: the fraction of the slope that may remain after a step. */
-  readonly curvature: number
-  readonly weightDecay: number
 }
 
 /** An optimiser as plain data. The worker that stores the parameters applies the update rule. */

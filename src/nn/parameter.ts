@@ -1,4 +1,5 @@
 import { ConfigError } from '../base/errors.ts'
+import { elementCount } from './graph/graph.ts'
 
 /**
  * The distribution of a parameter's initial values, as plain data. `fanIn` and `fanOut` are the numbers of inputs and outputs of one unit.
@@ -50,7 +51,7 @@ export interface ParameterSpec {
 
 /** Number of elements of a parameter. */
 export function parameterLength(spec: ParameterSpec): number {
-  return spec.shape.reduce((product, dim) => product * dim, 1)
+  return elementCount(spec.shape)
 }
 
 /**
@@ -61,7 +62,7 @@ export function fans(spec: ParameterSpec): { fanIn: number; fanOut: number } {
   const { name, shape } = spec
   if (shape.length >= 2) {
     const [filters, channels, ...kernel] = shape as [number, number, ...number[]]
-    const taps = kernel.reduce((product, extent) => product * extent, 1)
+    const taps = elementCount(kernel)
     return { fanIn: channels * taps, fanOut: filters * taps }
   }
   throw new ConfigError(`${name}: ${spec.init.kind} does not apply — expected a matrix or a filter, got [${shape.join(', ')}]`)

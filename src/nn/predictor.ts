@@ -7,7 +7,7 @@ import { ConfigError, ShapeError } from '../base/errors.ts'
 import { kinds, requireOptions, shown } from '../base/option-checks.ts'
 import { elementsPerSample, type Graph, isBatchDim, outputNamed, parameterPrefix } from './graph/graph.ts'
 import { arrayConstructor, type F32, type NumericArray } from '../base/memory/dtype.ts'
-import type { Bound, Executable } from './runtime/executable.ts'
+import type { Bound, Executable, TensorInfo } from './runtime/executable.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { upTo } from '../base/up-to.ts'
 import { compileByLength } from './compile-by-length.ts'
@@ -79,26 +79,22 @@ export class Predictor implements AsyncDisposable {
   /** Resolves when all pending calls have finished. Calls share one batch buffer, so they run one at a time. */
   #pending: Promise<unknown> = Promise.resolve()
 
-  private constructor(
-    executable: Executable,
-    bound: Bound,
-    inputs: Readonly<Record<string, NumericArray>>,
-    parameters: Readonly<Record<string, NumericArray>>,
-    output: F32,
-    batchSize: number,
-    shape: readonly number[],
-    ranges: ReadonlyMap<string, TokenRanges>,
-    form: RowForm,
-  ) {
+  private constructor(executable: Executable, graph: Graph, parameters: Readonly<Record<string, F32>>, batchSize: number, form: RowForm) {
+    const arraysOf = (tensors: readonly TensorInfo[]) =>
+      Object.fromEntries(tensors.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]))
     this.#form = form
     this.#executable = executable
-    this.#bound = bound
-    this.#inputs = inputs
     this.#parameters = parameters
-    this.#output = output
     this.#batchSize = batchSize
-    this.shape = shape
-    this.#ranges = ranges
+    this.#inputs = arraysOf(executable.inputs.filter(({ name }) => !name.startsWith(parameterPrefix)))
+    const outputs = arraysOf(executable.outputs)
+    this.#output = outputs.output as F32
+    this.#bound = executable.bind({ ...this.#inputs, ...parameters, ...outputs })
+    const [rows, ...rest] = outputNamed(graph, 'output').shape
+    const positions = rows === undefined ? 1 : elementsPerSample([rows])
+    this.shape = [...(positions === 1 ? [] : [positions]), ...rest.map(Number)]
+    const numbers = graph.inputs.filter(({ name, dtype }) => dtype === 'int32' && name in this.#inputs)
+    this.#ranges = new Map(numbers.map(({ name }) => [name, tokenRanges(graph, name)]))
   }
 
   /**
@@ -132,20 +128,7 @@ export class Predictor implements AsyncDisposable {
       weights: packed && Object.fromEntries(Object.entries(parameters).filter(([name]) => packed.has(name))),
     })
     try {
-      const inputs: Record<string, NumericArray> = {}
-      for (const { name, dtype, length } of executable.inputs) {
-        if (!name.startsWith(parameterPrefix)) inputs[name] = new (arrayConstructor(dtype))(length)
-      }
-      const outputs = Object.fromEntries(executable.outputs.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]))
-      const bound = executable.bind({ ...inputs, ...parameters, ...outputs })
-      const { shape } = outputNamed(graph, 'output')
-      const [rows, ...rest] = shape
-      const positions = rows === undefined ? 1 : elementsPerSample([rows])
-      const ofRow = [...(positions === 1 ? [] : [positions]), ...rest.map(Number)]
-      const numbers = graph.inputs.filter(({ name, dtype }) => dtype === 'int32' && name in inputs)
-      const ranges = new Map(numbers.map(({ name }) => [name, tokenRanges(graph, name)]))
-      const output = outputs.output as F32
-      return new Predictor(executable, bound, inputs, parameters, output, batchSize, ofRow, ranges, form)
+      return new Predictor(executable, graph, parameters, batchSize, form)
     } catch (error) {
       await executable.close()
       throw error

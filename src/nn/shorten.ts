@@ -7,7 +7,8 @@
  */
 import { ShapeError, TuttiError } from '../base/errors.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
-import { type Dim, isBatchDim, type Node, type NodeOf, outputNamed, perSample, type Shape, timesBatch, valueTypes } from './graph/graph.ts'
+import { elementsPerSample, isBatchDim, outputNamed, perSample, timesBatch, valueTypes } from './graph/graph.ts'
+import type { Dim, Node, NodeOf, Shape } from './graph/graph.ts'
 import { inputType, Model } from './model.ts'
 
 /** The number of tokens in the input of a text model. */
@@ -65,12 +66,8 @@ function addShortened(builder: GraphBuilder, node: Node, operands: readonly Oper
   if (op === 'broadcastTo') return builder.add(op, inputs, { shape: common(node.shape, operands) }, layer)
   if (op === 'add' || op === 'sub' || op === 'mul' || op === 'div') {
     const shape = common(node.shape, operands)
-    return builder.add(
-      op,
-      inputs.map((input) => cutTo(shape, input, layer)),
-      {},
-      layer,
-    )
+    const cut = inputs.map((input) => cutTo(shape, input, layer))
+    return builder.add(op, cut, {}, layer)
   }
   // A fixed position other than the first, or a mean that counts the padding, would give other results.
   const dims = op === 'slice' && node.attrs.end > 1 ? [node.attrs.dim] : op === 'reduceMean' || op === 'reduceMax' ? node.attrs.dims : []
@@ -99,7 +96,7 @@ function cutTo(shape: Shape, input: Value, layer: string | undefined): Value {
 /** The new result shape of a reshape. A dimension shrinks if its elements span those of a dimension of tokens in the input. */
 function reshaped(node: NodeOf<'reshape'>, { value, before }: Operand, whole: number, steps: number): Shape {
   const shape: Dim[] = [...node.attrs.shape]
-  const inner = (dims: Shape, at: number): number => dims.slice(at + 1).reduce<number>((product, dim) => product * perSample(dim), 1)
+  const inner = (dims: Shape, at: number): number => elementsPerSample(dims.slice(at + 1))
   for (const [at, dim] of before.entries()) {
     if (dim === value.shape[at]) continue
     // In `batch*steps` and `heads*steps`, the tokens are the inner part. In `steps*width`, they are the outer part.

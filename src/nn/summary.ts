@@ -1,5 +1,6 @@
+import { grouped } from '../base/text/format.ts'
 import { elementsPerSample, formatShape, parameterPrefix, valueTypes } from './graph/graph.ts'
-import type { Graph, Node, Shape } from './graph/graph.ts'
+import type { Graph, Shape } from './graph/graph.ts'
 import { nodeFlops } from './graph/ops/table.ts'
 import type { Model } from './model.ts'
 import { parameterLength } from './parameter.ts'
@@ -54,24 +55,16 @@ export function layerRows({ graph, parameters }: Pick<Model, 'graph' | 'paramete
       shape: node.shape,
       parameters: row.parameters + stored,
       flops: row.flops + nodeFlops(node, types),
-      activationBytes: row.activationBytes + (isView(node) ? 0 : 4 * elementsPerSample(node.shape)),
+      // A reshape needs no memory, because it shares that of its input.
+      activationBytes: row.activationBytes + (node.op === 'reshape' ? 0 : 4 * elementsPerSample(node.shape)),
       reads: [...new Set([...row.reads, ...reads])],
     })
   }
   return [...rows.values()]
 }
 
-/** A reshape needs no memory, because it shares that of its input. */
-function isView(node: Node): boolean {
-  return node.op === 'reshape'
-}
-
 /** Counts trained values, frozen values and running statistics. Frozen running statistics count as statistics. */
-export function parameterCounts({ graph, parameters }: Pick<Model, 'graph' | 'parameters'>): {
-  readonly trained: number
-  readonly frozen: number
-  readonly statistics: number
-} {
+export function parameterCounts({ graph, parameters }: Pick<Model, 'graph' | 'parameters'>) {
   const running = new Set(graph.nodes.flatMap(({ op, inputs }) => (op === 'batchNorm' ? inputs.slice(3) : [])))
   const counts = { trained: 0, frozen: 0, statistics: 0 }
   for (const spec of parameters) {
@@ -107,10 +100,6 @@ function opsText(ops: readonly string[]): string {
   for (const op of ops) counts.set(op, (counts.get(op) ?? 0) + 1)
   const words = [...counts].map(([op, count]) => (count === 1 ? op : `${op} × ${count}`))
   return words.length > 4 ? `${words.slice(0, 3).join(', ')}, …` : words.join(', ')
-}
-
-function grouped(value: number): string {
-  return value.toLocaleString('en-US')
 }
 
 /** Formats a table with rules below the header and above the totals. Columns from the fourth on are right-aligned. */

@@ -21,10 +21,7 @@ export interface StoredTensor {
 }
 
 /** The naming schemes for tensors in files: tutti's, or that of PyTorch and Hugging Face. */
-export const tensorNamings = ['tutti', 'hugging-face'] as const
-
-/** See {@link tensorNamings}. */
-export type TensorNaming = (typeof tensorNamings)[number]
+export type TensorNaming = 'tutti' | 'hugging-face'
 
 /** Matches a parameter of a recurrent layer, with or without a layer number. */
 const ofRecurrence = /^(.*?)(?:\.(\d+))?\.(weight|recurrent|bias|candidateBias)$/

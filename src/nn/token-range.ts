@@ -1,6 +1,8 @@
 import { DataError } from '../base/errors.ts'
-import { elementsPerSample, type Graph, isBatchDim, type Node, parameterPrefix, perSample, type Shape } from './graph/graph.ts'
+import { elementCount, elementsPerSample, isBatchDim, parameterPrefix, perSample, plainStrides } from './graph/graph.ts'
+import type { Graph, Node, Shape } from './graph/graph.ts'
 import { upTo } from '../base/up-to.ts'
+import { readStrided } from './graph/ops/broadcast.ts'
 
 /** The valid ids for one element of a row: 0 to `rows` − 1 of an embedding table. */
 export interface TokenRange {
@@ -68,7 +70,7 @@ function movedBy(node: Node, elements: readonly number[], shape: Shape): readonl
       return isFirst(shape) && isFirst(node.shape) ? elements : undefined
     case 'slice': {
       const { dim, start, end } = node.attrs
-      const inner = extents.slice(dim + 1).reduce((product, extent) => product * extent, 1)
+      const inner = elementCount(extents.slice(dim + 1))
       const extent = extents[dim] as number
       return elements.filter((_, i) => {
         const at = Math.floor(i / inner) % extent
@@ -76,14 +78,8 @@ function movedBy(node: Node, elements: readonly number[], shape: Shape): readonl
       })
     }
     case 'transpose': {
-      const strides = extents.map((_, d) => extents.slice(d + 1).reduce((product, extent) => product * extent, 1))
-      return node.attrs.permutation
-        .reduce<number[]>(
-          (offsets, dim) =>
-            offsets.flatMap((offset) => Array.from({ length: extents[dim] as number }, (_, i) => offset + i * (strides[dim] as number))),
-          [0],
-        )
-        .map((offset) => elements[offset] as number)
+      const strides = node.attrs.permutation.map((dim) => plainStrides(extents)[dim]!)
+      return [...readStrided(Float64Array.from(elements), node.shape.map(perSample), strides)]
     }
     default:
       return undefined

@@ -4,6 +4,7 @@
  * models are the exception, because a full batch would take seconds. They compute few rows one at a time, which can change the last digits.
  */
 import { isDataset } from '../../data/dataset.ts'
+import { elementCount } from '../graph/graph.ts'
 import { inputType, type Model } from '../model.ts'
 import { inferenceGraph } from '../training-graph.ts'
 import { remembered } from '../../data/preprocessing/remembered.ts'
@@ -45,6 +46,6 @@ function areFew(rows: unknown, { inputs }: Model): boolean {
   const input = inputs[name]
   const first = ('length' in rows ? rows : (rows as Readonly<Record<string, unknown>>)[name]) as ArrayLike<unknown> | undefined
   if (!input || !first) return false
-  const width = typeof first[0] === 'number' ? inputType(input).shape.reduce((product, extent) => product * extent, 1) : 1
+  const width = typeof first[0] === 'number' ? elementCount(inputType(input).shape) : 1
   return first.length <= fewRows * width
 }

@@ -7,6 +7,7 @@ import { requireNumbers } from '../../data/require-numbers.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { standardise } from '../../data/standardise.ts'
 import { ConfigError, ShapeError } from '../../base/errors.ts'
+import { elementCount } from '../graph/graph.ts'
 import { inputType, type Model } from '../model.ts'
 import type { ExportOptions } from '../onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../predictor.ts'
@@ -72,8 +73,7 @@ function refuseMissing({ inputs }: Model, rows: InputRows, names: readonly strin
     const input = inputs[name]
     if (!input || typeof given !== 'object' || given === null) continue
     const values = (isListOfRows(given) ? flatten(given, name) : given) as ArrayLike<number | null | undefined>
-    const width = inputType(input).shape.reduce((product, extent) => product * extent, 1)
-    requireNumbers(`predict: ${name} cannot be used`, values, width, { names })
+    requireNumbers(`predict: ${name} cannot be used`, values, elementCount(inputType(input).shape), { names })
   }
 }
 

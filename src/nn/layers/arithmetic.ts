@@ -1,23 +1,20 @@
 import type { Tensor } from '../trace.ts'
 import { kinds, requireKind } from '../../base/option-checks.ts'
-import { type LayerOptions, nameLayer, requireIntegers } from './options.ts'
+import { addLayer, type LayerOptions, nameLayer, requireIntegers } from './options.ts'
 
 /** Sum of two tensors, with broadcasting. */
 export function add(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {
-  const layer = nameLayer(a, 'add', options)
-  return a.builder.add('add', [a, b], {}, layer)
+  return addLayer('add', [a, b], {}, options)
 }
 
 /** Difference of two tensors, with broadcasting. */
 export function sub(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {
-  const layer = nameLayer(a, 'sub', options)
-  return a.builder.add('sub', [a, b], {}, layer)
+  return addLayer('sub', [a, b], {}, options)
 }
 
 /** Element-wise product of two tensors, with broadcasting. */
 export function mul(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {
-  const layer = nameLayer(a, 'mul', options)
-  return a.builder.add('mul', [a, b], {}, layer)
+  return addLayer('mul', [a, b], {}, options)
 }
 
 /** factor · x */

@@ -2,7 +2,7 @@ import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { type Dim, elementsPerSample, formatShape, perSample, type Shape, timesBatch } from '../graph/graph.ts'
 import { shown } from '../../base/option-checks.ts'
 import { requireTensor, type Tensor } from '../trace.ts'
-import { type LayerOptions, nameLayer, requireIntegers } from './options.ts'
+import { addLayer, type LayerOptions, nameLayer, requireIntegers } from './options.ts'
 
 /** Flattens each sample: `[batch, …]` → `[batch, product]`. */
 export function flatten(x: Tensor, options: LayerOptions = {}): Tensor {
@@ -47,14 +47,10 @@ export function transpose(x: Tensor, permutation: readonly number[], options: La
 export function concat(tensors: readonly [Tensor, ...Tensor[]], dim: number, options: LayerOptions = {}): Tensor {
   if (!Array.isArray(tensors))
     throw new ConfigError(`concat: the tensors cannot be joined — expected an array of tensors, got ${shown(tensors)}`)
-  const [first] = tensors
-  requireTensor('concat', first)
-  const layer = nameLayer(first, 'concat', options)
-  return first.builder.add('concat', tensors, { dim }, layer)
+  return addLayer('concat', tensors, { dim }, options)
 }
 
 /** Selects positions `start` to `end` − 1 along `dim`. The batch is dimension 0 and cannot be sliced. */
 export function slice(x: Tensor, dim: number, start: number, end: number, options: LayerOptions = {}): Tensor {
-  const layer = nameLayer(x, 'slice', options)
-  return x.builder.add('slice', [x], { dim, start, end }, layer)
+  return addLayer('slice', [x], { dim, start, end }, options)
 }

@@ -29,7 +29,7 @@ export type Conv3dOptions = Conv2dOptions<Size3>
  * @throws {ShapeError} SHAPE unless x is an image at least as large as the kernel, with channels that the groups divide
  */
 export function conv2d(x: Tensor, channels: number, kernel: Size, options: Conv2dOptions = {}): Tensor {
-  return conv(x, 'conv2d', 2, channels, kernel, options)
+  return conv(x, 2, channels, kernel, options)
 }
 
 /**
@@ -41,17 +41,11 @@ export function conv2d(x: Tensor, channels: number, kernel: Size, options: Conv2
  * @throws {ShapeError} SHAPE unless x is a volume at least as large as the kernel, with channels that the groups divide
  */
 export function conv3d(x: Tensor, channels: number, kernel: Size3, options: Conv3dOptions = {}): Tensor {
-  return conv(x, 'conv3d', 3, channels, kernel, options)
+  return conv(x, 3, channels, kernel, options)
 }
 
-function conv(
-  x: Tensor,
-  kind: 'conv2d' | 'conv3d',
-  rank: 2 | 3,
-  channels: number,
-  kernel: Size | Size3,
-  options: Conv2dOptions<Size | Size3>,
-): Tensor {
+function conv(x: Tensor, rank: 2 | 3, channels: number, kernel: Size | Size3, options: Conv2dOptions<Size | Size3>): Tensor {
+  const kind = `conv${rank}d`
   const { init = initializers.heNormal(), bias = true, padding = 0, stride = 1, dilation = 1, groups = 1 } = options
   const layer = nameLayer(x, kind, options, { ...weightedOptions, padding: true, stride: true, dilation: true, groups: true })
   const trace = traceOf(x)

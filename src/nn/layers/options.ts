@@ -1,5 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions, shown } from '../../base/option-checks.ts'
+import type { OpAttributes, OpName } from '../graph/ops/attributes.ts'
 import type { Initializer } from '../parameter.ts'
 import { type Tensor, traceOf } from '../trace.ts'
 
@@ -36,6 +37,12 @@ export function nameLayer(x: Tensor, kind: string, options: LayerOptions, known:
   const name = (options as LayerOptions | null)?.name
   requireOptions(typeof name === 'string' ? name : kind, options, { name: kinds.text, ...known })
   return trace.layer(kind, name)
+}
+
+/** Adds a layer that consists of one operator. The operator's name is also the layer type. */
+export function addLayer<O extends OpName>(op: O, inputs: readonly Tensor[], attrs: OpAttributes[O], options: LayerOptions): Tensor {
+  const layer = nameLayer(inputs[0]!, op, options)
+  return inputs[0]!.builder.add(op, inputs, attrs, layer)
 }
 
 /** Expands `size` to `rank` spatial dimensions. @throws {ConfigError} CONFIG unless it gives `rank` integers of at least `smallest` */

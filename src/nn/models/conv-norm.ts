@@ -1,3 +1,4 @@
+import { present } from '../../base/present.ts'
 import { batchNorm, conv2d, type Conv2dOptions, conv3d, type Conv3dOptions, relu, relu6, type Size, type Size3 } from '../layers/index.ts'
 import type { Tensor } from '../trace.ts'
 
@@ -9,19 +10,12 @@ export interface ConvNormOptions extends Conv2dOptions {
   readonly activation?: 'relu' | 'relu6' | 'none'
   /** Added to the variance (default: 1e-5). */
   readonly epsilon?: number
-  /** Initial scale of the batch norm (default: 1). */
-  readonly gamma?: number
 }
 
 /** A convolution without bias, followed by batch norm and an activation. */
 export function convNorm(x: Tensor, channels: number, kernel: Size, options: ConvNormOptions = {}): Tensor {
-  const { normName, activation = 'relu', epsilon, gamma, ...conv } = options
-  const norm = {
-    ...(normName === undefined ? {} : { name: normName }),
-    ...(epsilon === undefined ? {} : { epsilon }),
-    ...(gamma === undefined ? {} : { gamma }),
-  }
-  const value = batchNorm(conv2d(x, channels, kernel, { ...conv, bias: false }), norm)
+  const { normName, activation = 'relu', epsilon, ...conv } = options
+  const value = batchNorm(conv2d(x, channels, kernel, { ...conv, bias: false }), present({ name: normName, epsilon }))
   if (activation === 'none') return value
   return activation === 'relu' ? relu(value) : relu6(value)
 }

@@ -13,6 +13,9 @@ export interface NodeOptions {
   readonly classes: number
 }
 
+/** The checks for {@link NodeOptions}. */
+export const nodeOptions = { nodes: required(kinds.count), features: required(kinds.count), classes: required(kinds.count) }
+
 /** The graph on which a network operates. */
 export interface GraphOptions extends NodeOptions {
   /** Pairs of connected nodes, with each edge listed once. */
@@ -37,14 +40,7 @@ export type GraphInputs = { readonly nodes: readonly number[] }
  * @see Kipf, Welling, Semi-supervised classification with graph convolutional networks, ICLR 2017
  */
 export function gcn(options: GcnOptions): Model<GraphInputs> {
-  requireOptions('gcn', options, {
-    nodes: required(kinds.count),
-    features: required(kinds.count),
-    classes: required(kinds.count),
-    hidden: kinds.count,
-    edges: required(edgeList),
-    dropout: kinds.notNegative,
-  })
+  requireOptions('gcn', options, { ...nodeOptions, hidden: kinds.count, edges: required(edgeList), dropout: kinds.notNegative })
   const { edges, nodes, features, classes, hidden = 16, dropout: rate = 0.5 } = options
   const glorot = { init: init.glorotUniform() }
   return model('gcn', { nodes: [nodes, features] }, ({ nodes: x }) => {

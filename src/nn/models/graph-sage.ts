@@ -4,7 +4,7 @@ import { edgeList, neighbours } from '../layers/neighbours.ts'
 import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
-import type { GraphInputs, GraphOptions } from './gcn.ts'
+import { type GraphInputs, type GraphOptions, nodeOptions } from './gcn.ts'
 
 /** Options of {@link graphSage}. */
 export interface GraphSageOptions extends GraphOptions {
@@ -22,14 +22,7 @@ export interface GraphSageOptions extends GraphOptions {
  * @see Hamilton, Ying, Leskovec, Inductive representation learning on large graphs, NeurIPS 2017, algorithm 1
  */
 export function graphSage(options: GraphSageOptions): Model<GraphInputs> {
-  requireOptions('graphSage', options, {
-    nodes: required(kinds.count),
-    features: required(kinds.count),
-    classes: required(kinds.count),
-    edges: required(edgeList),
-    hidden: kinds.array,
-    dropout: kinds.notNegative,
-  })
+  requireOptions('graphSage', options, { ...nodeOptions, edges: required(edgeList), hidden: kinds.array, dropout: kinds.notNegative })
   const { edges, nodes, features, classes, hidden = [64], dropout: rate = 0.5 } = options
   const glorot = { init: init.glorotUniform() }
   return model('graph-sage', { nodes: [nodes, features] }, ({ nodes: x }) => {

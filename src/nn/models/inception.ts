@@ -25,23 +25,11 @@ export interface InceptionOptions {
 /** One convolution of a branch. */
 type Step = readonly [channels: number, kernel: Size, options?: { readonly stride?: number; readonly valid?: true }]
 
-/** Builds branches of convolutions, all with batch norm and without bias. */
-class Drawing {
-  readonly #divisor: number
+/** Applies convolutions in sequence, all with batch norm and without bias. They keep the image size unless they are strided or `valid`. */
+type Chain = (x: Tensor, ...steps: readonly Step[]) => Tensor
 
-  constructor(divisor: number) {
-    this.#divisor = divisor
-  }
-
-  /** Applies convolutions in sequence. They keep the image size unless they are strided or `valid`. */
-  chain(x: Tensor, ...steps: readonly Step[]): Tensor {
-    return steps.reduce((h, [channels, kernel, { stride = 1, valid } = {}]) => {
-      const [high, wide] = typeof kernel === 'number' ? [kernel, kernel] : kernel
-      const padding = valid || stride > 1 ? 0 : ([(high - 1) / 2, (wide - 1) / 2] as const)
-      return convNorm(h, channels / this.#divisor, kernel, { stride, padding, epsilon: 1e-3 })
-    }, x)
-  }
-}
+/** Concatenates the channels of branches. */
+const join = (...branches: [Tensor, ...Tensor[]]): Tensor => concat(branches, 1)
 
 const down = { stride: 2 } as const
 const half = (x: Tensor): Tensor => maxPool(x, 3, { stride: 2 })
@@ -63,17 +51,19 @@ export function inceptionV4(options: InceptionOptions = {}): ImageModel {
   })
   const { classes = 1000, size = 299, divisor = 1, blocks = [4, 7, 3], stem = 'full', dropout: rate = 0.2 } = options
   if (32 % divisor !== 0) throw new ConfigError(`inceptionV4: the divisor cannot be used — expected a divisor of 32, got ${divisor}`)
-  const drawing = new Drawing(divisor)
+  const chain: Chain = (x, ...steps) =>
+    steps.reduce((h, [channels, kernel, { stride = 1, valid } = {}]) => {
+      const [high, wide] = typeof kernel === 'number' ? [kernel, kernel] : kernel
+      const padding = valid || stride > 1 ? 0 : ([(high - 1) / 2, (wide - 1) / 2] as const)
+      return convNorm(h, channels / divisor, kernel, { stride, padding, epsilon: 1e-3 })
+    }, x)
   return model(`inception-v4${divisor === 1 ? '' : '-n'}`, { image: [3, size, size] }, ({ image }) => {
-    let h = stem === 'full' ? fullStem(drawing, image) : drawing.chain(image, [384, 3])
-    for (let k = 0; k < blocks[0]; k++) h = blockA(drawing, h)
-    h = concat([half(h), drawing.chain(h, [384, 3, down]), drawing.chain(h, [192, 1], [224, 3], [256, 3, down])], 1)
-    for (let k = 0; k < blocks[1]; k++) h = blockB(drawing, h)
-    h = concat(
-      [half(h), drawing.chain(h, [192, 1], [192, 3, down]), drawing.chain(h, [256, 1], [256, [1, 7]], [320, [7, 1]], [320, 3, down])],
-      1,
-    )
-    for (let k = 0; k < blocks[2]; k++) h = blockC(drawing, h)
+    let h = stem === 'full' ? fullStem(chain, image) : chain(image, [384, 3])
+    for (let k = 0; k < blocks[0]; k++) h = blockA(chain, h)
+    h = join(half(h), chain(h, [384, 3, down]), chain(h, [192, 1], [224, 3], [256, 3, down]))
+    for (let k = 0; k < blocks[1]; k++) h = blockB(chain, h)
+    h = join(half(h), chain(h, [192, 1], [192, 3, down]), chain(h, [256, 1], [256, [1, 7]], [320, [7, 1]], [320, 3, down]))
+    for (let k = 0; k < blocks[2]; k++) h = blockC(chain, h)
     h = globalAvgPool(h)
     return dense(rate > 0 ? dropout(h, rate) : h, classes, { name: 'fc' })
   })
@@ -84,50 +74,36 @@ export function inceptionNarrow(classes = 10): ImageModel {
   return inceptionV4({ classes, size: 32, divisor: 16, blocks: [1, 1, 1], stem: 'small', dropout: 0 })
 }
 
-function fullStem(drawing: Drawing, image: Tensor): Tensor {
-  let h = drawing.chain(image, [32, 3, down], [32, 3, { valid: true }], [64, 3])
-  h = concat([half(h), drawing.chain(h, [96, 3, down])], 1)
-  const short = drawing.chain(h, [64, 1], [96, 3, { valid: true }])
-  h = concat([short, drawing.chain(h, [64, 1], [64, [1, 7]], [64, [7, 1]], [96, 3, { valid: true }])], 1)
-  return concat([drawing.chain(h, [192, 3, down]), half(h)], 1)
+function fullStem(chain: Chain, image: Tensor): Tensor {
+  let h = chain(image, [32, 3, down], [32, 3, { valid: true }], [64, 3])
+  h = join(half(h), chain(h, [96, 3, down]))
+  const short = chain(h, [64, 1], [96, 3, { valid: true }])
+  h = join(short, chain(h, [64, 1], [64, [1, 7]], [64, [7, 1]], [96, 3, { valid: true }]))
+  return join(chain(h, [192, 3, down]), half(h))
 }
 
-function blockA(drawing: Drawing, x: Tensor): Tensor {
-  return concat(
-    [
-      drawing.chain(x, [96, 1]),
-      drawing.chain(x, [64, 1], [96, 3]),
-      drawing.chain(x, [64, 1], [96, 3], [96, 3]),
-      drawing.chain(smooth(x), [96, 1]),
-    ],
-    1,
+function blockA(chain: Chain, x: Tensor): Tensor {
+  return join(chain(x, [96, 1]), chain(x, [64, 1], [96, 3]), chain(x, [64, 1], [96, 3], [96, 3]), chain(smooth(x), [96, 1]))
+}
+
+function blockB(chain: Chain, x: Tensor): Tensor {
+  return join(
+    chain(x, [384, 1]),
+    chain(x, [192, 1], [224, [1, 7]], [256, [7, 1]]),
+    chain(x, [192, 1], [192, [7, 1]], [224, [1, 7]], [224, [7, 1]], [256, [1, 7]]),
+    chain(smooth(x), [128, 1]),
   )
 }
 
-function blockB(drawing: Drawing, x: Tensor): Tensor {
-  return concat(
-    [
-      drawing.chain(x, [384, 1]),
-      drawing.chain(x, [192, 1], [224, [1, 7]], [256, [7, 1]]),
-      drawing.chain(x, [192, 1], [192, [7, 1]], [224, [1, 7]], [224, [7, 1]], [256, [1, 7]]),
-      drawing.chain(smooth(x), [128, 1]),
-    ],
-    1,
-  )
-}
-
-function blockC(drawing: Drawing, x: Tensor): Tensor {
-  const narrow = drawing.chain(x, [384, 1])
-  const wide = drawing.chain(x, [384, 1], [448, [3, 1]], [512, [1, 3]])
-  return concat(
-    [
-      drawing.chain(x, [256, 1]),
-      drawing.chain(narrow, [256, [1, 3]]),
-      drawing.chain(narrow, [256, [3, 1]]),
-      drawing.chain(wide, [256, [1, 3]]),
-      drawing.chain(wide, [256, [3, 1]]),
-      drawing.chain(smooth(x), [256, 1]),
-    ],
-    1,
+function blockC(chain: Chain, x: Tensor): Tensor {
+  const narrow = chain(x, [384, 1])
+  const wide = chain(x, [384, 1], [448, [3, 1]], [512, [1, 3]])
+  return join(
+    chain(x, [256, 1]),
+    chain(narrow, [256, [1, 3]]),
+    chain(narrow, [256, [3, 1]]),
+    chain(wide, [256, [1, 3]]),
+    chain(wide, [256, [3, 1]]),
+    chain(smooth(x), [256, 1]),
   )
 }

@@ -46,7 +46,7 @@ export function mobileNetV2(options: MobileNetOptions = {}): ImageModel {
   let skipped = 0
   const strideOf = (stride: number): number => (stride === 2 && skipped++ < skippedStrides ? 1 : stride)
   return model('mobilenet-v2', { image: [3, size, size] }, ({ image }) => {
-    let h = convNorm(image, rounded(32 * width), 3, { ...names('features.0', 0), stride: strideOf(2), padding: 1, activation: 'relu6' })
+    let h = convNorm(image, rounded(32 * width), 3, { ...names('features.0'), stride: strideOf(2), padding: 1, activation: 'relu6' })
     let number = 1
     for (const [expansion, channels, blocks, first] of stages) {
       for (let k = 0; k < blocks; k++) {
@@ -54,7 +54,7 @@ export function mobileNetV2(options: MobileNetOptions = {}): ImageModel {
         h = invertedResidual(h, `features.${number++}.conv`, rounded(channels * width), stride, expansion)
       }
     }
-    h = convNorm(h, rounded(1280 * Math.max(1, width)), 1, { ...names(`features.${number}`, 0), activation: 'relu6' })
+    h = convNorm(h, rounded(1280 * Math.max(1, width)), 1, { ...names(`features.${number}`), activation: 'relu6' })
     h = globalAvgPool(h)
     return dense(rate > 0 ? dropout(h, rate) : h, classes, { name: 'classifier.1' })
   })
@@ -64,16 +64,15 @@ function invertedResidual(x: Tensor, name: string, channels: number, stride: num
   const before = Number(x.shape[1])
   const hidden = before * expansion
   const isWider = expansion !== 1
-  let h = isWider ? convNorm(x, hidden, 1, { ...names(`${name}.0`, 0), activation: 'relu6' }) : x
+  let h = isWider ? convNorm(x, hidden, 1, { ...names(`${name}.0`), activation: 'relu6' }) : x
   const depthwise = { stride, padding: 1, groups: hidden, activation: 'relu6' } as const
-  h = convNorm(h, hidden, 3, { ...names(`${name}.${isWider ? 1 : 0}`, 0), ...depthwise })
-  const last = isWider ? 2 : 1
-  h = convNorm(h, channels, 1, { name: `${name}.${last}`, normName: `${name}.${last + 1}`, activation: 'none' })
+  h = convNorm(h, hidden, 3, { ...names(`${name}.${isWider ? 1 : 0}`), ...depthwise })
+  h = convNorm(h, channels, 1, { ...names(name, isWider ? 2 : 1), activation: 'none' })
   return stride === 1 && before === channels ? add(x, h) : h
 }
 
 /** The names of a convolution and its batch norm, numbered as in PyTorch's `Sequential`. */
-function names(list: string, first: number): { readonly name: string; readonly normName: string } {
+function names(list: string, first = 0): { readonly name: string; readonly normName: string } {
   return { name: `${list}.${first}`, normName: `${list}.${first + 1}` }
 }
 

@@ -1,8 +1,9 @@
 import { type Kind, kinds, requireOptions, required } from '../../base/option-checks.ts'
+import { elementCount } from '../graph/graph.ts'
 import { dense, dropout, embedding, flatten, mean, relu, reshape } from '../layers/index.ts'
 import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
-import type { NodeOptions } from './gcn.ts'
+import { type NodeOptions, nodeOptions } from './gcn.ts'
 
 /** Options of {@link sampledGcn}. */
 export interface SampledGcnOptions extends NodeOptions {
@@ -37,14 +38,7 @@ const counts: Kind = {
  * @see Hamilton, Ying, Leskovec, Inductive representation learning on large graphs, NeurIPS 2017, section 3.3, GCN aggregator
  */
 export function sampledGcn(options: SampledGcnOptions): Model<TreeInputs> {
-  requireOptions('sampledGcn', options, {
-    nodes: required(kinds.count),
-    features: required(kinds.count),
-    classes: required(kinds.count),
-    fanOut: required(counts),
-    hidden: kinds.count,
-    dropout: kinds.notNegative,
-  })
+  requireOptions('sampledGcn', options, { ...nodeOptions, fanOut: required(counts), hidden: kinds.count, dropout: kinds.notNegative })
   const { nodes, features, classes, fanOut, hidden = 64, dropout: rate = 0.5 } = options
   const shape = fanOut.map((count) => count + 1)
   return model('sampled-gcn', { tree: { shape, dtype: 'int32' } }, ({ tree }) => {
@@ -54,10 +48,8 @@ export function sampledGcn(options: SampledGcnOptions): Model<TreeInputs> {
       const near = mean(h, [left], { name: `${own}.mean` })
       const units = isLast ? classes : hidden
       const others = shape.slice(0, left - 1)
-      const product = dense(reshape(near, [others.reduce((a, b) => a * b, 1), near.shape.at(-1) as number]), units, {
-        name: own,
-        init: init.glorotUniform(),
-      })
+      const rows = reshape(near, [elementCount(others), near.shape.at(-1) as number])
+      const product = dense(rows, units, { name: own, init: init.glorotUniform() })
       h = isLast ? flatten(product) : reshape(relu(product), [...others, units])
       if (!isLast && rate > 0) h = dropout(h, rate, { name: `${own}.dropout` })
     }

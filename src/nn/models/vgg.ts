@@ -4,31 +4,11 @@ import { batchNorm, conv2d, dense, dropout, flatten, maxPool, relu } from '../la
 import { model } from '../model.ts'
 import type { ImageModel } from './resnet.ts'
 
-/** Channels of the 3 × 3 convolutions in each stage of each configuration. Every stage ends with max pooling. */
-const configurations = {
-  A: [[64], [128], [256, 256], [512, 512], [512, 512]],
-  B: [
-    [64, 64],
-    [128, 128],
-    [256, 256],
-    [512, 512],
-    [512, 512],
-  ],
-  D: [
-    [64, 64],
-    [128, 128],
-    [256, 256, 256],
-    [512, 512, 512],
-    [512, 512, 512],
-  ],
-  E: [
-    [64, 64],
-    [128, 128],
-    [256, 256, 256, 256],
-    [512, 512, 512, 512],
-    [512, 512, 512, 512],
-  ],
-} as const
+/** Channels of each stage. Every stage ends with max pooling. */
+const widths = [64, 128, 256, 512, 512]
+
+/** Number of 3 × 3 convolutions in each stage of each configuration. */
+const configurations = { A: [1, 1, 2, 2, 2], B: [2, 2, 2, 2, 2], D: [2, 2, 3, 3, 3], E: [2, 2, 4, 4, 4] } as const
 
 /** Options of {@link vgg}. */
 export interface VggOptions {
@@ -69,8 +49,8 @@ export function vgg(configuration: keyof typeof configurations, options: VggOpti
     let h = image
     // Layers are numbered as in PyTorch's `Sequential`, so that the names match pretrained weights.
     let number = 0
-    for (const stage of stages) {
-      for (const channels of stage) {
+    for (const [stage, channels] of widths.entries()) {
+      for (let k = 0; k < stages[stage]!; k++) {
         h = conv2d(h, channels / divisor, 3, { name: `features.${number++}`, padding: 1 })
         if (isNormal) h = batchNorm(h, { name: `features.${number++}` })
         h = relu(h)

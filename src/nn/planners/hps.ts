@@ -1,10 +1,10 @@
 import { rng as rngOf } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
+import { cached } from '../cached.ts'
 import type { MachineType } from './machine-types.ts'
-import type { Planner } from './plan.ts'
+import { type Planner, sharesOf } from './plan.ts'
 import { type Provision, provision, stageSeconds, stagesOf } from './provision.ts'
 import { RecurrentPolicy } from './recurrent-policy.ts'
-import { sharesOf } from './stages.ts'
 
 /** Parameters for training the policy. */
 const rounds = 100
@@ -43,15 +43,11 @@ export const hps: Planner = (layers, machines) => {
   const rowsOnlyCost = (most * workers * first.dollarsPerHour) / 3600
 
   const known = new Map<string, Plan>()
-  const planOf = (choices: readonly number[]): Plan => {
-    const key = choices.join()
-    const earlier = known.get(key)
-    if (earlier) return earlier
-    const found = provision(layers, machines, stagesOf(choices.map((type) => types[type])), most)
-    const plan = { choices, found, cost: found?.dollars ?? refused * rowsOnlyCost }
-    known.set(key, plan)
-    return plan
-  }
+  const planOf = (choices: readonly number[]): Plan =>
+    cached(known, choices.join(), () => {
+      const found = provision(layers, machines, stagesOf(choices.map((type) => types[type])), most)
+      return { choices, found, cost: found?.dollars ?? refused * rowsOnlyCost }
+    })
 
   const rng = rngOf(1)
   const policy = new RecurrentPolicy(layers.length, types.length, rng)

@@ -1,5 +1,4 @@
 import { cheapestPath } from './cheapest-path.ts'
-import type { NetworkLayer } from './network.ts'
 import { halvedPlan, type Planner } from './plan.ts'
 
 /** Each of two groups of workers gets half of the batch (`rows`, the paper's dp) or half of the input features (`inputs`, mp). */
@@ -33,11 +32,6 @@ interface Part {
  * @see Song et al., HyPar: towards hybrid parallelism for deep learning accelerator array, HPCA 2019
  */
 export const hypar: Planner = (layers, { workers }) => {
-  const { cost, levels } = spread(layers, workers)
-  return halvedPlan(layers, workers, cost, levels)
-}
-
-function spread(layers: readonly NetworkLayer[], workers: number) {
   let parts = layers.map(
     ({ weightBytes, inputBytes, outputBytes }, k): Part => ({
       weights: weightBytes,
@@ -54,7 +48,7 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
     levels.push(level.states)
     parts = parts.map((part, k) => halfOf(part, level.states[k] as Half))
   }
-  return { cost, levels }
+  return halvedPlan(layers, workers, cost, levels)
 }
 
 /** The bytes that a group receives from the other group within one layer. */

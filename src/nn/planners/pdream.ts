@@ -1,6 +1,5 @@
 import { upTo } from '../../base/up-to.ts'
-import type { Planner } from './plan.ts'
-import { sharesOf, type Stage } from './stages.ts'
+import { type Planner, sharesOf, type Stage } from './plan.ts'
 
 /** A pipeline for the first layers of the network, on a given number of machines. */
 interface Pipeline {

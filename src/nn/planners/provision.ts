@@ -1,7 +1,6 @@
 import type { MachineType } from './machine-types.ts'
 import type { NetworkLayer } from './network.ts'
-import type { Machines } from './plan.ts'
-import type { Stage } from './stages.ts'
+import type { Machines, Stage } from './plan.ts'
 
 /** A stage, and the type of its machines. */
 export interface TypedStage extends Stage {

@@ -1,4 +1,5 @@
 import type { Rng } from '../../base/rng.ts'
+import { dot } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
 import { probabilitiesOf } from '../scores.ts'
 
@@ -41,8 +42,8 @@ export class RecurrentPolicy {
       const state = place.slice()
       const before = states.at(-1)
       if (before) {
-        add(state, 1, this.#choices[choices.at(-1) as number] as Float64Array)
-        for (let i = 0; i < size; i++) state[i] = state[i] + dot(this.#recurrent[i] as Float64Array, before)
+        add(state, 1, this.#choices[choices.at(-1) as number])
+        for (let i = 0; i < size; i++) state[i] += dot(this.#recurrent[i], before)
       }
       for (let i = 0; i < size; i++) state[i] = Math.tanh(state[i])
       const scores = this.#out.map((row) => dot(row, state))
@@ -67,22 +68,22 @@ export class RecurrentPolicy {
         for (const [a, row] of this.#out.entries()) {
           const wanted = advantage * ((made[l] === a ? 1 : 0) - chances[l]?.[a])
           add(gradient, wanted, row)
-          add(out[a] as Float64Array, wanted, state)
+          add(out[a], wanted, state)
         }
-        for (let i = 0; i < size; i++) gradient[i] = gradient[i] * (1 - state[i] ** 2)
-        add(places[l] as Float64Array, 1, gradient)
+        for (let i = 0; i < size; i++) gradient[i] *= 1 - state[i] ** 2
+        add(places[l], 1, gradient)
         if (l === 0) break
-        add(choices[made[l - 1]] as Float64Array, 1, gradient)
+        add(choices[made[l - 1]], 1, gradient)
         const earlier = zeros()
         for (let i = 0; i < size; i++) {
-          add(recurrent[i] as Float64Array, gradient[i], states[l - 1])
-          add(earlier, gradient[i], this.#recurrent[i] as Float64Array)
+          add(recurrent[i], gradient[i], states[l - 1])
+          add(earlier, gradient[i], this.#recurrent[i])
         }
         gradient = earlier
       }
     }
     const ascend = (matrix: Matrix, gradients: Matrix): void => {
-      for (const [i, row] of matrix.entries()) add(row, rate / draws.length, gradients[i] as Float64Array)
+      for (const [i, row] of matrix.entries()) add(row, rate / draws.length, gradients[i])
     }
     ascend(this.#places, places)
     ascend(this.#choices, choices)
@@ -101,13 +102,7 @@ function drawn(chances: Float64Array, rng: Rng): number {
 
 const zeros = (): Float64Array => new Float64Array(size)
 
-function dot(a: Float64Array, b: Float64Array): number {
-  let sum = 0
-  for (let i = 0; i < size; i++) sum += a[i] * b[i]
-  return sum
-}
-
 /** into ← into + scale · from */
 function add(into: Float64Array, scale: number, from: Float64Array): void {
-  for (let i = 0; i < size; i++) into[i] = into[i] + scale * from[i]
+  for (let i = 0; i < size; i++) into[i] += scale * from[i]
 }

@@ -1,5 +1,4 @@
 import { cheapestPath } from './cheapest-path.ts'
-import type { NetworkLayer } from './network.ts'
 import { halvedPlan, type Planner, type Side } from './plan.ts'
 
 /** The tiling of a tensor across two groups: split by rows (R), split by columns (C) or replicated (r). */
@@ -95,16 +94,6 @@ const boundaries = tiles.flatMap((values) => tiles.map((errors): Boundary => ({ 
  * @see Wang, Huang, Li, Unifying data, model and hybrid parallelism in deep learning via tensor tiling, arXiv 1805.04170, 2018
  */
 export const soyb: Planner = (layers, { workers }) => {
-  const { cost, levels } = spread(layers, workers)
-  return halvedPlan(
-    layers,
-    workers,
-    cost,
-    levels.map((level) => level.map(({ shares }) => shares)),
-  )
-}
-
-function spread(layers: readonly NetworkLayer[], workers: number) {
   let parts = layers.map(
     ({ inputBytes, weightBytes, outputBytes }): Part => ({
       input: inputBytes,
@@ -115,16 +104,16 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
     }),
   )
   let cost = 0
-  const levels: (readonly LayerTiles[])[] = []
+  const levels: Side[][] = []
   for (let groups = 1; groups < workers; groups *= 2) {
     const held = parts
     const path = cheapestPath(held.length, boundaries, (k, before, state) => cheapestTiles(held, k, before, state).cost)
     const level = path.states.map((state, k) => cheapestTiles(held, k, path.states[k - 1], state))
     cost += groups * path.cost
-    levels.push(level)
+    levels.push(level.map(({ shares }) => shares))
     parts = parts.map((part, k) => halfOf(part, level[k]))
   }
-  return { cost, levels }
+  return halvedPlan(layers, workers, cost, levels)
 }
 
 /**

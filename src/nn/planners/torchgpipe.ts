@@ -1,6 +1,5 @@
 import { sumOf } from '../../base/sums.ts'
-import { type Planner, rowsOnlySeconds } from './plan.ts'
-import { sharesOf } from './stages.ts'
+import { type Planner, rowsOnlySeconds, sharesOf } from './plan.ts'
 
 /** The number of micro-batches, which is the default of gpipe. */
 const microBatches = 4

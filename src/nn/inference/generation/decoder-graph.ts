@@ -4,9 +4,10 @@
  */
 import { faultText } from '../../../base/text/fault-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
-import { type Node, type NodeOf, outputNamed, parameterPrefix, valueTypes } from '../../graph/graph.ts'
+import { cached } from '../../cached.ts'
+import { elementCount, type Node, type NodeOf, outputNamed, parameterPrefix, valueTypes } from '../../graph/graph.ts'
 import type { Weighted } from '../../replace-head.ts'
-import { type OnnxAttributes, OnnxBuilder } from '../../../base/files/onnx.ts'
+import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import type { OrtTensor } from '../../runtime/ort.ts'
 import { upTo } from '../../../base/up-to.ts'
 
@@ -60,16 +61,15 @@ export class DecoderGraph {
     } else {
       // The inputs have a fixed shape, so that prompts of all lengths share one binding.
       const range = [this.#integers(0), this.#input('length', 1)]
-      this.#tokens = this.#emit('Slice', [this.#input('tokens', capacity), ...range])
-      this.#positions = this.#emit('Slice', [this.#integers(...upTo(capacity)), ...range])
+      this.#tokens = this.onnx.emit('Slice', [this.#input('tokens', capacity), ...range])
+      this.#positions = this.onnx.emit('Slice', [this.#integers(...upTo(capacity)), ...range])
       for (const node of graph.nodes) if (node.op === 'batchMatmul' && !node.attrs.transposeB) this.#valueOf(node.id)
     }
   }
 
   #valueOf(id: string): string {
     const node = this.#nodes.get(id)
-    if (!this.#names.has(id)) this.#names.set(id, node ? this.#lower(node) : this.#weight(id, this.#shapeOf(id)))
-    return this.#names.get(id)!
+    return cached(this.#names, id, () => (node ? this.#lower(node) : this.#weight(id, this.#shapeOf(id))))
   }
 
   #lower(node: Node): string {
@@ -80,25 +80,25 @@ export class DecoderGraph {
       case 'dropout':
         return input(0)
       case 'embedding':
-        return this.#emit('Gather', [input(0), this.#tokens])
+        return this.onnx.emit('Gather', [input(0), this.#tokens])
       // Only the table of positions is sliced.
       case 'slice':
-        return this.#nodes.has(node.inputs[0]!) ? input(0) : this.#emit('Gather', [input(0), this.#positions])
+        return this.#nodes.has(node.inputs[0]!) ? input(0) : this.onnx.emit('Gather', [input(0), this.#positions])
       case 'add':
-        return this.#emit('Add', [input(0), input(1)])
+        return this.onnx.emit('Add', [input(0), input(1)])
       case 'scale':
-        return this.#emit('Mul', [input(0), this.onnx.constant([node.attrs.factor], [], 'float32')])
+        return this.onnx.emit('Mul', [input(0), this.onnx.constant([node.attrs.factor], [], 'float32')])
       case 'layerNorm':
-        return this.#emit('LayerNormalization', [input(0), input(1), input(2)], { epsilon: { float: node.attrs.epsilon } })
+        return this.onnx.emit('LayerNormalization', [input(0), input(1), input(2)], { epsilon: { float: node.attrs.epsilon } })
       case 'relu':
-        return this.#emit('Relu', [input(0)])
+        return this.onnx.emit('Relu', [input(0)])
       case 'gelu':
-        return this.#emit('Gelu', [input(0)], {}, microsoft)
+        return this.onnx.emit('Gelu', [input(0)], {}, microsoft)
       case 'geluTanh':
-        return this.#emit('FastGelu', [input(0)], {}, microsoft)
+        return this.onnx.emit('FastGelu', [input(0)], {}, microsoft)
       case 'matmul': {
         const product = this.#phase === 'step' ? this.#rowByRow(input(0), node.inputs[1]!) : this.#allRows(input(0), input(1))
-        return node.inputs.length === 2 ? product : this.#emit('Add', [product, input(2)])
+        return node.inputs.length === 2 ? product : this.onnx.emit('Add', [product, input(2)])
       }
       case 'batchMatmul':
         return this.#attention(node)
@@ -109,7 +109,7 @@ export class DecoderGraph {
 
   /** x·Wᵀ, as (W·xᵀ)ᵀ, because ONNX Runtime packs a copy of the second operand. */
   #allRows(x: string, weight: string): string {
-    return this.#emit('Transpose', [this.#emit('Gemm', [weight, x], { transB: 1 })], { perm: [1, 0] })
+    return this.onnx.emit('Transpose', [this.onnx.emit('Gemm', [weight, x], { transB: 1 })], { perm: [1, 0] })
   }
 
   /**
@@ -124,11 +124,11 @@ export class DecoderGraph {
     const columns = this.#reshape(x, -1, features, 1)
     const part = (first: number, tiles: number, rows: number): string[] => {
       if (tiles * rows === 0) return []
-      const products = this.#emit('MatMul', [this.#weight(weight, [tiles, 1, rows, features], first * features), columns])
-      return [this.#reshape(this.#emit('Transpose', [products], { perm: [1, 0, 2, 3] }), -1, tiles * rows)]
+      const products = this.onnx.emit('MatMul', [this.#weight(weight, [tiles, 1, rows, features], first * features), columns])
+      return [this.#reshape(this.onnx.emit('Transpose', [products], { perm: [1, 0, 2, 3] }), -1, tiles * rows)]
     }
     const parts = [...part(0, (units - rest) / height, height), ...part(units - rest, 1, rest)]
-    return parts.length === 1 ? parts[0]! : this.#emit('Concat', parts, { axis: 1 })
+    return parts.length === 1 ? parts[0]! : this.onnx.emit('Concat', parts, { axis: 1 })
   }
 
   /** @param mixed - The product of the attention weights and the values. Its masks are left out, because the operator is causal. */
@@ -151,7 +151,7 @@ export class DecoderGraph {
     // The operator takes the last position of each text, and a bound for their lengths.
     const lengths = isStep
       ? [this.#positions, this.#integers(this.#capacity)]
-      : [this.#emit('Sub', ['length', this.#integers(1)]), 'length']
+      : [this.onnx.emit('Sub', ['length', this.#integers(1)]), 'length']
     const attributes = { num_heads: heads, kv_num_heads: heads, scale: { float: scores.attrs.factor } }
     const [inputs, result] = [[...sequences, ...caches.map(({ input }) => input), ...lengths], `mixed${mixed.id}`]
     this.onnx.node('GroupQueryAttention', inputs, attributes, [result, ...caches.map(({ output }) => output)], microsoft)
@@ -161,7 +161,7 @@ export class DecoderGraph {
   /** Declares an input for the elements of a parameter from `start` on. */
   #weight(id: string, shape: readonly number[], start = 0): string {
     const name = `${id} ${shape.join()} ${start}`
-    const length = shape.reduce((product, extent) => product * extent, 1)
+    const length = elementCount(shape)
     const data = this.#source.values[id.slice(parameterPrefix.length)]?.subarray(start, start + length) as Float32Array<ArrayBuffer>
     if (data?.length !== length)
       throw new ConfigError(`predict: the values of ${id} do not fit — expected the shape [${this.#shapeOf(id).join(', ')}]`)
@@ -184,11 +184,7 @@ export class DecoderGraph {
   }
 
   #reshape(name: string, ...shape: number[]): string {
-    return this.#emit('Reshape', [name, this.onnx.constant(shape, [shape.length], 'int64')])
-  }
-
-  #emit(type: string, inputs: readonly string[], attributes: OnnxAttributes = {}, domain?: string): string {
-    return this.onnx.node(type, inputs, attributes, 1, domain)[0]!
+    return this.onnx.emit('Reshape', [name, this.onnx.constant(shape, [shape.length], 'int64')])
   }
 
   #unsupported({ layer, op }: Node, expected: string, got: string): ConfigError {
