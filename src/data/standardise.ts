@@ -1,5 +1,6 @@
-import { DataError, DTypeError, ShapeError } from '../base/errors.ts'
+import { type DataError, DTypeError, ShapeError } from '../base/errors.ts'
 import type { F64 } from '../base/memory/dtype.ts'
+import { cellFault } from './cell-fault.ts'
 import type { Dataset } from './dataset.ts'
 import { denseValues } from './disk/blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
@@ -96,7 +97,7 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
 
 function infiniteNumber({ name, featureNames }: Dataset, row: number, column: number, value: number): DataError {
   const what = `standardise: column ${featureNames?.[column] ?? column} of ${name} contains an infinite number`
-  return new DataError(faultText(what, 'finite numbers', `${value} in row ${row}`, 'correct it, or remove the row'), { row, column })
+  return cellFault(row, column, what, 'finite numbers', value, 'correct it, or remove the row')
 }
 
 /** Reorders the moments to match the column names of another dataset. */

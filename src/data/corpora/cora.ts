@@ -1,11 +1,11 @@
 import type { F32 } from '../../base/memory/dtype.ts'
 import { rng } from '../../base/rng.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { faultAt } from '../files/file-fault.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type Corpus, wholeOption } from './corpus.ts'
-import { readBytes, readLines } from './read-content.ts'
+import { readBytes, readLines, unreadableLine } from './read-content.ts'
 
 const words = 1433
 const topics = [
@@ -68,9 +68,7 @@ function parsePaper(path: string, line: string, i: number): Paper {
   const isGood =
     Number(node) === i && Number(topic) < topics.length && own.every((word) => Number.isInteger(word) && word >= 0 && word < words)
   if (isGood) return { topic: Number(topic), words: own }
-  const expected = `node ${i}, its class and its words below ${words}`
-  const mend = 'fetch the file again'
-  throw fileFault({ area: 'cora', path, line: i + 1, what: 'the line cannot be read', expected, got: excerpt(line), mend })
+  throw unreadableLine('cora', path, i + 1, `node ${i}, its class and its words below ${words}`, line)
 }
 
 async function readEdges(path: string, nodes: number, context: ReadContext): Promise<Tensor<'int32'>> {
@@ -80,8 +78,7 @@ async function readEdges(path: string, nodes: number, context: ReadContext): Pro
     return { dtype: 'int32', shape: [lines.length, 2], values }
   }
   const expected = `two node numbers below ${nodes} on each line`
-  const mend = 'fetch the file again'
-  throw fileFault({ area: 'cora', path, what: 'the edges cannot be read', expected, got: 'others', mend })
+  throw faultAt({ area: 'cora', path }, 'the edges cannot be read', expected, 'others', 'fetch the file again')
 }
 
 async function readSplits(

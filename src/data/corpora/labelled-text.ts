@@ -1,10 +1,9 @@
 import type { Dataset } from '../dataset.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { sparseFeatures } from '../sparse.ts'
 import { type Corpus, wholeOption } from './corpus.ts'
-import { readLines } from './read-content.ts'
+import { readLines, unreadableLine } from './read-content.ts'
 import { beginId, countVocabulary, tokenise, type Vocabulary } from './vocabulary.ts'
 
 interface LabelledText {
@@ -87,15 +86,7 @@ async function readTexts(path: string, readLine: LineReader, labels: readonly st
     const found = readLine(line)
     const label = found === undefined ? -1 : labels.indexOf(found.label)
     if (found !== undefined && label >= 0) return { label, words: tokenise(found.text) }
-    throw fileFault({
-      area: 'text',
-      path,
-      line: i + 1,
-      what: 'the line cannot be read',
-      expected: `a text with a label of ${labels.join(', ')}`,
-      got: excerpt(line),
-      mend: 'fetch the file again',
-    })
+    throw unreadableLine('text', path, i + 1, `a text with a label of ${labels.join(', ')}`, line)
   })
 }
 

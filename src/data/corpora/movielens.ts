@@ -1,9 +1,8 @@
 import { u } from '../../base/rng.ts'
 import type { Dataset } from '../dataset.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { Corpus } from './corpus.ts'
-import { readLines } from './read-content.ts'
+import { readLines, unreadableLine } from './read-content.ts'
 
 const splitStream = 9
 const testShare = 0.1
@@ -41,9 +40,7 @@ export const movielens: Corpus = {
 function parse(path: string, line: string, number: number): Rating {
   const [user, film, stars] = line.split(',').map(Number) as [number, number, number]
   if (Number.isInteger(user) && Number.isInteger(film) && Number.isFinite(stars)) return { user, film, stars }
-  const expected = 'userId,movieId,rating,timestamp'
-  const mend = 'fetch the file again'
-  throw fileFault({ area: 'movielens', path, line: number, what: 'the line cannot be read', expected, got: excerpt(line), mend })
+  throw unreadableLine('movielens', path, number, 'userId,movieId,rating,timestamp', line)
 }
 
 /** Numbers the distinct ids from 0, in ascending order. */

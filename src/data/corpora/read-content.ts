@@ -1,3 +1,4 @@
+import { excerpt, faultAt } from '../files/file-fault.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -16,4 +17,9 @@ export async function readBytes(path: string, context: ReadContext): Promise<Uin
   const pieces: Uint8Array[] = []
   for await (const piece of await openByteStream(path, context)) pieces.push(piece)
   return Buffer.concat(pieces)
+}
+
+/** The error for an invalid line. @param line - Its number, from 1 */
+export function unreadableLine(area: string, path: string, line: number, expected: string, text: string): Error {
+  return faultAt({ area, path, line }, 'the line cannot be read', expected, excerpt(text), 'fetch the file again')
 }

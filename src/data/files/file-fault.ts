@@ -2,7 +2,7 @@ import { lstatSync } from 'node:fs'
 import { mostColumns, mostRowBytes } from '../../base/files/limits.ts'
 import { addressText } from '../../base/files/local-path.ts'
 import { isAddress, shownAddress } from '../../base/text/address.ts'
-import { DataError } from '../../base/errors.ts'
+import { DataError, TuttiError } from '../../base/errors.ts'
 import { brief, shownText } from '../../base/text/fault-text.ts'
 
 /** The parts of an error message about an invalid file. */
@@ -36,6 +36,25 @@ export function fileFault(fault: FileFault, cause?: unknown): DataError {
   const found = cause !== undefined && engineMessage.test(got) ? 'damaged content' : brief(got)
   const message = `${area}: ${path}${where}: ${brief(what)} — expected ${brief(expected)}, got ${found} (${brief(mend)})`
   return new DataError(shownText(message.replaceAll(/\s*[\r\n]+\s*/g, ' ')), { ...fault }, cause)
+}
+
+/** The file of a fault, and the position in it. */
+type Place = Pick<FileFault, 'area' | 'path' | 'line' | 'byte'>
+
+/** {@link fileFault} with the parts in the order of the message, as in `faultText`. */
+export function faultAt(place: Place, what: string, expected: string, got: string, mend: string, cause?: unknown): DataError {
+  return fileFault({ ...place, what, expected, got, mend }, cause)
+}
+
+/** The error for a file that gives no rows. */
+export function noRows(place: Place, got: string, mend: string): DataError {
+  return faultAt(place, 'there are no rows', 'at least one', got, mend)
+}
+
+/** Converts the error of a decoder to an error about its file. The errors of this package are returned unchanged. */
+export function asFileFault(error: unknown, place: Place, what: string, expected: string, mend: string): Error {
+  if (error instanceof TuttiError) return error
+  return faultAt(place, what, expected, error instanceof Error ? error.message : String(error), mend, error)
 }
 
 /** The error for a line, or a CSV record, that does not end. */

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { Readable, type Transform } from 'node:stream'
 import { createGunzip, createInflateRaw } from 'node:zlib'
-import { fileFault } from './file-fault.ts'
+import { faultAt } from './file-fault.ts'
 import { onlyMember } from './zip-entries.ts'
 
 /** The compression of a file, and the byte range of its compressed content. */
@@ -42,18 +42,9 @@ export async function* unpacked(
     const isOfZstd = kind === 'zstd' && (typeof code === 'number' || error instanceof RangeError || error instanceof TypeError)
     if (!isOfZstd && !String(code).startsWith('Z_')) throw error
     const isCut = code === 'Z_BUF_ERROR' || message === 'unexpected EOF'
-    throw fileFault(
-      {
-        area: kind,
-        path,
-        byte: doneBytes(),
-        what: isCut ? `the ${kind} file ends too early` : `the ${kind} file is damaged`,
-        expected: 'more compressed data',
-        got: isCut ? 'the end of the file' : message,
-        mend: 'fetch the file again',
-      },
-      error,
-    )
+    const [what, got] = isCut ? ['ends too early', 'the end of the file'] : ['is damaged', message]
+    const place = { area: kind, path, byte: doneBytes() }
+    throw faultAt(place, `the ${kind} file ${what}`, 'more compressed data', got, 'fetch the file again', error)
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Dirent, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, relative, resolve, sep } from 'node:path'
-import { fileFault, openFault } from './file-fault.ts'
+import { faultAt, fileFault, openFault } from './file-fault.ts'
 import { icebergVersions, withoutOldParts } from './lake-tables.ts'
 
 /** Matches the names of image files. */
@@ -94,14 +94,7 @@ function refuseTestRows(path: string, files: readonly string[]): void {
   const areSplits = names.map((name) => name.replaceAll(otherKey, '')).every((name) => has(trainWord, name) || has(testWord, name))
   if (!areSplits && !names.some((name) => clearTestWord.test(name))) return
   const mend = 'name the training file, or a pattern for the files to join'
-  throw fileFault({
-    area: 'data',
-    path,
-    what: 'the folder has training and test rows',
-    expected: 'parts of one table',
-    got,
-    mend,
-  })
+  throw faultAt({ area: 'data', path }, 'the folder has training and test rows', 'parts of one table', got, mend)
 }
 
 /** Size on disk of a file, of all parts, or of a folder of images, in bytes. @throws {DataError} if the path does not exist */

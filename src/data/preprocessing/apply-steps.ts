@@ -1,7 +1,7 @@
 /** Applies the fitted steps of one part to a block of rows. The block changes between columns and rows as each step needs it. */
-import { faultText } from '../../base/text/fault-text.ts'
-import { DataError } from '../../base/errors.ts'
+import type { DataError } from '../../base/errors.ts'
 import { areFinite, suitsKernel } from '../../base/kernels/row-steps.ts'
+import { cellFault } from '../cell-fault.ts'
 import { blockOfPieces, type Piece } from './feature-writer.ts'
 import { remembered } from './remembered.ts'
 import { asDense, countRows, type Floats, type RowBlock, valuesOf } from './row-block.ts'
@@ -29,7 +29,7 @@ function hasFiniteSum(values: Floats): boolean {
 function infiniteFault(table: Table, at: number, row: number, value: number): DataError {
   const column = table.columns[at].name
   const what = `data: column ${column} of ${table.name} contains an infinite number`
-  return new DataError(faultText(what, 'finite numbers', `${value} in row ${row}`, 'correct it, or leave the field empty'), { row, column })
+  return cellFault(row, column, what, 'finite numbers', value, 'correct it, or leave the field empty')
 }
 
 /** @throws {DataError} if a step would get an infinite number, which would make the mean or the range of its column useless */

@@ -4,6 +4,7 @@ import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { warn } from '../../base/warn.ts'
+import { cellFault } from '../cell-fault.ts'
 import { remembered } from './remembered.ts'
 import type { ColumnInfo, Table, TableRows } from './table.ts'
 
@@ -94,9 +95,6 @@ function isMisspelled(key: string, name: string): boolean {
 function requireCell(cell: unknown, row: number, column: string): void {
   if (cell === null || (typeof cell !== 'object' && typeof cell !== 'function')) return
   if (kinds.object.fits(cell) && !ArrayBuffer.isView(cell) && typeof cell.toString === 'function' && cell.toString !== {}.toString) return
-  const [what, got] = [`predict: column ${column} cannot be used`, `${shown(cell)} in row ${row}`]
-  throw new DataError(faultText(what, 'a number, a text, a boolean, a Date or null', got, 'give one value for each column'), {
-    row,
-    column,
-  })
+  const what = `predict: column ${column} cannot be used`
+  throw cellFault(row, column, what, 'a number, a text, a boolean, a Date or null', shown(cell), 'give one value for each column')
 }

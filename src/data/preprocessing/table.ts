@@ -1,4 +1,5 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
+import { cellFault } from '../cell-fault.ts'
 import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
@@ -152,10 +153,7 @@ function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly C
     const invalid = cells.findIndex((cell) => cell instanceof Date && Number.isNaN(cell.getTime()))
     if (invalid >= 0) {
       const what = `table: column ${name} contains an invalid Date`
-      throw new DataError(faultText(what, 'a valid one', `Invalid Date in row ${invalid}`, 'use null for a missing value'), {
-        row: invalid,
-        column: name,
-      })
+      throw cellFault(invalid, name, what, 'a valid one', 'Invalid Date', 'use null for a missing value')
     }
     return { name, ...columnOf(cells) }
   })
@@ -329,10 +327,7 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
     const [expected, got] = [column, own].map(({ date }) => dateExamples[date!])
     const what = `data: column ${name} of ${table} has the wrong type`
     return (_, row) => {
-      throw new DataError(faultText(what, `${expected}, as in training`, `${got} in row ${row}`, 'use the same type as in training'), {
-        row,
-        column: name,
-      })
+      throw cellFault(row, name, what, `${expected}, as in training`, got, 'use the same type as in training')
     }
   }
   if (own.date && !column.date)
@@ -352,20 +347,9 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   return (code, row) => {
     const value = numbers[code]
     if (!Number.isNaN(value) || isMissing(words[code])) return value
-    const [what, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['text', 'numbers']
-    const got = `'${words[code]}' in row ${row}`
-    throw new DataError(
-      faultText(
-        `data: column ${name} of ${table} contains ${what}`,
-        `${expected}, as in training`,
-        got,
-        'fix it, or leave the field empty',
-      ),
-      {
-        row,
-        column: name,
-      },
-    )
+    const [content, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['text', 'numbers']
+    const what = `data: column ${name} of ${table} contains ${content}`
+    throw cellFault(row, name, what, `${expected}, as in training`, `'${words[code]}'`, 'fix it, or leave the field empty')
   }
 }
 

@@ -2,7 +2,7 @@
 import { parseRows } from '../../base/files/parse-json.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, faultAt } from '../files/file-fault.ts'
 import type { ItemLists } from '../convert/from-baskets.ts'
 import { basketsOfFlags, type FoundBaskets } from './basket-flags.ts'
 import { warnOfUnused } from './unused-options.ts'
@@ -44,18 +44,9 @@ function parsed(path: string, text: string): unknown {
   try {
     return parseRows(text, String)
   } catch (error) {
-    const [expected, mend] = ['lists of items', 'write one list per line, or one list of all lists']
-    throw fileFault(
-      {
-        area: 'baskets',
-        path,
-        what: 'the JSON is invalid',
-        expected,
-        got: error instanceof RangeError ? error.message : excerpt(text),
-        mend,
-      },
-      error,
-    )
+    const got = error instanceof RangeError ? error.message : excerpt(text)
+    const mend = 'write one list per line, or one list of all lists'
+    throw faultAt({ area: 'baskets', path }, 'the JSON is invalid', 'lists of items', got, mend, error)
   }
 }
 

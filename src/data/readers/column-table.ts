@@ -4,7 +4,7 @@ import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { fileFault, noRows } from '../files/file-fault.ts'
 import { fewRows } from '../row-id.ts'
 import type { Parts } from './parts.ts'
 import { cachedByValue } from './cached-by-value.ts'
@@ -193,8 +193,7 @@ export class ColumnReader {
       return dataset
     }
     const got = reading ? 'rows that were all left out' : 'an empty table'
-    const mend = 'check the path, target, skipRows and missing'
-    throw fileFault({ area, path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend })
+    throw noRows({ area, path, line: 1 }, got, 'check the path, target, skipRows and missing')
   }
 
   #start(blocks: readonly ColumnBlock[]): Reading {

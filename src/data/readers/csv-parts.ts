@@ -3,7 +3,7 @@ import { mostRowBytes } from '../../base/files/limits.ts'
 import { CellParser } from '../../base/kernels/cells.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import type { ByteStream } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { noRows } from '../files/file-fault.ts'
 import { type Letters, textBytes } from '../files/text-bytes.ts'
 import { TextHead } from './csv-cells.ts'
 import { findHeader } from './csv-header.ts'
@@ -93,7 +93,7 @@ export class CsvHeads {
       if (!file.isWhole) break
     }
     if (layout) return more.length > 0 ? withSample(layout, [...layout.sample, ...more], this.#options) : layout
-    throw fileFault({ area: 'csv', path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend: 'check the path' })
+    throw noRows({ area: 'csv', path, line: 1 }, got, 'check the path')
   }
 
   /** Finds the header of a part, which may lack one, as the output of `split` does. @throws {DataError} if it has other columns */

@@ -1,6 +1,6 @@
 import { CellParser, cellKinds } from '../../base/kernels/cells.ts'
 import { memoryStream, openByteStream } from '../files/byte-stream.ts'
-import { fileFault, rowTooLong } from '../files/file-fault.ts'
+import { faultAt, rowTooLong } from '../files/file-fault.ts'
 import { partFiles, totalBytes } from '../files/part-files.ts'
 import { Letters } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -198,15 +198,8 @@ function square(parser: CellParser, first: number, width: number, path: string):
       for (let i = at + width; i < end; i++) if (!Number.isNaN(cells[i]) || words[2 * i] !== 0) isRight = false
     }
     if (!isRight) {
-      throw fileFault({
-        area: 'csv',
-        path,
-        line: records[2 * r + 1],
-        what: 'wrong number of fields',
-        expected: `${width}, as in the first line`,
-        got: `${length}`,
-        mend: 'fix the line, or check whether the file is complete',
-      })
+      const [place, mend] = [{ area: 'csv', path, line: records[2 * r + 1] }, 'fix the line, or check whether the file is complete']
+      throw faultAt(place, 'wrong number of fields', `${width}, as in the first line`, `${length}`, mend)
     }
     if (at > into) cells.copyWithin(into, at, at + width)
     at = end
@@ -216,19 +209,10 @@ function square(parser: CellParser, first: number, width: number, path: string):
 }
 
 function openQuote(path: string, line: number): Error {
-  const what = 'a quoted field does not end'
-  return fileFault({ area: 'csv', path, line, what, expected: 'a closing quote', got: 'none', mend: 'close the quote in this line' })
+  return faultAt({ area: 'csv', path, line }, 'a quoted field does not end', 'a closing quote', 'none', 'close the quote in this line')
 }
 
 function tooLong(path: string, line: number): Error {
   const got = 'more than 1 GiB of distinct texts, or a line with far too many fields'
-  return fileFault({
-    area: 'csv',
-    path,
-    line,
-    what: 'the file has too much text',
-    expected: 'a table of numbers and classes',
-    got,
-    mend: 'ignore the text columns',
-  })
+  return faultAt({ area: 'csv', path, line }, 'the file has too much text', 'a table of numbers and classes', got, 'ignore the text columns')
 }

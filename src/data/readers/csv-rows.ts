@@ -1,4 +1,4 @@
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, faultAt, noRows } from '../files/file-fault.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { csvRecords } from './csv-records.ts'
@@ -30,21 +30,14 @@ export async function* csvRows(
 ): AsyncGenerator<RowBlock> {
   const values = new Float32Array(blockRows * width)
   let rows = 0
-  let total = 0
   const numbers = { ...options, target: options.target ?? 'none', categorical: [], dates: [] }
   for await (const block of csvRecords(path, numbers, context, { keepsEmpty: true })) {
     const { columns, layout, parser, texts } = block
     const features = columns.roles.flatMap((role, column) => (role === 'numeric' ? [column] : []))
     if (features.length !== width) {
-      throw fileFault({
-        area: 'csv',
-        path,
-        line: 1,
-        what: 'wrong number of features',
-        expected: `${width} features`,
-        got: `${features.length} of ${columns.roles.length} columns`,
-        mend: 'name the target column, or ignore the extra columns',
-      })
+      const got = `${features.length} of ${columns.roles.length} columns`
+      const mend = 'name the target column, or ignore the extra columns'
+      throw faultAt({ area: 'csv', path, line: 1 }, 'wrong number of features', `${width} features`, got, mend)
     }
     for (let r = block.first; r < block.end; r++) {
       if (rows === blockRows) {
@@ -61,25 +54,15 @@ export async function* csvRows(
         const text = texts.at(parser.block.words[2 * cell])
         const read = numberOf(text, layout.point)
         if (Number.isNaN(read)) {
-          throw fileFault({
-            area: 'csv',
-            path: block.path,
-            line: parser.records[2 * r + 1],
-            what: `column ${features[j]} is not a number`,
-            expected: 'a finite number',
-            got: excerpt(text),
-            mend: 'fix the line',
-          })
+          const place = { area: 'csv', path: block.path, line: parser.records[2 * r + 1] }
+          throw faultAt(place, `column ${features[j]} is not a number`, 'a finite number', excerpt(text), 'fix the line')
         }
         values[rows * width + j] = read
       }
       rows++
-      total++
     }
   }
-  if (total === 0) {
-    const got = 'only a header'
-    throw fileFault({ area: 'csv', path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend: 'check the path' })
-  }
-  if (rows > 0) yield { rows, values }
+  // A full block is yielded only when another row follows, so the last block is empty only if there are no rows.
+  if (rows === 0) throw noRows({ area: 'csv', path, line: 1 }, 'only a header', 'check the path')
+  yield { rows, values }
 }

@@ -5,7 +5,7 @@ import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
 import { contentSample } from '../files/content-sample.ts'
 import { totalBytes } from '../files/part-files.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { noRows } from '../files/file-fault.ts'
 import { isUtf16 } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { Texts } from './csv-cells.ts'
@@ -89,8 +89,7 @@ export async function readTable(
   }
   if (!table || table.rows === 0) {
     const got = 'only a header, or rows that were all left out'
-    const mend = 'check the path, header, target, skipRows and missing'
-    throw fileFault({ area: 'csv', path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend })
+    throw noRows({ area: 'csv', path, line: 1 }, got, 'check the path, header, target, skipRows and missing')
   }
   if (texts?.encoding === 'windows-1252')
     assumed = [

@@ -1,6 +1,6 @@
 import { basename } from 'node:path'
 import { readHead } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { faultAt } from '../files/file-fault.ts'
 import { refuseKnownKind } from '../files/file-kinds.ts'
 import { isFolder, partFiles } from '../files/part-files.ts'
 import { readers } from './index.ts'
@@ -20,16 +20,8 @@ async function readerOfFile(path: string): Promise<Reader> {
     .toLowerCase()
     .replace(/\.(gz|zst|zip)$/, '')
   const head = await readHead(path, 65_536)
-  if (head.length === 0)
-    throw fileFault({
-      area: 'data',
-      path,
-      byte: 0,
-      what: 'there is nothing to read',
-      expected: 'a data file',
-      got: 'an empty file',
-      mend: 'check the path',
-    })
+  const place = { area: 'data', path, byte: 0 }
+  if (head.length === 0) throw faultAt(place, 'there is nothing to read', 'a data file', 'an empty file', 'check the path')
   const all: readonly Reader[] = Object.values(readers) as Reader[]
   const named = all.find((reader) => reader.extensions.some((end) => name.endsWith(end)))
   // Some programs write commas or semicolons to a `.tsv` file.
@@ -43,13 +35,5 @@ async function readerOfFile(path: string): Promise<Reader> {
   if (!found?.detect(head)) refuseKnownKind(path, head)
   if (found) return found
   const expected = all.map((reader) => reader.id).join(', ')
-  throw fileFault({
-    area: 'data',
-    path,
-    byte: 0,
-    what: 'the format is not known',
-    expected,
-    got: 'binary content',
-    mend: 'name the reader with the option reader',
-  })
+  throw faultAt(place, 'the format is not known', expected, 'binary content', 'name the reader with the option reader')
 }

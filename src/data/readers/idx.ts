@@ -6,7 +6,7 @@ import { kinds } from '../../base/option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { mostBytesInMemory, requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { openByteStream } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { faultAt } from '../files/file-fault.ts'
 import { GrowableArray } from '../growable-array.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -83,31 +83,15 @@ async function readLabels(
 ): Promise<ReturnType<LabelColumn['finish']>> {
   const { shape, values, fileBytes } = await readIdxArray(path, options, context)
   if (shape.length !== 1 || shape[0] !== rows) {
-    const got = `an array of ${shape.join(' × ')}`
-    throw fileFault({
-      area: 'idx',
-      path,
-      byte: 4,
-      what: 'the labels do not match the images',
-      expected: `${rows} labels`,
-      got,
-      mend: 'use the label file of the same dataset',
-    })
+    const [got, mend] = [`an array of ${shape.join(' × ')}`, 'use the label file of the same dataset']
+    throw faultAt({ area: 'idx', path, byte: 4 }, 'the labels do not match the images', `${rows} labels`, got, mend)
   }
   const column = new LabelColumn({ task: 'classification', ...options, dtype: 'float32' })
   for (let row = 0; row < rows; row++) {
     const expected = column.add(String(values[row]))
     if (expected === undefined) continue
-    const byte = 8 + (row + (options.skipRows ?? 0)) * fileBytes
-    throw fileFault({
-      area: 'idx',
-      path,
-      byte,
-      what: `label ${row} cannot be used`,
-      expected,
-      got: `${values[row]}`,
-      mend: 'fetch the file again, or correct classes',
-    })
+    const place = { area: 'idx', path, byte: 8 + (row + (options.skipRows ?? 0)) * fileBytes }
+    throw faultAt(place, `label ${row} cannot be used`, expected, `${values[row]}`, 'fetch the file again, or correct classes')
   }
   return column.finish()
 }
@@ -142,13 +126,8 @@ async function readIdxTensor(
 ): Promise<{ readonly tensor: Tensor<IdxArray['dtype']>; readonly fileBytes: number }> {
   const stream = await openByteStream(path, context)
   const iterator = stream[Symbol.asyncIterator]()
-  const fault = (
-    byte: number,
-    what: string,
-    expected: string,
-    got: string,
-    mend = 'check that the file is the right one and is complete',
-  ): Error => fileFault({ area: 'idx', path, byte, what, expected, got, mend })
+  const fault = (byte: number, what: string, expected: string, got: string): Error =>
+    faultAt({ area: 'idx', path, byte }, what, expected, got, 'check that the file is the right one and is complete')
   try {
     let pending: Uint8Array = new Uint8Array(0)
     let position = 0

@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises'
 import { DataError } from '../../base/errors.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
-import { fileFault, openFault } from '../files/file-fault.ts'
+import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
 import { correctTiffColours } from './tiff-colours.ts'
 
@@ -101,10 +101,7 @@ async function pixelsOf(image: Image, space: string, file: Uint8Array): Promise<
 function unreadable(path: string, error: unknown): Error {
   const got = error instanceof Error ? error.message : String(error)
   const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
-  return fileFault(
-    { area: 'images', path, what: 'the image cannot be read', expected: `a complete ${imageFormats} image`, got, mend },
-    error,
-  )
+  return faultAt({ area: 'images', path }, 'the image cannot be read', `a complete ${imageFormats} image`, got, mend, error)
 }
 
 /** Collects the images that cannot be read, so that one broken photo does not end the reading of a folder. */

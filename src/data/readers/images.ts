@@ -7,7 +7,7 @@ import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { faultAt, fileFault } from '../files/file-fault.ts'
 import { imageFile, isFolder } from '../files/part-files.ts'
 import { type ImageResize, resizeKind } from '../image-resize.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
@@ -105,14 +105,7 @@ async function readClasses(path: string, options: ImagesOptions, context: Readin
   const unknown = options.classes && found.find((name) => !classes.includes(name) && imagesBelow(join(path, name)).length > 0)
   if (unknown !== undefined) {
     const expected = `one of the classes ${listed(classes)}`
-    throw fileFault({
-      area: 'images',
-      path,
-      what: 'a folder is not a known class',
-      expected,
-      got: `'${unknown}'`,
-      mend: 'add it to classes',
-    })
+    throw faultAt({ area: 'images', path }, 'a folder is not a known class', expected, `'${unknown}'`, 'add it to classes')
   }
   const labelled = classes.flatMap((name, label) =>
     found.includes(name) ? filesIn(join(path, name)).map((file) => ({ file, label })) : [],
@@ -123,14 +116,8 @@ async function readClasses(path: string, options: ImagesOptions, context: Readin
   if (some.length === 0) {
     const expected = `${imageFormats} files, in a folder for each class`
     const file = entries.find((entry) => entry.isFile() && !entry.name.startsWith('_'))?.name
-    throw fileFault({
-      area: 'images',
-      path,
-      what: 'there are no images',
-      expected,
-      got: `${entries.length} other entries`,
-      mend: file === undefined ? 'check the path and skipRows' : `to read a table, name its file: ${join(path, file)}`,
-    })
+    const mend = file === undefined ? 'check the path and skipRows' : `to read a table, name its file: ${join(path, file)}`
+    throw faultAt({ area: 'images', path }, 'there are no images', expected, `${entries.length} other entries`, mend)
   }
   const features = await decodeAll(
     some.map(({ file }) => file),
@@ -273,16 +260,8 @@ function filesIn(folder: string): readonly string[] {
 
 /** The entries of a folder, sorted by name, without hidden ones. */
 function entriesOf(folder: string): readonly Dirent[] {
-  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
-    throw fileFault({
-      area: 'images',
-      path: folder,
-      what: 'cannot be opened',
-      expected: 'a folder of images',
-      got: 'no folder',
-      mend: 'check the path',
-    })
-  }
+  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
+    throw faultAt({ area: 'images', path: folder }, 'cannot be opened', 'a folder of images', 'no folder', 'check the path')
   return readdirSync(folder, { withFileTypes: true })
     .filter(({ name }) => !name.startsWith('.'))
     .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -6,7 +6,7 @@ import { copiedRows, denseValues, sparseBlockRows } from '../disk/blocks.ts'
 import { lazyTensor } from '../disk/lazy-tensor.ts'
 import { mostBytesInMemory, RowWriter } from '../disk/row-writer.ts'
 import { openByteStream } from '../files/byte-stream.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, fileFault, noRows } from '../files/file-fault.ts'
 import { textBytes } from '../files/text-bytes.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -81,17 +81,7 @@ async function readLibsvmText(
     parts.count(file, rows.count - rowsBefore, skipBefore - skip)
     if (rows.count >= limit) break
   }
-  if (rows.count === 0) {
-    throw fileFault({
-      area: 'libsvm',
-      path,
-      line: 1,
-      what: 'there are no rows',
-      expected: 'at least one',
-      got: 'an empty file',
-      mend: 'check the path and skipRows',
-    })
-  }
+  if (rows.count === 0) throw noRows({ area: 'libsvm', path, line: 1 }, 'an empty file', 'check the path and skipRows')
   const { target, classes } = rows.label?.finish(rows.hasQueries) ?? {}
   const name = options.name ?? basename(path)
   return makeDataset({
@@ -168,8 +158,7 @@ class LibsvmRows {
         const mend = index < 0 ? 'set indexBase: 0 if the file counts from 0' : 'sort the entries of the line'
         throw this.#fault(line, 'the indices are not ascending', `ascending indices of at least ${base}`, got, mend)
       }
-      if (index > most)
-        throw this.#fault(line, 'an index is too large', `at most ${most + base}`, `${index + base}`, 'raise dims, or omit it')
+      if (index > most) throw this.#tooLarge(line, most + base, index + base)
       if (index === 0) this.#hasZero = true
       previous = index
       const stored = this.#rounds ? Math.fround(value) : value
@@ -185,15 +174,12 @@ class LibsvmRows {
   features(name: string): Dataset['features'] {
     const first = this.#base === undefined ? this.indexBase : 0
     // An index 0 may have come after the largest one.
-    if (this.#largest - first >= (this.#dims ?? Number.POSITIVE_INFINITY))
-      throw this.#fault(
-        this.#largestLine,
-        'an index is too large',
-        `at most ${this.#dims! - 1}`,
-        `${this.#largest}`,
-        'raise dims, or omit it',
-      )
+    if (this.#dims !== undefined && this.#largest - first >= this.#dims) throw this.#tooLarge(this.#largestLine, this.#dims - 1, this.#largest)
     return this.#writer.finish(this.#dims ?? this.#largest + 1 - first, first, name)
+  }
+
+  #tooLarge(line: number, most: number, index: number): Error {
+    return this.#fault(line, 'an index is too large', `at most ${most}`, `${index}`, 'raise dims, or omit it')
   }
 
   #fault(line: number, what: string, expected: string, got: string, mend: string): Error {

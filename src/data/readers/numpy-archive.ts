@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { TuttiError } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { asFileFault, faultAt } from '../files/file-fault.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
 import { requireWhole } from '../files/whole-limit.ts'
 import { directoryOf, type ZipEntry } from '../files/zip-entries.ts'
@@ -41,13 +40,9 @@ export async function archiveArrays(
   asked: string | undefined,
   open: (source: string | ZipEntry) => Promise<StoredArray>,
 ): Promise<ArchiveArrays> {
-  const fault = (what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
-    fileFault({ area: 'numpy', path, byte: 0, what, expected, got, mend }, cause)
-  const damaged = (expected: string, error: unknown): unknown => {
-    if (error instanceof TuttiError) return error
-    const got = error instanceof Error ? error.message : String(error)
-    return fault('the archive is damaged', expected, got, 'fetch or write the file again', error)
-  }
+  const place = { area: 'numpy', path, byte: 0 }
+  const damaged = (expected: string, error: unknown): Error =>
+    asFileFault(error, place, 'the archive is damaged', expected, 'fetch or write the file again')
   let entries: readonly ZipEntry[] | undefined
   try {
     const from = Math.max(0, file.byteLength - tailBytes)
@@ -67,9 +62,13 @@ export async function archiveArrays(
   const load = async (name: string): Promise<NumpyArray | undefined> => (await find(name))?.load()
   const format = names.has('indptr') || names.has('offsets') || names.has('row') ? (await load('format'))?.values[0] : undefined
   const isFile = asked !== undefined && !names.has(asked.toLowerCase()) && existsSync(asked)
+  const findLabels = async (expected: string, usual?: string): Promise<StoredArray | undefined> => {
+    const labels = await (isFile ? open(asked) : find(asked ?? usual))
+    if (labels || asked === undefined) return labels
+    throw faultAt(place, 'the labels were not found', expected, `'${asked}'`, 'correct the option labels')
+  }
   if (typeof format === 'string' && sparseFormats.includes(format)) {
-    const labels = await (isFile ? open(asked) : find(asked))
-    if (asked !== undefined && !labels) throw fault('the labels were not found', 'a .npy file', `'${asked}'`, 'correct the option labels')
+    const labels = await findLabels('a .npy file')
     const loadSparse = async (): Promise<SparseMatrix> => {
       const sizeBytes = [...names.values()].reduce((sum, entry) => sum + entry.sizeBytes, 0)
       requireWhole(basename(path), sizeBytes, { copies: 5, mend: 'save the rows as LIBSVM text, with sklearn.datasets.dump_svmlight_file' })
@@ -92,13 +91,11 @@ export async function archiveArrays(
   if (rows === undefined) {
     const got = entries ? [...names.keys()].join(', ') || 'an empty archive' : 'different content'
     const expected = entries ? 'arrays x and y, or x_train and y_train' : 'a .npy array or an .npz archive'
-    throw fault('there are no rows', expected, got, 'save the arrays under these names')
+    throw faultAt(place, 'there are no rows', expected, got, 'save the arrays under these names')
   }
   const usual = rows === 'arr_0' ? ['arr_1'] : rows.includes('train') ? ['y_train', 'train_labels'] : labelNames
-  const labels = isFile ? await open(asked) : await find(asked ?? usual.find((name) => names.has(name)))
-  if (asked !== undefined && !labels)
-    throw fault('the labels were not found', `one of ${listed([...names.keys()])}`, `'${asked}'`, 'correct the option labels')
+  const usualName = usual.find((name) => names.has(name))
+  const labels = await findLabels(`one of ${listed([...names.keys()])}`, usualName)
   const test = rows.includes('train') ? await find(rows.replace('train', 'test')) : undefined
-  const testLabels = usual.find((name) => names.has(name))?.replace('train', 'test')
-  return { rows: (await find(rows))!, labels, test: test && { rows: test, labels: await find(testLabels) } }
+  return { rows: (await find(rows))!, labels, test: test && { rows: test, labels: await find(usualName?.replace('train', 'test')) } }
 }

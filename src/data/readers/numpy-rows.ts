@@ -5,7 +5,7 @@ import { bytesPerElement } from '../../base/memory/dtype.ts'
 import type { Dataset } from '../dataset.ts'
 import { rowLength } from '../disk/lazy-tensor.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, fileFault, noRows } from '../files/file-fault.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { hasBlurred, losesRange } from '../needs-float64.ts'
 import type { RowRange } from '../rows/row-numbers.ts'
@@ -66,7 +66,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
     skip -= range.start
     left -= range.end - range.start
   }
-  if (writer.length === 0) throw noRows(path, first.rows.shape)
+  if (writer.length === 0) throw emptyArrayFault(path, first.rows.shape)
   if (losesRange(extremes)) return await denseDataset(source, options, true)
   return makeDataset({
     name: options.name ?? basename(path),
@@ -91,7 +91,7 @@ export async function sparseDataset(
   const all = rows.starts.length - 1
   const { skipRows: start = 0, name = basename(path) } = options
   const end = Math.min(all, start + (options.rows ?? all))
-  if (end <= start) throw noRows(path, matrix.shape)
+  if (end <= start) throw emptyArrayFault(path, matrix.shape)
   const some = end - start === all ? rows : takeSparse(rows, { start, end })
   const column = new LabelColumn({ ...options, dtype: options.labelsDtype ?? options.dtype })
   if (labels) await addLabels(column, path, labels, all, { start, end })
@@ -144,8 +144,8 @@ async function addLabels(column: LabelColumn, path: string, labels: StoredArray,
     }
 }
 
-function noRows(path: string, shape: readonly number[]): Error {
-  return fault(path, 'there are no rows', 'at least one', `an array of ${shape.join(' × ') || 'no dims'}`, 'check the array and skipRows')
+function emptyArrayFault(path: string, shape: readonly number[]): Error {
+  return noRows({ area: 'numpy', path, byte: 0 }, `an array of ${shape.join(' × ') || 'no dims'}`, 'check the array and skipRows')
 }
 
 function fault(path: string, what: string, expected: string, got: string, mend: string): Error {

@@ -3,7 +3,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { TuttiError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { faultAt } from '../files/file-fault.ts'
 import { totalBytes } from '../files/part-files.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
@@ -40,10 +40,7 @@ export function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
   const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]
   const mend = 'fetch or write the file again'
-  return fileFault(
-    { area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a complete Parquet file', got, mend },
-    error,
-  )
+  return faultAt({ area: 'parquet', path, byte: 0 }, 'the file cannot be read', 'a complete Parquet file', got, mend, error)
 }
 
 async function readParquet(

@@ -5,7 +5,7 @@ import type { Dataset } from '../dataset.ts'
 import { valueReader } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, faultAt } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { fewRows, isRowId } from '../row-id.ts'
@@ -92,14 +92,8 @@ export class Table {
         }
       })
     if (this.width === 0) {
-      throw fileFault({
-        ...this.#area,
-        line: 1,
-        what: 'there are no features',
-        expected: 'at least one column besides the target',
-        got: `${roles.length} column(s), none of them a feature`,
-        mend: "set the delimiter, or target: 'none'",
-      })
+      const [got, mend] = [`${roles.length} column(s), none of them a feature`, "set the delimiter, or target: 'none'"]
+      throw this.#fault(1, 'there are no features', 'at least one column besides the target', got, mend)
     }
     this.#limit = new CategoryLimit(this.#features, columns, options)
     this.#values = new RowWriter(dtype, expectedRows * this.width)
@@ -228,10 +222,6 @@ export class Table {
     const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
     const lenient = this.#strays.texts.length > 0 && { strays: [...strays] }
     return { ...lenient, ...(dtype && { dtype }), names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
-  }
-
-  get #area(): { area: string; path: string } {
-    return { area: this.#columns.area, path: this.#path }
   }
 
   /** Timestamps and ids have too many distinct texts to keep. So timestamps are stored as numbers from now on, and ids are rejected. */
@@ -374,7 +364,7 @@ export class Table {
     if (areKept) {
       const what = `${this.#nameOf(this.labelColumn)} has unlabelled rows`
       const mend = "task: 'classification' reads the numbers as classes"
-      throw fileFault({ ...this.#area, what, expected: 'classes in the other rows', got: 'regression values', mend })
+      throw faultAt({ area: this.#columns.area, path: this.#path }, what, 'classes in the other rows', 'regression values', mend)
     }
     const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
     const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
@@ -386,6 +376,6 @@ export class Table {
   }
 
   #fault(line: number, what: string, expected: string, got: string, mend: string): Error {
-    return fileFault({ ...this.#area, line, what, expected, got, mend })
+    return faultAt({ area: this.#columns.area, path: this.#path, line }, what, expected, got, mend)
   }
 }

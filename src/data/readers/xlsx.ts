@@ -2,7 +2,7 @@ import { errorFromJSON, TuttiError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { readAll } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { asFileFault } from '../files/file-fault.ts'
 import { type SheetText, sheetText } from '../files/xlsx-text.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 import { zipEntries } from '../files/zip-entries.ts'
@@ -53,9 +53,7 @@ export async function readSheet(path: string, wanted: XlsxOptions['sheet'], cont
       return content && new TextDecoder().decode(content)
     }, wanted)
   } catch (error) {
-    if (error instanceof TuttiError) throw error
-    const got = error instanceof Error ? error.message : String(error)
-    throw fileFault({ area: 'xlsx', path, what: 'the workbook cannot be read', expected, got, mend }, error)
+    throw asFileFault(error, { area: 'xlsx', path }, 'the workbook cannot be read', expected, mend)
   }
 }
 
