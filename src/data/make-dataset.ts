@@ -1,19 +1,23 @@
+import { present } from '../base/present.ts'
 import type { Dataset, DatasetParts } from './dataset.ts'
 import { hashDataset } from './hash.ts'
 import { foldRuleOf, setFoldRule } from './rows/fold-rule.ts'
+
+/** Without `normalize`, a model gets the stored values unchanged. */
+type GivenParts = Omit<DatasetParts, 'normalize'> & { readonly normalize?: Dataset['normalize'] | undefined }
 
 /**
  * Makes a dataset that uses the given arrays. The hash is computed on first use, because it requires a pass over all bytes.
  * @param knownHash - The hash, if another thread sent it with the arrays.
  */
-export function makeDataset(parts: DatasetParts, knownHash?: string): Dataset {
-  const present = Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as unknown as DatasetParts
+export function makeDataset(given: GivenParts, knownHash?: string): Dataset {
+  const parts = present({ ...given, normalize: given.normalize ?? { scale: 1, shift: 0 } }) as Omit<Dataset, 'rows' | 'hash'>
   let hash = knownHash
   return {
-    ...(present as Omit<Dataset, 'rows' | 'hash'>),
+    ...parts,
     rows: parts.features.shape[0],
     get hash(): string {
-      hash ??= hashDataset(parts as Pick<Dataset, 'features' | 'target' | 'normalize'>)
+      hash ??= hashDataset(parts)
       return hash
     },
   }
@@ -30,3 +34,6 @@ export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, 
   const changed = makeDataset({ ...own, declared, ...changes }, knownHash)
   return changed.rows === dataset.rows ? setFoldRule(changed, foldRuleOf(dataset)) : changed
 }
+
+/** A list with one fact for each column, such as `categories`. Undefined if no column has that fact. */
+export const ifAny = <T>(list: T[] | undefined): T[] | undefined => (list?.some(Boolean) ? list : undefined)

@@ -81,17 +81,14 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
       if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(scaled.length / width), column, input)
       scaled.push(std[column] > 0 ? (input - mean[column]) / std[column] : input - mean[column])
     }
-  const used = moments ?? { mean, std }
+  const source = moments ? undefined : derived(dataset.source, 'standardise', {})
+  const test = dataset.test && standardise(dataset.test, momentsFor(dataset.test, dataset, { mean, std }))
   return changeDataset(dataset, {
     features: scaled.finish(features.shape.slice(1)),
     normalize: { scale: 1, shift: 0 },
     scaled: after(dataset.scaled, { mean: [...mean], std: [...std] }),
-    source: moments ? undefined : derived(dataset.source, 'standardise', {}),
-    test:
-      dataset.test &&
-      changeDataset(standardise(dataset.test, momentsFor(dataset.test, dataset, used)), {
-        source: moments ? undefined : derived(derived(dataset.source, 'standardise', {}), 'test', {}),
-      }),
+    source,
+    test: test && changeDataset(test, { source: derived(source, 'test', {}) }),
   })
 }
 

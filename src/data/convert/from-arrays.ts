@@ -84,10 +84,9 @@ export function fromArrays(given: ArraysOptions): Dataset {
   const dataset = makeDataset({
     name,
     features: { dtype: dtypeOf(values), shape, values } as Tensor<FeatureDType>,
-    target: labelled?.target,
-    classes: labelled?.classes,
+    ...labelled,
     featureNames,
-    normalize: options.normalize ?? { scale: 1, shift: 0 },
+    normalize: options.normalize,
     test,
   })
   warnOfTargetOptions('fromArrays', given, dataset)
@@ -114,12 +113,7 @@ function shapeOf(options: ArraysOptions, length: number, nestedRows: number | un
   )
 }
 
-function targetOf(
-  options: ArraysOptions,
-  target: Targets,
-  rows: number,
-  name: string,
-): { target: Tensor<TargetDType>; classes?: readonly string[] } {
+function targetOf(options: ArraysOptions, target: Targets, rows: number, name: string): Pick<Dataset, 'target' | 'classes'> {
   const { targetWidth = 1, classes, task } = options
   if (target.length !== rows * targetWidth) {
     throw new ShapeError(
@@ -133,32 +127,29 @@ function targetOf(
   }
   const keeps = options.unlabelled === 'keep'
   const isText = typeof target[0] === 'string' || (keeps && target[0] === null)
-  if (isText || keeps || isWhole(target) || classes || task === 'classification') {
-    if (task === 'regression' && !isText) return { target: valuesOf(target as Numbers, rows, targetWidth, name) }
-    const shape = targetWidth === 1 ? [rows] : [rows, targetWidth]
-    if (isText) return textClasses(target as readonly (string | null)[], shape, classes, name, keeps)
-    return numberClasses(target as ArrayLike<number>, shape, classes, name, keeps)
-  }
-  return { target: valuesOf(target as Numbers, rows, targetWidth, name) }
+  const shape = targetWidth === 1 ? [rows] : [rows, targetWidth]
+  const areClasses = isText || (task !== 'regression' && (keeps || isWhole(target) || classes || task === 'classification'))
+  if (!areClasses) return { target: valuesOf(target as Numbers, shape, name) }
+  const found = isText
+    ? textClasses(target as readonly (string | null)[], classes, name, keeps)
+    : numberClasses(target as ArrayLike<number>, classes, name, keeps || targetWidth > 1 ? unlabelled : 0)
+  return { target: { dtype: 'int32', shape, values: found.values }, classes: found.classes }
 }
 
-function valuesOf(target: Numbers, rows: number, width: number, name: string): Tensor<TargetDType> {
+function valuesOf(target: Numbers, shape: readonly number[], name: string): Tensor<TargetDType> {
   const stored = storedNumbers(target, `the target of ${name}`)
   const values = stored instanceof Float64Array || stored instanceof Float32Array ? stored : narrowed(Float64Array.from(stored))
   for (let i = 0; i < values.length; i++) {
     if (Number.isNaN(values[i]))
       throw new DataError(faultText(`fromArrays: target ${i} of ${name} is NaN`, 'a number', 'NaN', 'remove the row'))
   }
-  return { dtype: dtypeOf(values), shape: width === 1 ? [rows] : [rows, width], values } as Tensor<TargetDType>
+  return { dtype: dtypeOf(values), shape, values } as Tensor<TargetDType>
 }
 
-function textClasses(
-  target: readonly (string | null)[],
-  shape: readonly number[],
-  given: readonly string[] | undefined,
-  name: string,
-  keepsUnlabelled: boolean,
-): { target: Tensor<'int32'>; classes: readonly string[] } {
+/** The class number of each target, and the name of each class. */
+type Classes = { readonly values: I32; readonly classes: readonly string[] }
+
+function textClasses(target: readonly (string | null)[], given: ArraysOptions['classes'], name: string, keepsUnlabelled: boolean): Classes {
   const missing = target.findIndex((label) => typeof label !== 'string' && !(keepsUnlabelled && label === null))
   if (missing >= 0) throw notAClass(missing, name, 'text, like the first target', String(target[missing]), 'remove the row')
   const classes = given ?? [...new Set(target)].filter((label) => label !== null).sort()
@@ -169,17 +160,10 @@ function textClasses(
       throw notAClass(row, name, `one of ${classes.join(', ')}`, `'${label}'`, 'correct the target, or the option classes')
     return found
   })
-  return { target: { dtype: 'int32', shape, values }, classes }
+  return { values, classes }
 }
 
-function numberClasses(
-  target: ArrayLike<number>,
-  shape: readonly number[],
-  given: readonly string[] | undefined,
-  name: string,
-  keepsUnlabelled: boolean,
-): { target: Tensor<'int32'>; classes: readonly string[] } {
-  const least = shape.length > 1 || keepsUnlabelled ? unlabelled : 0
+function numberClasses(target: ArrayLike<number>, given: ArraysOptions['classes'], name: string, least: number): Classes {
   let largest = -1
   for (let row = 0; row < target.length; row++) {
     const label = target[row]
@@ -191,7 +175,7 @@ function numberClasses(
   }
   const values = (target instanceof Int32Array ? target : Int32Array.from(target)) as I32
   const classes = given ?? Array.from({ length: largest + 1 }, (_, label) => String(label))
-  return { target: { dtype: 'int32', shape, values }, classes }
+  return { values, classes }
 }
 
 function notAClass(row: number, name: string, expected: string, got: string | number, fix: string): DataError {

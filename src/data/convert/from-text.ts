@@ -12,5 +12,5 @@ export function fromText(bytes: Uint8Array, name: string, leastRows = 1): Datase
   const rows = Math.max(leastRows, Math.ceil(bytes.length / width))
   const values = new Uint8Array(rows * width).fill(0x0a, bytes.length)
   values.set(bytes)
-  return makeDataset({ name, features: { dtype: 'uint8', shape: [rows, width], values }, normalize: { scale: 1, shift: 0 } })
+  return makeDataset({ name, features: { dtype: 'uint8', shape: [rows, width], values } })
 }

@@ -36,13 +36,13 @@ export const cora: Corpus = {
   async read(name, [nodesPath, edgesPath, splitsPath], _options, context) {
     const papers = (await readLines(nodesPath, context)).map((line, i) => parsePaper(nodesPath, line, i))
     const edges = await readEdges(edgesPath, papers.length, context)
-    const splits = await readSplits(splitsPath, context)
+    const splits = JSON.parse(new TextDecoder().decode(await readBytes(splitsPath, context))) as Record<'train' | 'test', number[]>
     const features = { dtype: 'float32', shape: [1, papers.length, words], values: wordShares(papers) } as const
     const part = (own: string, nodes: readonly number[]): Dataset => {
       const values = new Int32Array(papers.length).fill(-1)
       for (const node of nodes) values[node] = papers[node].topic
       const target = { dtype: 'int32', shape: [1, papers.length], values } as const
-      return makeDataset({ name: own, features, target, classes: topics, edges, normalize: { scale: 1, shift: 0 } })
+      return makeDataset({ name: own, features, target, classes: topics, edges })
     }
     return { train: part(name, splits.train), test: part(`${name} test`, splits.test) }
   },
@@ -56,8 +56,7 @@ export const coraDrawn: Corpus = {
   options: ['seed'],
   async read(name, paths, { seed = 1 }, context) {
     const { train, test } = await cora.read(name, paths, {}, context)
-    const drawn = (graph: Dataset, draws: number): Dataset =>
-      drawNeighbours(graph, { fanOut: [10, 10], draws, seed: wholeOption(name, 'seed', seed, 0) })
+    const drawn = (graph: Dataset, draws: number): Dataset => drawNeighbours(graph, draws, wholeOption(name, 'seed', seed, 0))
     return { train: drawn(train, 10), test: drawn(test, 1) }
   },
 }
@@ -81,13 +80,6 @@ async function readEdges(path: string, nodes: number, context: ReadContext): Pro
   throw faultAt({ area: 'cora', path }, 'the edges cannot be read', expected, 'others', 'fetch the file again')
 }
 
-async function readSplits(
-  path: string,
-  context: ReadContext,
-): Promise<{ readonly train: readonly number[]; readonly test: readonly number[] }> {
-  return JSON.parse(new TextDecoder().decode(await readBytes(path, context))) as { train: number[]; test: number[] }
-}
-
 function wordShares(papers: readonly Paper[]): F32 {
   const values = new Float32Array(papers.length * words)
   for (const [node, paper] of papers.entries()) for (const word of paper.words) values[node * words + word] = 1 / paper.words.length
@@ -99,22 +91,17 @@ const neighbourStream = 12
 /** The table is padded with zeros to a multiple of this many columns, so that most numbers of workers can split it evenly. */
 const evenColumns = 48
 
-/** Options of {@link drawNeighbours}. */
-interface DrawOptions {
-  /** Number of neighbours to sample at each depth: for the node, for each of its neighbours, and so on. */
-  readonly fanOut: readonly number[]
-  /** Number of rows per node, each with a new sample of neighbours. */
-  readonly draws: number
-  readonly seed: number
-}
+/** Number of neighbours to sample at each depth: for the node, and for each of its neighbours. */
+const fanOut = [10, 10]
 
 /**
  * Converts a graph to rows for mini-batch training. A row is a node that has a class, with sampled neighbours, their neighbours, and so on.
  * The features `[rows, 1 + fanOut[0], …]` are node numbers, and index 0 of each dimension is the node itself. `table` contains the features
  * of the nodes.
+ * @param draws - Number of rows per node, each with a new sample of neighbours
  * @see Hamilton, Ying, Leskovec, Inductive representation learning on large graphs, NeurIPS 2017, section 3.1
  */
-function drawNeighbours(graph: Dataset, { fanOut, draws, seed }: DrawOptions): Dataset {
+function drawNeighbours(graph: Dataset, draws: number, seed: number): Dataset {
   const [, nodes, width] = graph.features.shape as [number, number, number]
   const joined = neighboursOf(nodes, graph.edges!.values)
   const draw = rng(seed, neighbourStream)

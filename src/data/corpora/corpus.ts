@@ -1,6 +1,8 @@
 import { ConfigError } from '../../base/errors.ts'
-import type { Dataset } from '../dataset.ts'
+import type { I32 } from '../../base/memory/dtype.ts'
+import type { Dataset, RowOrder } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 
 /** Options of the text, rating and graph datasets, as plain data. Each dataset accepts some of them. */
@@ -42,4 +44,26 @@ export interface Corpus {
 export function wholeOption(name: string, option: keyof CorpusOptions, value: number, least: number): number {
   if (Number.isInteger(value) && value >= least) return value
   throw new ConfigError(faultText(`${name}: ${option} cannot be ${value}`, `an integer of at least ${least}`, value, `omit ${option}`))
+}
+
+/**
+ * Rows for a language model, whose target is the next token.
+ * @param tokensOf - Returns the tokens of a row and the one after them. A shorter row is padded, with the target −1.
+ */
+export function nextTokenRows(
+  name: string,
+  shape: readonly [rows: number, width: number],
+  tokensOf: (row: number) => Int32Array,
+  vocabulary: readonly string[],
+  order: RowOrder,
+): Dataset {
+  const [rows, width] = shape
+  const [features, targets] = [new Int32Array(rows * width), new Int32Array(rows * width).fill(-1)]
+  for (let row = 0; row < rows; row++) {
+    const tokens = tokensOf(row)
+    features.set(tokens.subarray(0, -1), row * width)
+    targets.set(tokens.subarray(1), row * width)
+  }
+  const tensorOf = (values: I32) => ({ dtype: 'int32', shape, values }) as const
+  return makeDataset({ name, features: tensorOf(features), target: tensorOf(targets), classes: vocabulary, vocabulary, order })
 }

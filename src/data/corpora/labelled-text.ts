@@ -1,7 +1,7 @@
 import type { Dataset } from '../dataset.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
-import { sparseFeatures } from '../sparse.ts'
+import { sparseFeatures, type SparseRows } from '../sparse.ts'
 import { type Corpus, wholeOption } from './corpus.ts'
 import { readLines, unreadableLine } from './read-content.ts'
 import { beginId, countVocabulary, tokenise, type Vocabulary } from './vocabulary.ts'
@@ -69,7 +69,14 @@ function labelledText(
         { most },
       )
       const datasetOf = (title: string, texts: readonly Tokenised[]): Dataset =>
-        form === 'ids' ? rowsOf(title, texts, classes, vocabulary, length) : countsOf(title, texts, classes, vocabulary)
+        makeDataset({
+          name: title,
+          ...(form === 'ids'
+            ? { features: idsOf(texts, vocabulary, length), vocabulary: vocabulary.words }
+            : { features: sparseFeatures(countsOf(texts, vocabulary), vocabulary.words.length, title), featureNames: vocabulary.words }),
+          target: { dtype: 'int32', shape: [texts.length], values: Int32Array.from(texts, ({ label }) => label) },
+          classes,
+        })
       return { train: datasetOf(name, train), test: datasetOf(`${name} test`, test) }
     },
   }
@@ -110,24 +117,17 @@ function inTurn(texts: readonly Tokenised[], numLabels: number): Tokenised[] {
   return Array.from({ length: most }, (_, i) => byLabel.flatMap((own) => own.slice(i, i + 1))).flat()
 }
 
-function rowsOf(name: string, texts: readonly Tokenised[], classes: readonly string[], vocabulary: Vocabulary, length: number): Dataset {
-  const features = new Int32Array(texts.length * length)
+function idsOf(texts: readonly Tokenised[], vocabulary: Vocabulary, length: number): Dataset['features'] {
+  const values = new Int32Array(texts.length * length)
   for (const [row, { words }] of texts.entries()) {
-    features[row * length] = beginId
-    for (const [i, word] of words.slice(0, length - 1).entries()) features[row * length + 1 + i] = vocabulary.idOf(word)
+    values[row * length] = beginId
+    for (const [i, word] of words.slice(0, length - 1).entries()) values[row * length + 1 + i] = vocabulary.idOf(word)
   }
-  return makeDataset({
-    name,
-    features: { dtype: 'int32', shape: [texts.length, length], values: features },
-    target: { dtype: 'int32', shape: [texts.length], values: Int32Array.from(texts, ({ label }) => label) },
-    classes,
-    vocabulary: vocabulary.words,
-    normalize: { scale: 1, shift: 0 },
-  })
+  return { dtype: 'int32', shape: [texts.length, length], values }
 }
 
 /** Sparse rows with one column for each word id. */
-function countsOf(name: string, texts: readonly Tokenised[], classes: readonly string[], vocabulary: Vocabulary): Dataset {
+function countsOf(texts: readonly Tokenised[], vocabulary: Vocabulary): SparseRows {
   const starts = new Int32Array(texts.length + 1)
   const [columns, counts]: number[][] = [[], []]
   for (const [row, { words }] of texts.entries()) {
@@ -141,13 +141,5 @@ function countsOf(name: string, texts: readonly Tokenised[], classes: readonly s
     }
     starts[row + 1] = columns.length
   }
-  const sparse = { starts, columns: Int32Array.from(columns), values: Float32Array.from(counts) }
-  return makeDataset({
-    name,
-    features: sparseFeatures(sparse, vocabulary.words.length, name),
-    target: { dtype: 'int32', shape: [texts.length], values: Int32Array.from(texts, ({ label }) => label) },
-    classes,
-    featureNames: vocabulary.words,
-    normalize: { scale: 1, shift: 0 },
-  })
+  return { starts, columns: Int32Array.from(columns), values: Float32Array.from(counts) }
 }

@@ -26,19 +26,24 @@ export const movielens: Corpus = {
     const users = ranks(ratings.map(({ user }) => user))
     const films = ranks(ratings.map(({ film }) => film))
     const isTest = ratings.map((_, i) => u(0, splitStream, i, 0) < testShare)
-    const part = (own: string, wanted: boolean): Dataset =>
-      rowsOf(
-        own,
-        ratings.filter((_, i) => isTest[i] === wanted),
-        users,
-        films,
-      )
+    const part = (own: string, wanted: boolean): Dataset => {
+      const some = ratings.filter((_, i) => isTest[i] === wanted)
+      const values = new Int32Array(2 * some.length)
+      for (const [row, { user, film }] of some.entries()) values.set([users.get(user)!, films.get(film)!], 2 * row)
+      return makeDataset({
+        name: own,
+        features: { dtype: 'int32', shape: [some.length, 2], values },
+        target: { dtype: 'float32', shape: [some.length], values: Float32Array.from(some, ({ stars }) => stars) },
+        featureNames: ['user', 'film'],
+        categories: [users, films].map((ids) => [...ids.keys()].map(String)),
+      })
+    }
     return { train: part(name, false), test: part(`${name} test`, true) }
   },
 }
 
 function parse(path: string, line: string, number: number): Rating {
-  const [user, film, stars] = line.split(',').map(Number) as [number, number, number]
+  const [user, film, stars] = line.split(',').map(Number)
   if (Number.isInteger(user) && Number.isInteger(film) && Number.isFinite(stars)) return { user, film, stars }
   throw unreadableLine('movielens', path, number, 'userId,movieId,rating,timestamp', line)
 }
@@ -46,17 +51,4 @@ function parse(path: string, line: string, number: number): Rating {
 /** Numbers the distinct ids from 0, in ascending order. */
 function ranks(ids: readonly number[]): ReadonlyMap<number, number> {
   return new Map([...new Set(ids)].sort((a, b) => a - b).map((id, rank) => [id, rank]))
-}
-
-function rowsOf(name: string, ratings: readonly Rating[], users: ReadonlyMap<number, number>, films: ReadonlyMap<number, number>): Dataset {
-  const values = new Int32Array(2 * ratings.length)
-  for (const [row, { user, film }] of ratings.entries()) values.set([users.get(user)!, films.get(film)!], 2 * row)
-  return makeDataset({
-    name,
-    features: { dtype: 'int32', shape: [ratings.length, 2], values },
-    target: { dtype: 'float32', shape: [ratings.length], values: Float32Array.from(ratings, ({ stars }) => stars) },
-    featureNames: ['user', 'film'],
-    categories: [users, films].map((ids) => [...ids.keys()].map(String)),
-    normalize: { scale: 1, shift: 0 },
-  })
 }

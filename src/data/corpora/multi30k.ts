@@ -2,7 +2,6 @@ import { DataError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { makeDataset } from '../make-dataset.ts'
-import type { ReadContext } from '../read-context.ts'
 import { type Corpus, wholeOption } from './corpus.ts'
 import { readLines } from './read-content.ts'
 import { beginId, countVocabulary, endId, tokenise, type Vocabulary } from './vocabulary.ts'
@@ -25,18 +24,14 @@ export const multi30k: Corpus = {
   async read(name, paths, options, context) {
     const length = wholeOption(name, 'length', options.length ?? 40, 1)
     const texts: string[][][] = []
-    for (const path of paths) texts.push(await readTokens(path, context))
-    const [trainSource, trainTarget, testSource, testTarget] = texts as [string[][], string[][], string[][], string[][]]
+    for (const path of paths) texts.push((await readLines(path, context)).map(tokenise))
+    const [trainSource, trainTarget, testSource, testTarget] = texts
     const [source, target] = [trainSource, trainTarget].map((text) => countVocabulary(text.slice(0, vocabularyRows), { leastCount: 2 }))
     return {
       train: paired(name, trainSource, trainTarget, source, target, length),
       test: paired(`${name} test`, testSource, testTarget, source, target, length),
     }
   },
-}
-
-async function readTokens(path: string, context: ReadContext): Promise<string[][]> {
-  return (await readLines(path, context)).map(tokenise)
 }
 
 function paired(
@@ -75,7 +70,6 @@ function paired(
     classes: target.words,
     vocabulary: source.words,
     order: { kind: 'bucketed', block: 6400 },
-    normalize: { scale: 1, shift: 0 },
   })
 }
 

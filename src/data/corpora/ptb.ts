@@ -1,9 +1,8 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type Corpus, type CorpusOptions, wholeOption } from './corpus.ts'
+import { type Corpus, type CorpusOptions, nextTokenRows, wholeOption } from './corpus.ts'
 import { readLines } from './read-content.ts'
 
 /**
@@ -56,25 +55,9 @@ function windowed(name: string, text: Int32Array, words: readonly string[], opti
     const expected = `at least ${streams * (width + 1)} tokens for ${streams} streams with windows of ${width}`
     throw new ConfigError(faultText(`${name}: too few tokens for one window`, expected, text.length, 'use more tokens or fewer streams'))
   }
-  const features = new Int32Array(windows * streams * width)
-  const targets = new Int32Array(windows * streams * width).fill(-1)
-  for (let window = 0; window < windows; window++) {
-    const count = Math.min(width, length - 1 - window * width)
-    for (let stream = 0; stream < streams; stream++) {
-      const from = stream * length + window * width
-      const to = (window * streams + stream) * width
-      features.set(text.subarray(from, from + count), to)
-      targets.set(text.subarray(from + 1, from + 1 + count), to)
-    }
+  const tokensOf = (row: number): Int32Array => {
+    const [stream, from] = [row % streams, Math.floor(row / streams) * width]
+    return text.subarray(stream * length + from, stream * length + Math.min(length, from + width + 1))
   }
-  const shape = [windows * streams, width]
-  return makeDataset({
-    name,
-    features: { dtype: 'int32', shape, values: features },
-    target: { dtype: 'int32', shape, values: targets },
-    classes: words,
-    vocabulary: words,
-    order: { kind: 'sequential', streams },
-    normalize: { scale: 1, shift: 0 },
-  })
+  return nextTokenRows(name, [windows * streams, width], tokensOf, words, { kind: 'sequential', streams })
 }

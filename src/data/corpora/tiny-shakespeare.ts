@@ -2,8 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { u } from '../../base/rng.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { makeDataset } from '../make-dataset.ts'
-import { type Corpus, wholeOption } from './corpus.ts'
+import { type Corpus, nextTokenRows, wholeOption } from './corpus.ts'
 import { readBytes } from './read-content.ts'
 
 const windowStream = 6
@@ -31,42 +30,13 @@ export const tinyShakespeare: Corpus = {
     const text = Int32Array.from(bytes, (code) => idOfCode[code])
     const end = Math.floor(0.9 * text.length)
     const characters = codes.map((code) => String.fromCharCode(code))
-    const training = text.subarray(0, end)
     const evaluation = text.subarray(end)
     const following = Math.floor((evaluation.length - 1) / width)
     if (following === 0)
       throw new ConfigError(faultText(`${name}: the windows are too wide`, `below ${evaluation.length}`, width, 'use a smaller window'))
-    const drawn = Int32Array.from({ length: rows }, (_, row) =>
-      Math.floor((end - width) * u(seed, windowStream, Math.floor(row / streams), row % streams)),
-    )
-    return {
-      train: windows(name, training, drawn, width, characters),
-      test: windows(
-        `${name} test`,
-        evaluation,
-        Int32Array.from({ length: following }, (_, row) => row * width),
-        width,
-        characters,
-      ),
-    }
+    const windows = (title: string, count: number, startOf: (row: number) => number): Dataset =>
+      nextTokenRows(title, [count, width], (row) => text.subarray(startOf(row)).subarray(0, width + 1), characters, { kind: 'sequential' })
+    const drawn = (row: number): number => Math.floor((end - width) * u(seed, windowStream, Math.floor(row / streams), row % streams))
+    return { train: windows(name, rows, drawn), test: windows(`${name} test`, following, (row) => end + row * width) }
   },
-}
-
-function windows(name: string, text: Int32Array, starts: Int32Array, width: number, characters: readonly string[]): Dataset {
-  const features = new Int32Array(starts.length * width)
-  const targets = new Int32Array(starts.length * width)
-  for (const [row, start] of starts.entries()) {
-    features.set(text.subarray(start, start + width), row * width)
-    targets.set(text.subarray(start + 1, start + 1 + width), row * width)
-  }
-  const shape = [starts.length, width]
-  return makeDataset({
-    name,
-    features: { dtype: 'int32', shape, values: features },
-    target: { dtype: 'int32', shape, values: targets },
-    classes: characters,
-    vocabulary: characters,
-    order: { kind: 'sequential' },
-    normalize: { scale: 1, shift: 0 },
-  })
 }

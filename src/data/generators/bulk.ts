@@ -19,22 +19,18 @@ const turn = 2 * Math.PI
 
 /** into[j] = u(seed, stream, row, j) for j < count. */
 export function fillUniforms(seed: number, stream: number, row: number, count: number, into: Float64Array): void {
-  scratch ??= makeScratch()
-  const { words } = scratch
   for (let start = 0; start < count; start += chunkWords) {
     const length = Math.min(chunkWords, count - start)
-    fillWords(scratch, seed, stream, row, start, length)
+    const words = wordsOf(seed, stream, row, start, length)
     for (let i = 0; i < length; i++) into[start + i] = (words[i] + 0.5) * unit
   }
 }
 
 /** into[j] = z(seed, stream, row, j), standard normal, for j < count. */
 export function fillNormals(seed: number, stream: number, row: number, count: number, into: Float64Array): void {
-  scratch ??= makeScratch()
-  const { words } = scratch
   for (let start = 0; start < count; start += chunkWords) {
     const length = Math.min(chunkWords, count - start)
-    fillWords(scratch, seed, stream, row, start, length)
+    const words = wordsOf(seed, stream, row, start, length)
     for (let i = 0; i < length; i += 2) {
       const radius = Math.sqrt(-2 * Math.log((words[i] + 0.5) * unit))
       const angle = turn * ((words[i + 1] + 0.5) * unit)
@@ -52,11 +48,9 @@ export function forEachWords(
   count: number,
   use: (words: Uint32Array, start: number) => void,
 ): void {
-  scratch ??= makeScratch()
   for (let start = 0; start < count; start += chunkWords) {
     const length = Math.min(chunkWords, count - start)
-    fillWords(scratch, seed, stream, row, start, length)
-    use(scratch.words.subarray(0, length), start)
+    use(wordsOf(seed, stream, row, start, length).subarray(0, length), start)
   }
 }
 
@@ -87,6 +81,9 @@ function kernelsOf(segment: Segment): Scratch['kernels'] {
   }
 }
 
-function fillWords({ kernels, views }: Scratch, seed: number, stream: number, row: number, first: number, count: number): void {
-  kernels.philox(seed, stream, row, first, views[Math.ceil(count / stepWords)])
+/** Returns an array that starts with `count` words from word `first` on. The next call overwrites it. */
+function wordsOf(seed: number, stream: number, row: number, first: number, count: number): Uint32Array {
+  scratch ??= makeScratch()
+  scratch.kernels.philox(seed, stream, row, first, scratch.views[Math.ceil(count / stepWords)])
+  return scratch.words
 }

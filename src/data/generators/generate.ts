@@ -3,6 +3,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { bytesPerElement } from '../../base/memory/dtype.ts'
 import { oneOf, requireOptions } from '../../base/option-checks.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { Dataset, DatasetSource } from '../dataset.ts'
 import { requireRoomToStore, RowWriter, withOrigin } from '../disk/row-writer.ts'
 import { makeDataset } from '../make-dataset.ts'
@@ -63,33 +64,20 @@ export async function generate(id: GeneratorId, given: GenerateOptions & ReadCon
   requireOptions(`data: ${id}`, options, generateOptions)
   const generator: Generator = generators[id]
   const parameters = settle(generator, options)
-  const { rows, testRows } = rowsOf(generator, options)
+  const [rows, testRows] = [options.rows ?? generator.rows, options.testRows ?? generator.testRows ?? defaultTestRows]
   checkWhole(id, 'rows', rows, 1, firstTestRow)
   checkWhole(id, 'testRows', testRows, 0, firstTestRow)
   const dtype = options.dtype ?? 'float32'
   const what = `${id}, ${(rows + testRows).toLocaleString('en')} rows × ${parameters.dims}`
   requireRoomToStore(rows + testRows, rowBytes(generator, parameters, dtype), what)
-  const source = (part: 'train' | 'test'): DatasetSource => ({
-    kind: 'registry',
-    id,
-    options: { ...options, ...(part === 'test' && { part }) },
-  })
-  const make = async (name: string, first: number, count: number): Promise<Omit<Parameters<typeof makeDataset>[0], 'source' | 'test'>> => ({
-    name,
-    ...(await makeRows(generator, parameters, dtype, first, count, context)),
-    classes: valueTasks.has(generator.task) ? undefined : Array.from({ length: parameters.classes }, (_, label) => String(label)),
-    normalize: { scale: 1, shift: 0 },
-  })
-  const train = await make(id, 0, rows)
-  const test =
-    testRows > 0
-      ? makeDataset({ ...(await make(`${id} test`, firstTestRow, testRows)), source: source('test'), test: undefined })
-      : undefined
-  return withOrigin(makeDataset({ ...train, source: source('train'), test: test && withOrigin(test, source('test')) }), source('train'))
-}
-
-function rowsOf(generator: Generator, options: GenerateOptions): { rows: number; testRows: number } {
-  return { rows: options.rows ?? generator.rows, testRows: options.testRows ?? generator.testRows ?? defaultTestRows }
+  const classes = valueTasks.has(generator.task) ? undefined : upTo(parameters.classes).map(String)
+  const datasetOf = (name: string, arrays: Pick<Dataset, 'features' | 'target'>, more: object, test?: Dataset): Dataset => {
+    const source: DatasetSource = { kind: 'registry', id, options: { ...options, ...more } }
+    return withOrigin(makeDataset({ name, ...arrays, classes, source, test }), source)
+  }
+  const train = await makeRows(generator, parameters, dtype, 0, rows, context)
+  const test = testRows > 0 ? await makeRows(generator, parameters, dtype, firstTestRow, testRows, context) : undefined
+  return datasetOf(id, train, {}, test && datasetOf(`${id} test`, test, { part: 'test' }))
 }
 
 function rowBytes(generator: Generator, { dims }: GeneratorParameters, dtype: 'float32' | 'float64'): number {
@@ -104,7 +92,7 @@ async function makeRows(
   first: number,
   rows: number,
   context: ReadContext,
-): Promise<Pick<Dataset, 'features'> & { target: NonNullable<Dataset['target']> }> {
+): Promise<Pick<Dataset, 'features' | 'target'>> {
   const { dims } = parameters
   const { targetWidth = 1, rowShape = [dims] } = generator
   const features = new RowWriter(generator.ids ? 'int32' : dtype, rows * dims)

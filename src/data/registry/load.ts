@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, requireKind, requireOptions, shown } from '../../base/option-checks.ts'
+import { present } from '../../base/present.ts'
 import type { CorpusOptions } from '../corpora/corpus.ts'
 import { corpora } from '../corpora/index.ts'
 import type { Dataset, DatasetSource } from '../dataset.ts'
@@ -49,7 +50,7 @@ const generatorOptions = [...realOptions, 'dims', 'classes', 'values', 'noise', 
 export async function load(id: DatasetId, options: LoadArguments = {}): Promise<Dataset> {
   requireKind('data.load', 'options', kinds.object, options)
   const [plain, context] = splitContext<LoadOptions>('data.load', options)
-  const { size, ...chosen } = Object.fromEntries(Object.entries(plain).filter(([, value]) => value !== undefined)) as LoadOptions
+  const { size, ...chosen } = present(plain)
   if (!Object.hasOwn(registry, id)) {
     const nearest = typeof id === 'string' ? nearestName(id, datasetIds) : undefined
     throw new ConfigError(
@@ -111,14 +112,12 @@ export async function loadEntry(entry: RegistryEntry, options: LoadOptions, cont
   const test = wantsTest
     ? await readPart(entry, entry.test!, paths, testRows, { name: `${entry.id} test`, ...categories }, context)
     : undefined
-  const testSource = source({ part: 'test', ...(testRows !== undefined && { testRows }) })
-  const evaluation = test && changeDataset(test, { source: testSource })
+  const evaluation = test && changeDataset(test, { source: source(present({ part: 'test', testRows })) })
   if (part === 'test') {
     if (evaluation) return evaluation
     throw new ConfigError(faultText(`data: no test rows of ${entry.id} were requested`, 'testRows above 0', '0', 'omit testRows'))
   }
-  const asked = { ...(rows !== undefined && { rows }), ...(testRows !== undefined && { testRows }) }
-  return changeDataset(train!, { test: evaluation, source: source(asked) })
+  return changeDataset(train!, { test: evaluation, source: source(present({ rows, testRows })) })
 }
 
 async function loadCorpus(entry: CorpusEntry, paths: readonly string[], options: LoadOptions, context: ReadContext): Promise<Dataset> {
@@ -149,8 +148,7 @@ async function readPart(
   if (rows !== undefined && !(Number.isInteger(rows) && rows >= 1 && rows <= part.rows)) {
     throw new ConfigError(faultText(`data: ${entry.id} does not have ${rows} rows`, `1 to ${part.rows}`, rows, 'load fewer rows'))
   }
-  const labels = part.labels === undefined ? {} : { labels: paths[part.labels] }
-  const options = { name: entry.id, ...part.options, ...labels, ...more }
+  const options = { ...readerOptions(entry, part, paths), ...more }
   const reader = readerById(entry.reader)!
   // Images are read only up to `rows`. A table is always read completely, so that its category codes do not depend on `rows`.
   if (entry.reader === 'idx' || entry.reader === 'cifar')
@@ -172,8 +170,11 @@ export async function fileSourceOf(
   const part: RegistryPart<object> | undefined = (options as LoadOptions).part === 'test' ? entry.test : entry.train
   if (part === undefined) return undefined
   const paths = await locate(entry, options, context)
-  const labels = part.labels === undefined ? {} : { labels: paths[part.labels] }
-  return { kind: 'file', path: paths[part.file], reader: entry.reader, options: { name: id, ...part.options, ...labels } }
+  return { kind: 'file', path: paths[part.file], reader: entry.reader, options: readerOptions(entry, part, paths) }
+}
+
+function readerOptions({ id }: FileEntry, { options, labels }: RegistryPart<object>, paths: readonly string[]) {
+  return { name: id, ...options, ...(labels !== undefined && { labels: paths[labels] }) }
 }
 
 /** Finds or fetches all files of an entry; returns their paths in the entry's order. */
@@ -181,42 +182,31 @@ async function locate(entry: RegistryEntry, options: LoadOptions, context: ReadC
   const roots = options.folder === undefined ? dataRoots() : [options.folder, ...dataRoots()]
   const offline = options.offline ?? process.env['TUTTI_OFFLINE'] === '1'
   const paths: string[] = []
-  for (const file of entry.files) {
-    const { path, rejected } = await findFile(entry, file, roots, context)
-    paths.push(path ?? (await fetchFile(entry, file, roots, rejected, offline, context)))
-  }
+  for (const file of entry.files) paths.push(await findOrFetch(entry, file, roots, offline, context))
   return paths
 }
 
-async function findFile(
-  entry: RegistryEntry,
-  file: RegistryFile,
-  roots: readonly string[],
-  context: ReadContext,
-): Promise<{ path?: string; rejected: string[] }> {
-  const rejected: string[] = []
-  for (const root of roots) {
-    for (const path of candidates(root, entry.folders, file.name)) {
-      if (!(await isFile(path))) continue
-      const sha256 = await contentSha256(path, cacheFolder(), context).catch((error: unknown) => {
-        if (error instanceof DataError) return error.message
-        throw error
-      })
-      if (sha256 === file.sha256) return { path, rejected }
-      rejected.push(`${path} (${sha256})`)
-    }
-  }
-  return { rejected }
+/** Yields the paths at which a file with this name exists, in the order of the search. */
+async function* copiesOf(file: RegistryFile, { folders }: RegistryEntry, roots: readonly string[]): AsyncGenerator<string, undefined> {
+  for (const root of roots) for (const path of candidates(root, folders, file.name)) if (await isFile(path)) yield path
 }
 
-async function fetchFile(
+async function findOrFetch(
   entry: RegistryEntry,
   file: RegistryFile,
   roots: readonly string[],
-  rejected: readonly string[],
   offline: boolean,
   context: ReadContext,
 ): Promise<string> {
+  const rejected: string[] = []
+  for await (const path of copiesOf(file, entry, roots)) {
+    const sha256 = await contentSha256(path, cacheFolder(), context).catch((error: unknown) => {
+      if (error instanceof DataError) return error.message
+      throw error
+    })
+    if (sha256 === file.sha256) return path
+    rejected.push(`${path} (${sha256})`)
+  }
   const folder = entry.folders[0]
   const fix = `copy it to ./data/${folder}/, or set TUTTI_DATA to the folder that contains ${folder}/`
   const details = { id: entry.id, file: file.name, roots, rejected }
@@ -241,13 +231,6 @@ async function fetchFile(
 export async function whereIs(id: DatasetId): Promise<{ readonly found: boolean; readonly paths: readonly (string | undefined)[] }> {
   const entry = registry[id]
   if (entry.kind === 'generated') return { found: true, paths: [] }
-  const paths = await Promise.all(
-    entry.entry.files.map(async (file) => {
-      for (const root of dataRoots()) {
-        for (const path of candidates(root, entry.entry.folders, file.name)) if (await isFile(path)) return path
-      }
-      return undefined
-    }),
-  )
+  const paths = await Promise.all(entry.entry.files.map(async (file) => (await copiesOf(file, entry.entry, dataRoots()).next()).value))
   return { found: paths.every((path) => path !== undefined), paths }
 }
