@@ -32,12 +32,7 @@ export function daysOfTime(text: string): number {
   }
   const parts = iso.exec(text)
   if (!parts) return Number.NaN
-  const [whole, hours, minutes, seconds] = parts.slice(2).map((part) => Number((part ?? '0').replace(',', '.'))) as [
-    number,
-    number,
-    number,
-    number,
-  ]
+  const [whole, hours, minutes, seconds] = parts.slice(2).map((part) => Number((part ?? '0').replace(',', '.')))
   const all = daysAnd(whole, (3600 * hours + 60 * minutes) * 1e6 + microsOfSeconds(seconds))
   return parts[1] === '-' ? -all : all
 }

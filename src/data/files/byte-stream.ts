@@ -34,7 +34,9 @@ export interface ByteStream extends AsyncIterable<Uint8Array> {
  * @throws {DataError} if the file cannot be opened or is empty; during reading, if compressed content is truncated or damaged
  */
 export async function openByteStream(path: string, context: ReadContext = {}): Promise<ByteStream> {
-  const file = await openFile(path)
+  const file = await open(path, 'r').catch((error: unknown) => {
+    throw openFault(path, error)
+  })
   let fileBytes: number
   let packing: Packing | undefined
   try {
@@ -49,7 +51,7 @@ export async function openByteStream(path: string, context: ReadContext = {}): P
     await file.close()
     throw error
   }
-  const close = once(() => file.close())
+  const close = (): Promise<void> => file.close()
   const isPacked = packing !== undefined
   const cursor: Cursor = { byte: packing?.start ?? 0, chunks: undefined }
   return {
@@ -151,14 +153,6 @@ export async function readAll(path: string, limit: WholeLimit, context: ReadCont
   }
 }
 
-async function openFile(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, 'r')
-  } catch (error) {
-    throw openFault(path, error)
-  }
-}
-
 interface Cursor {
   byte: number
   /** Two buffers that are filled alternately, after `reuseMemory` was called. */
@@ -201,13 +195,5 @@ async function* rawChunks(
     ahead?.catch(() => undefined)
     context.onProgress?.({ phase: 'read', name, done: cursor.byte, total: fileBytes, unit: 'bytes' })
     yield bytes
-  }
-}
-
-function once(action: () => Promise<void>): () => Promise<void> {
-  let done: Promise<void> | undefined
-  return () => {
-    done ??= action()
-    return done
   }
 }

@@ -76,10 +76,6 @@ async function actionsOf(path: string): Promise<readonly Action[]> {
     return lines.map((line) => ({ ...(JSON.parse(line) as Action) }))
   }
   const [{ parquetReadObjects }, { pageCodecs }] = await Promise.all([import('hyparquet'), import('./page-codecs.ts')])
-  const file = await openFileBytes(path)
-  try {
-    return (await parquetReadObjects({ file, compressors: pageCodecs })) as Action[]
-  } finally {
-    await file.close()
-  }
+  await using file = await openFileBytes(path)
+  return (await parquetReadObjects({ file, compressors: pageCodecs })) as Action[]
 }

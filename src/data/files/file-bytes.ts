@@ -8,7 +8,7 @@ import { openByteStream, readAll } from './byte-stream.ts'
 const shortBytes = 2 ** 21
 
 /** Random access to the content of a file. */
-export interface FileBytes {
+export interface FileBytes extends AsyncDisposable {
   readonly byteLength: number
   /** Fills `into` with the bytes from position `byte` on. @throws {Error} if the file ends too early */
   read(into: Uint8Array, byte: number): Promise<void>
@@ -50,5 +50,6 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
       return bytes.buffer
     },
     close: async () => file?.close(),
+    [Symbol.asyncDispose]: async () => file?.close(),
   }
 }

@@ -208,10 +208,10 @@ function cellText(attributes: string, content: string, texts: readonly string[],
   return textOfDays(Math.round((serial - (isTime ? 0 : first)) * 86_400_000) / 86_400_000, isTime)
 }
 
-/** Writes 0.28 as `28%`, with all digits of the number. */
+/** The format is created on first use, because loading the locale would slow the import of the package. */
 let percents: Intl.NumberFormat | undefined
 
-/** The format is created on first use, because loading the locale would slow the import of the package. */
+/** Writes 0.28 as `28%`, with all digits of the number. */
 function percentText(value: number): string {
   percents ??= new Intl.NumberFormat('en', { style: 'percent', useGrouping: false, maximumSignificantDigits: 17 })
   return percents.format(value)

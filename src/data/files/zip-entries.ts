@@ -78,11 +78,7 @@ export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[]
   let at = (isLarge ? long(long(end - 12) - from + 48) : view.getUint32(end + 16, true)) - from
   if (at < 0) return undefined
   for (let left = view.getUint16(end + 10, true); left > 0; left--) {
-    const [nameBytes, extraBytes, commentBytes] = [28, 30, 32].map((offset) => view.getUint16(at + offset, true)) as [
-      number,
-      number,
-      number,
-    ]
+    const [nameBytes, extraBytes, commentBytes] = [28, 30, 32].map((offset) => view.getUint16(at + offset, true))
     // Values above 32 bits are stored consecutively in the extra field with id 1.
     let extra = at + 46 + nameBytes
     while (extra < at + 46 + nameBytes + extraBytes && view.getUint16(extra, true) !== 1) extra += 4 + view.getUint16(extra + 2, true)

@@ -1,4 +1,4 @@
-import { type Column, type DataType, type Table, TimeUnit, Type } from '@uwdata/flechette'
+import { type Column, type DataType, TimeUnit, Type } from '@uwdata/flechette'
 import type { DateOrder } from '../dates/date-text.ts'
 import { dayColumn, type TimeUnit as Unit } from '../dates/day-count.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
@@ -53,10 +53,4 @@ function decimalColumn(counts: ArrayLike<bigint | number | null>, scale: number)
   const unit = 10n ** BigInt(Math.min(scale, 400))
   const scaled = (count: bigint): number => Number(count / unit) + Number(count % unit) / Number(unit)
   return Array.from(counts, (count) => (count === null ? null : typeof count === 'number' ? count / 10 ** scale : scaled(count)))
-}
-
-/** Finds the date and time columns among the schema fields at `places`. The keys are indices into `places`. */
-export function dayColumns({ schema }: Table, places: readonly number[]): ReadonlyMap<number, DateOrder> {
-  const found = places.map((place) => dayUnit(schema.fields[place].type)?.order)
-  return new Map(found.flatMap((order, column) => (order ? [[column, order]] : [])))
 }

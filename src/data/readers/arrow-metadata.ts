@@ -4,7 +4,7 @@
  */
 
 /** Walks over the parts of a FlatBuffer. Every read beyond the bytes throws a `RangeError`. */
-class Metadata {
+export class Metadata {
   readonly #view: DataView
   /** Each element of a list takes at least four bytes, so more elements mean a wrong length or a cycle. */
   #freeElements: number
@@ -15,11 +15,22 @@ class Metadata {
   }
 
   checkFile(): void {
+    this.#checkSchema(this.#field(this.#footer, 1))
+    this.#list(this.#footer, 4)
+    for (const { start } of [...this.blocks('dictionaries'), ...this.blocks('rows')]) this.#checkMessage(start)
+  }
+
+  /**
+   * The `Block` entries of a file: their positions in the footer, and the offsets of their messages. An entry has that offset (8 bytes),
+   * the size of the message's header (4), padding (4) and the size of its body (8).
+   */
+  blocks(kind: 'dictionaries' | 'rows'): { readonly place: number; readonly start: number }[] {
+    return this.#list(this.#footer, kind === 'rows' ? 3 : 2, 24).map((place) => ({ place, start: this.#long(place) }))
+  }
+
+  get #footer(): number {
     const end = this.#view.byteLength - 10
-    const footer = end - this.#integer(end)
-    this.#checkSchema(this.#field(footer, 1))
-    this.#list(footer, 4)
-    for (const block of [...this.#list(footer, 2, 24), ...this.#list(footer, 3, 24)]) this.#checkMessage(this.#long(block))
+    return end - this.#integer(end)
   }
 
   checkStream(): void {
@@ -87,10 +98,13 @@ class Metadata {
   }
 }
 
+/** Whether the bytes start like an Arrow file, as opposed to a stream. */
+export const isArrowFile = (head: Uint8Array): boolean => Buffer.from(head.subarray(0, 6)).toString('latin1') === 'ARROW1'
+
 /** Returns the bytes of an Arrow file or stream. @throws {RangeError} if its metadata is damaged */
 export function checkedArrow<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   const metadata = new Metadata(bytes)
-  if (Buffer.from(bytes.subarray(0, 6)).toString('latin1') === 'ARROW1') metadata.checkFile()
+  if (isArrowFile(bytes)) metadata.checkFile()
   else metadata.checkStream()
   return bytes
 }

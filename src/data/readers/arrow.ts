@@ -1,6 +1,6 @@
 import { grouped } from '../../base/text/format.ts'
 import type { Table } from '@uwdata/flechette'
-import { checkedArrow } from './arrow-metadata.ts'
+import { checkedArrow, isArrowFile, Metadata } from './arrow-metadata.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
 import { TuttiError } from '../../base/errors.ts'
@@ -20,7 +20,7 @@ export const arrow: Reader<TableOptions> = {
   title: 'Apache Arrow, Feather',
   extensions: ['.arrow', '.arrows', '.feather', '.ipc'],
   options: tableOptions,
-  detect: (head) => Buffer.from(head.subarray(0, 6)).toString('latin1') === 'ARROW1' || isStream(head),
+  detect: (head) => isArrowFile(head) || isStream(head),
   joinsParts: true,
   read: (path, options = {}, context = {}, parts = new Parts([path])) =>
     readColumnFiles({ area: 'arrow', path, parts }, (file) => openArrow(file, options, context), options),
@@ -30,14 +30,17 @@ export const arrow: Reader<TableOptions> = {
 function isStream(head: Uint8Array): boolean {
   if (head.length < 16) return false
   const view = new DataView(head.buffer, head.byteOffset)
-  const [mark, bytes, schema] = [0, 4, 8].map((at) => view.getUint32(at, true)) as [number, number, number]
+  const [mark, bytes, schema] = [0, 4, 8].map((at) => view.getUint32(at, true))
   return mark === 0xffff_ffff && schema > 0 && schema < bytes && bytes < 2 ** 24
 }
 
 export async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile & { table: Table }> {
   const content = await readAll(path, { copies: 3, mend: 'save the table as Parquet, or as a folder of smaller files' }, context)
-  const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayColumns, extraction }] =
-    await Promise.all([import('@uwdata/flechette'), import('fzstd'), import('./arrow-columns.ts')])
+  const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayUnit, extraction }] = await Promise.all([
+    import('@uwdata/flechette'),
+    import('fzstd'),
+    import('./arrow-columns.ts'),
+  ])
   const encode = (): never => {
     throw new Error('writing is not supported')
   }
@@ -57,7 +60,7 @@ export async function openArrow(path: string, options: TableOptions, context: Re
       rows,
       width: names.length,
       names,
-      days: dayColumns(table, places),
+      days: places.map((place) => dayUnit(table.schema.fields[place].type)?.order),
       assumed: indexNote(table.names, index),
       async *blocks(order) {
         yield { columns: order.map((place) => columns[place]), rows, line: 1 }
@@ -72,53 +75,30 @@ export async function openArrow(path: string, options: TableOptions, context: Re
   }
 }
 
-/** Size of a `Block` in the footer: the offset of a message (8), the size of its header (4), padding (4) and the size of its body (8). */
-const blockBytes = 24
-
-/** The `Block` entries of one kind: their positions in the footer, and the offsets of their messages. */
-interface Blocks {
-  readonly places: readonly number[]
-  readonly starts: readonly number[]
-}
-
 /**
  * Reorders an Arrow file so that its dictionaries come before its rows, as the decoder expects. The format allows any order, and Polars
  * writes the dictionaries last. Any other content is returned unchanged.
  * @see Apache Arrow, IPC File Format; format/File.fbs
  */
 function dictionariesFirst(content: U8): U8 {
-  if (Buffer.from(content.subarray(0, 6)).toString('latin1') !== 'ARROW1' || content.length < 18) return content
-  const view = new DataView(content.buffer, content.byteOffset, content.length)
-  const [dictionaries, rows] = [blocksOf(view, 2), blocksOf(view, 3)]
-  const firstRows = Math.min(...rows.starts)
-  if (dictionaries.starts.every((start) => start < firstRows)) return content
-  const sizes = dictionaries.places.map((place) => view.getInt32(place + 8, true) + Number(view.getBigInt64(place + 16, true)))
+  if (!isArrowFile(content) || content.length < 18) return content
+  const [view, metadata] = [new DataView(content.buffer, content.byteOffset, content.length), new Metadata(content)]
+  const [dictionaries, rows] = [metadata.blocks('dictionaries'), metadata.blocks('rows')]
+  const firstRows = Math.min(...rows.map(({ start }) => start))
+  if (dictionaries.every(({ start }) => start < firstRows)) return content
+  const sizes = dictionaries.map(({ place }) => view.getInt32(place + 8, true) + Number(view.getBigInt64(place + 16, true)))
   const shift = 8 + sizes.reduce((sum, size) => sum + Math.ceil(size / 8) * 8, 0)
   if (shift > content.length) throw new Error('a damaged footer')
   const ordered = new Uint8Array(shift + content.length)
   ordered.set(content.subarray(0, 8))
   ordered.set(content, shift)
   const footer = new DataView(ordered.buffer)
-  for (const [i, place] of rows.places.entries()) footer.setBigInt64(shift + place, BigInt(shift + rows.starts[i]), true)
+  for (const { place, start } of rows) footer.setBigInt64(shift + place, BigInt(shift + start), true)
   let at = 8
-  for (const [i, place] of dictionaries.places.entries()) {
-    const start = dictionaries.starts[i]
+  for (const [i, { place, start }] of dictionaries.entries()) {
     ordered.set(content.subarray(start, start + sizes[i]), at)
     footer.setBigInt64(shift + place, BigInt(at), true)
     at += Math.ceil(sizes[i] / 8) * 8
   }
   return ordered
-}
-
-/** @param field - Field number in the table `Footer`: 2 for dictionaries, 3 for rows */
-function blocksOf(view: DataView, field: number): Blocks {
-  const end = view.byteLength - 10
-  const start = end - view.getInt32(end, true)
-  const footer = start + view.getUint32(start, true)
-  const fields = footer - view.getInt32(footer, true)
-  const place = 4 + 2 * field < view.getUint16(fields, true) ? view.getUint16(fields + 4 + 2 * field, true) : 0
-  if (place === 0) return { places: [], starts: [] }
-  const list = footer + place + view.getUint32(footer + place, true)
-  const places = Array.from({ length: view.getUint32(list, true) }, (_, i) => list + 4 + i * blockBytes)
-  return { places, starts: places.map((at) => Number(view.getBigInt64(at, true))) }
 }

@@ -8,7 +8,7 @@ import { requireRoomToStore } from '../disk/row-writer.ts'
 import { type ColumnBlock, firstValues, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { extrapolate } from './estimate-lines.ts'
 import { columnOrder, partFault, type Parts } from './parts.ts'
-import { nameOfColumn } from './table-columns.ts'
+import { type DayColumns, nameOfColumn } from './table-columns.ts'
 import type { TableOptions } from './table-options.ts'
 
 /** An open file whose header describes its columns. */
@@ -16,8 +16,7 @@ export interface ColumnFile extends AsyncDisposable {
   readonly rows: number
   readonly width: number
   readonly names: readonly string[] | undefined
-  /** Columns whose numbers are days. */
-  readonly days: ReadonlyMap<number, DateOrder>
+  readonly days: DayColumns
   readonly assumed?: readonly Assumption[]
   /** @param order - The position in the file of each column of the blocks */
   blocks(order: readonly number[], wanted: Wanted): AsyncIterable<Omit<ColumnBlock, 'path'>>
@@ -52,15 +51,15 @@ export async function readColumnFiles(
       if (file.rows === 0) continue
       const like = first ?? (settled ? { names: settled.columns.names, width: settled.columns.roles.length } : file)
       const order = columnOrder(area, name, namesOf(like), namesOf(file))
-      const days = daysOf(order.map((place) => file.days.get(place)))
-      const ofTable = daysOf(order.map((_, column) => (late.has(column) ? late.get(column)!.days : days.get(column))))
+      const days = order.map((place) => file.days[place])
+      const ofTable = days.map((own, column) => (late.has(column) ? late.get(column)!.days : own))
       first ??= { names: like.names, width: like.width, days: ofTable, assumed: file.assumed ?? [], rows: await expectedRows(file) }
-      const others = [...order.keys()].filter((column) => days.get(column) !== first!.days.get(column))
+      const others = [...order.keys()].filter((column) => days[column] !== first!.days[column])
       for await (const block of file.blocks(order, wanted)) {
         // A column without any value may have any type.
         const other = others.find((column) => !wanted.ignored?.has(column) && firstValues(block, column, block.rows).some(isPresent))
         if (other !== undefined)
-          throw partFault(area, name, `${kindOf(first.days.get(other))} in ${nameOfColumn(like.names, other)}`, kindOf(days.get(other)))
+          throw partFault(area, name, `${kindOf(first.days[other])} in ${nameOfColumn(like.names, other)}`, kindOf(days[other]))
         yield { ...block, path: name }
       }
     }
@@ -106,17 +105,13 @@ async function lateColumns(
         const row = all.findIndex(isPresent)
         if (row < 0) continue
         found.add(column)
-        if (!isFirst || row >= sampledRows) late.set(column, { values: all.slice(row, row + sampledRows), days: file.days.get(place) })
+        if (!isFirst || row >= sampledRows) late.set(column, { values: all.slice(row, row + sampledRows), days: file.days[place] })
       }
       if (found.size === names.length) return late
       isFirst = false
     }
   }
   return late
-}
-
-function daysOf(orders: readonly (DateOrder | undefined)[]): ReadonlyMap<number, DateOrder> {
-  return new Map(orders.flatMap((order, column) => (order ? [[column, order] as const] : [])))
 }
 
 function namesOf({ names, width }: Pick<ColumnFile, 'names' | 'width'>): readonly string[] {

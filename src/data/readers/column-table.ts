@@ -8,7 +8,16 @@ import { fileFault, noRows } from '../files/file-fault.ts'
 import { fewRows } from '../row-id.ts'
 import type { Parts } from './parts.ts'
 import { cachedByValue } from './cached-by-value.ts'
-import { findColumns, mayBeIndex, named, nameOfColumn, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
+import {
+  type DayColumns,
+  findColumns,
+  mayBeIndex,
+  named,
+  nameOfColumn,
+  refusesNumbers,
+  settledColumns,
+  type TableColumns,
+} from './table-columns.ts'
 import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
@@ -45,8 +54,7 @@ interface ColumnFacts {
   readonly sample?: readonly ArrayLike<unknown>[]
   /** The same for some columns, whose first rows are all missing. */
   readonly late?: ReadonlyMap<number, { readonly values: readonly unknown[] }>
-  /** Columns whose numbers are days, because the format has types for dates and times. */
-  readonly days?: ReadonlyMap<number, DateOrder>
+  readonly days?: DayColumns
   readonly assumed?: readonly Assumption[]
   /** The estimated total number of rows. */
   readonly rows?: number | undefined
@@ -130,7 +138,7 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
   const fields = columns.map((_, c) => {
-    const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.get(c)]
+    const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.[c]]
     const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
     const values = parts[0].concat(...parts.slice(1)).slice(0, length)
     // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
@@ -204,7 +212,7 @@ export class ColumnReader {
     const cells = new ValueCells(found, days)
     const label = found.roles.indexOf('label')
     // A target of dates is a regression target, so it need not be converted to text.
-    const task = days?.has(label) && found.dates.has(label) ? { task: 'regression' as const } : {}
+    const task = days?.[label] && found.dates.has(label) ? { task: 'regression' as const } : {}
     const table = new Table(found, { ...options, ...task }, (number) => cells.textAt(number), rows)
     this.wanted.skip = options.skipRows ?? 0
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
@@ -273,10 +281,9 @@ class ValueCells {
     for (const [c, column] of block.columns.entries()) {
       const role = this.#table.roles[c]
       if (role === 'ignored' || filled.pooled?.has(c)) continue
-      const isText =
-        role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.has(c) && refusesNumbers(this.#table, c))
+      const isText = role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.[c] && refusesNumbers(this.#table, c))
       if (!column && !isText && (role !== 'label' || filled.numbersFrom(at + c * columnStep, 1, count).length === count)) continue
-      const order = isText ? this.#days?.get(c) : undefined
+      const order = isText ? this.#days?.[c] : undefined
       for (let r = 0, cell = at + c * columnStep; r < count; r++, cell++) {
         const value = column ? column[from + r] : cells[cell]
         if (typeof value === 'number' && !isText && Number.isFinite(value)) cells[cell] = value

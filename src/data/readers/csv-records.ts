@@ -9,8 +9,7 @@ import type { CsvLayout } from './detected.ts'
 import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts, withProgress } from './parts.ts'
-import { copyNote, HeaderCopies } from './repeated-header.ts'
-import { strayQuoteNote } from './stray-quote.ts'
+import { copyNote, HeaderCopies, type Rows } from './repeated-header.ts'
 import type { Assumption } from '../assumption.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { availableCores } from '../../base/memory/machine.ts'
@@ -214,5 +213,39 @@ function openQuote(path: string, line: number): Error {
 
 function tooLong(path: string, line: number): Error {
   const got = 'more than 1 GiB of distinct texts, or a line with far too many fields'
-  return faultAt({ area: 'csv', path, line }, 'the file has too much text', 'a table of numbers and classes', got, 'ignore the text columns')
+  return faultAt(
+    { area: 'csv', path, line },
+    'the file has too much text',
+    'a table of numbers and classes',
+    got,
+    'ignore the text columns',
+  )
+}
+
+/** The text of an ignored column is unknown, so such a field is suspicious only if it has this many lines. */
+const manyLines = 50
+
+/** The note about the first record of a block in which a quoted field seems to contain other rows. */
+function strayQuoteNote({ parser, texts, first, end, at }: Rows, layout: CsvLayout, columns: TableColumns): Assumption | undefined {
+  const { records, block } = parser
+  const { width, delimiter } = layout
+  const lineOf = (record: number): number => (record < end ? records[2 * record + 1] : parser.line)
+  if (width < 2 || lineOf(end) - lineOf(first) <= end - first) return undefined
+  const hasRows = (text: string): boolean => {
+    const lines = text.split('\n').slice(1, -1)
+    const rows = lines.filter((line) => line.split(delimiter).length === width).length
+    return rows * (width - 1) >= 4 && rows >= 0.8 * lines.length
+  }
+  for (let record = first, cell = at; record < end; record++, cell += width) {
+    const [line, count] = [lineOf(record), lineOf(record + 1) - lineOf(record)]
+    if (count < 3) continue
+    const spread = columns.roles
+      .map((role, i) => (role !== 'ignored' && Number.isNaN(block.cells[cell + i]) ? texts.at(block.words[2 * (cell + i)]) : ''))
+      .filter((text) => text.includes('\n'))
+    const isHidden = spread.length === 0 && count >= manyLines && record < end - 1 && columns.roles.includes('ignored')
+    if (!isHidden && !spread.some(hasRows)) continue
+    const text = `${count} lines from line ${line} on are read as one row (if they are separate rows, remove the stray quote in line ${line})`
+    return { kind: 'rows', text }
+  }
+  return undefined
 }

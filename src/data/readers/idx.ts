@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { grouped } from '../../base/text/format.ts'
-import { bytesPerElement, type DType, type F32, type F64, type I32, type U8 } from '../../base/memory/dtype.ts'
+import { bytesPerElement, type DType, type U8 } from '../../base/memory/dtype.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
+import { emptyArray } from '../disk/lazy-tensor.ts'
 import { mostBytesInMemory, requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { faultAt } from '../files/file-fault.ts'
@@ -20,12 +21,9 @@ export interface IdxOptions extends ReadOptions {
 }
 
 /** The array of an IDX file, in a dtype that preserves its values exactly. */
-export interface IdxArray {
-  readonly dtype: Exclude<DType, 'bool'>
-  readonly shape: readonly number[]
+export interface IdxArray extends Tensor<Exclude<DType, 'bool'>> {
   /** Size of one element in the file, in bytes. */
   readonly fileBytes: number
-  readonly values: U8 | I32 | F32 | F64
 }
 
 interface Element {
@@ -44,7 +42,6 @@ const elements: Readonly<Record<number, Element>> = {
   14: { sizeBytes: 8, dtype: 'float64', read: (view, byte) => view.getFloat64(byte) },
 }
 
-const arrays = { uint8: Uint8Array, int32: Int32Array, float32: Float32Array, float64: Float64Array } as const
 const blockBytes = 2 ** 18
 
 /**
@@ -202,7 +199,7 @@ function imageWriter<D extends DType>(dtype: D, length: number): Pick<RowWriter<
 
 function decode(bytes: U8, element: Element): IdxArray['values'] {
   if (element.dtype === 'uint8') return bytes
-  const values = new arrays[element.dtype](bytes.length / element.sizeBytes)
+  const values = emptyArray(element.dtype, bytes.length / element.sizeBytes)
   const view = new DataView(bytes.buffer)
   for (let i = 0; i < values.length; i++) values[i] = element.read(view, i * element.sizeBytes)
   return values

@@ -12,7 +12,7 @@ import { excerpt, fileFault } from '../files/file-fault.ts'
 import { markedEncoding, textBytes } from '../files/text-bytes.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type ColumnBlock, readColumns, type Wanted } from './column-table.ts'
+import { type ColumnBlock, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { partFault, Parts, withProgress } from './parts.ts'
 import type { Reader } from './reader.ts'
@@ -24,7 +24,6 @@ type Fields = Readonly<Record<string, unknown>>
  * The keys in order of appearance, each with its first values. These are collected per key, because the first records may lack a rare key.
  */
 type Keys = Map<string, unknown[]>
-const judgedValues = 1000
 const [mostKeys, mostBlockCells] = [250_000, 2 ** 27]
 
 /** Consecutive records, and the line of the first one. */
@@ -105,11 +104,11 @@ async function* blocksOf(all: AsyncIterable<Records>, keys: Keys, searchedRows: 
         throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'fix the record' })
       }
       if (extra !== undefined && last !== undefined) isLate = true
-      if (!isKnown && (seen < judgedValues || isLate)) addValues(keys, record as Fields, own)
+      if (!isKnown && (seen < sampledRows || isLate)) addValues(keys, record as Fields, own)
     }
     requireFewKeys(path, line, keys.size, records.length)
     if (!isKnown) {
-      last ??= usualLast([...keys.keys()], records.slice(0, judgedValues) as Fields[])
+      last ??= usualLast([...keys.keys()], records.slice(0, sampledRows) as Fields[])
       putLast(keys, last)
     }
     seen += records.length
@@ -158,7 +157,7 @@ function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
   for (const key of own) {
     const values = keys.get(key) ?? []
     if (values.length === 0) keys.set(key, values)
-    if (values.length < judgedValues && record[key] !== null) values.push(record[key])
+    if (values.length < sampledRows && record[key] !== null) values.push(record[key])
   }
 }
 

@@ -23,7 +23,6 @@ export const noLabel = 'a value'
  * Otherwise the texts are kept exactly: `01` differs from `1`, and `5E1` from `50`.
  */
 export class LabelColumn {
-  readonly #task: 'auto' | 'classification' | 'regression'
   readonly #fixed: ReadonlyMap<string, number> | undefined
   readonly #classNames: readonly string[] | undefined
   readonly #read: (text: string) => number
@@ -36,7 +35,6 @@ export class LabelColumn {
   #areNumbers: boolean
   /** The targets, once the task is known to be regression. */
   readonly #values: RowWriter<'float32' | 'float64'>
-  #rows = 0
 
   /**
    * @param read - Converts a target to a number, or to NaN if it is not one
@@ -46,7 +44,7 @@ export class LabelColumn {
     this.#values = new RowWriter(options.dtype ?? 'float32', expectedRows, 'target')
     this.#classNames = options.classes
     this.#read = read
-    this.#task = options.classes ? 'classification' : (options.task ?? 'auto')
+    const task = options.classes ? 'classification' : (options.task ?? 'auto')
     if (options.classes) {
       const names = options.classes.map((name) => name.normalize('NFC'))
       // Another file may spell the same number or boolean differently.
@@ -54,13 +52,13 @@ export class LabelColumn {
       const spellings = names.flatMap((name, code) => others(name).map((spelling) => [spelling, code] as const))
       this.#fixed = new Map([...spellings, ...names.map((name, code) => [name, code] as const)])
     }
-    if (this.#task === 'regression') this.#codes = undefined
+    if (task === 'regression') this.#codes = undefined
     else this.#rowCodes = new RowWriter('int32', expectedRows, 'target')
-    this.#areNumbers = this.#task === 'auto'
+    this.#areNumbers = task === 'auto'
   }
 
   get rows(): number {
-    return this.#rows
+    return this.#values.length + (this.#rowCodes?.length ?? 0)
   }
 
   /** Whether targets must be passed as text. Numbers are enough once the task is known to be regression. */
@@ -75,7 +73,6 @@ export class LabelColumn {
         this.#fixed.get(text) ?? (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined) ?? flagCode(this.#classNames!, text)
       if (code === undefined) return `one of the classes ${listed(this.#classNames!)}`
       this.#rowCodes!.push(code)
-      this.#rows++
       return undefined
     }
     let code = this.#codes?.get(text)
@@ -94,7 +91,6 @@ export class LabelColumn {
       if (Number.isNaN(value) || isPadded(text)) this.#areNumbers = false
     }
     this.#rowCodes!.push(code)
-    this.#rows++
     if (this.#areNumbers && this.#numbers.length > distinctLimit) this.#becomeValues()
     return undefined
   }
@@ -107,26 +103,22 @@ export class LabelColumn {
   /** Adds several targets by their codes. */
   addCodes(codes: Int32Array): void {
     this.#rowCodes!.append(codes)
-    this.#rows += codes.length
   }
 
   /** Adds a row without a target. Its class is −1, and its regression value is NaN. */
   addUnlabelled(): void {
     if (this.#rowCodes) this.#rowCodes.push(unlabelled)
     else this.#values.push(Number.NaN)
-    this.#rows++
   }
 
   /** Adds the next regression target. */
   addNumber(value: number): void {
     this.#values.push(value)
-    this.#rows++
   }
 
   /** Adds several regression targets. */
   addNumbers(values: ArrayLike<number>): void {
     this.#values.append(values)
-    this.#rows += values.length
   }
 
   #becomeValues(): void {

@@ -92,7 +92,7 @@ async function readLibsvmText(
     target,
     classes,
     assumed: rows.hasQueries ? [{ kind: 'rows', text: 'the query ids (qid) were left out' }] : undefined,
-    normalize: options.normalize ?? { scale: 1, shift: 0 },
+    normalize: options.normalize,
   })
 }
 
@@ -174,7 +174,8 @@ class LibsvmRows {
   features(name: string): Dataset['features'] {
     const first = this.#base === undefined ? this.indexBase : 0
     // An index 0 may have come after the largest one.
-    if (this.#dims !== undefined && this.#largest - first >= this.#dims) throw this.#tooLarge(this.#largestLine, this.#dims - 1, this.#largest)
+    if (this.#dims !== undefined && this.#largest - first >= this.#dims)
+      throw this.#tooLarge(this.#largestLine, this.#dims - 1, this.#largest)
     return this.#writer.finish(this.#dims ?? this.#largest + 1 - first, first, name)
   }
 

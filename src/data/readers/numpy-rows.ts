@@ -99,7 +99,7 @@ export async function sparseDataset(
     name,
     features: sparseFeatures(options.dtype === 'float64' ? { ...some, values: Float64Array.from(some.values) } : some, width, name),
     ...(labels && column.finish()),
-    normalize: options.normalize ?? { scale: 1, shift: 0 },
+    normalize: options.normalize,
   })
 }
 

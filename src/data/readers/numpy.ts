@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
 import { kinds } from '../../base/option-checks.ts'
 import type { Dataset } from '../dataset.ts'
-import type { DateOrder } from '../dates/date-text.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { memberContent, openContent } from '../files/content.ts'
 import { type FileBytes, openFileBytes } from '../files/file-bytes.ts'
@@ -130,7 +129,7 @@ async function columnFile(path: string, file: ArchiveArrays & AsyncDisposable): 
     rows,
     width: names?.length ?? width,
     names,
-    days: new Map(elements.flatMap(({ order }, column): [number, DateOrder][] => (names && order ? [[column, order]] : []))),
+    days: names ? elements.map(({ order }) => order) : [],
     async *blocks(order, wanted) {
       let line = 1
       for await (const block of array.blocks(0, rows)) {

@@ -150,15 +150,12 @@ export class ParquetTable {
     return this.#metadata.key_value_metadata?.find((note) => note.key === key)?.value
   }
 
-  /** Finds the date and time columns. The keys are indices into `names`. */
-  days(names: readonly string[]): ReadonlyMap<number, DateOrder> {
-    const days = new Map<number, DateOrder>()
-    for (const { name, element, timeUnit: unit } of this.#columns) {
-      const { type, converted_type: converted = '', logical_type: logical } = element
-      const isDate = /^(DATE|TIMESTAMP)/.test(converted) || /^(DATE|TIMESTAMP)$/.test(logical?.type ?? '') || type === 'INT96'
-      if (names.includes(name) && (unit ?? isDate)) days.set(names.indexOf(name), unit ? 'time' : 'year')
-    }
-    return days
+  /** The order of a column of dates or times. Undefined for other columns. */
+  dayOrder(name: string): DateOrder | undefined {
+    const { element, timeUnit: unit } = this.#columns.find((column) => column.name === name)!
+    if (unit) return 'time'
+    const { type, converted_type: converted = '', logical_type: logical } = element
+    return /^(DATE|TIMESTAMP)/.test(converted) || /^(DATE|TIMESTAMP)$/.test(logical?.type ?? '') || type === 'INT96' ? 'year' : undefined
   }
 
   /** Yields the rows of the named columns: as cells if a kernel reads them, else as values. @param check - Called regularly; throws to stop */

@@ -25,14 +25,12 @@ export const parquet: Reader<TableOptions> = {
 
 /** The number of rows in the footer of a file. */
 export async function parquetRows(path: string): Promise<number> {
-  const file = await openFileBytes(path)
+  await using file = await openFileBytes(path)
   try {
     const { parquetMetadataAsync } = await import('hyparquet')
     return Number((await parquetMetadataAsync(file, { geoparquet: false })).num_rows)
   } catch (error) {
     throw unreadable(path, error)
-  } finally {
-    await file.close()
   }
 }
 
@@ -65,7 +63,7 @@ async function readParquet(
         rows: table.rows,
         width: names.length,
         names,
-        days: table.days(names),
+        days: names.map((name) => table.dayOrder(name)),
         assumed: indexNote(table.names, index),
         async *blocks(order, wanted) {
           const ordered = order.map((place) => names[place])

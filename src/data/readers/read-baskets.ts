@@ -1,26 +1,27 @@
 import { basename } from 'node:path'
 import { mostRowBytes } from '../../base/files/limits.ts'
 import { ConfigError } from '../../base/errors.ts'
+import { parseRows } from '../../base/files/parse-json.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { present } from '../../base/present.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { openByteStream } from '../files/byte-stream.ts'
-import { fileFault, rowTooLong } from '../files/file-fault.ts'
+import { excerpt, faultAt, fileFault, rowTooLong } from '../files/file-fault.ts'
 import { currentParts } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { Letters, textBytes } from '../files/text-bytes.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
-import { fromBaskets } from '../convert/from-baskets.ts'
+import { fromBaskets, type ItemLists } from '../convert/from-baskets.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
-import { basketsOfText, unnamedColumns } from './basket-text.ts'
-import type { FoundBaskets } from './basket-flags.ts'
+import { basketsOfFlags, type FoundBaskets } from './basket-flags.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts } from './parts.ts'
 import { findReader } from './find-reader.ts'
 import { readParts } from './read-file.ts'
 import { columnIndex } from './table-columns.ts'
 import { column, type SelectingOptions } from './table-options.ts'
+import { warnOfUnused } from './unused-options.ts'
 
 /** Options of {@link readBaskets}. Set both `basket` and `item` for a table with one row per item, and neither for a text file. */
 export interface BasketFileOptions {
@@ -137,4 +138,61 @@ async function readLongTable(
   }
   const notes = assumed.filter(({ kind }) => kind === 'header' || kind === 'rows').map(({ text }) => text)
   return { baskets: baskets.filter((items) => items.length > 0), notes }
+}
+
+/** The error for a table whose columns the user has not named. */
+function unnamedColumns(path: string, got: string): ConfigError {
+  return new ConfigError(
+    faultText(`baskets: ${path} is a table`, 'the names of two columns', got, 'name them with the options basket and item'),
+  )
+}
+
+/** @throws {DataError} for invalid JSON; {@link ConfigError} for JSON objects, which are the rows of a table */
+function basketsOfText(path: string, text: string, delimiter: string | undefined): FoundBaskets {
+  if (/^\s*(\[\s*)?\{\s*"/.test(text)) throw unnamedColumns(path, 'JSON objects')
+  const lines = text.split(/\r\n?|\n/).filter((line) => line.trim() !== '' || line.includes('\t'))
+  const lists = jsonLists(
+    path,
+    text,
+    lines.filter((line) => line.trim() !== ''),
+  )
+  if (lists) {
+    warnOfUnused('baskets', { delimiter }, ['delimiter'], `${path} is JSON`)
+    return { baskets: lists }
+  }
+  // Excel reads the delimiter from such a first line.
+  const declared = /^sep=(.)$/.exec(lines[0] ?? '')?.[1]
+  const rows = splitLines(declared ? lines.slice(1) : lines, delimiter ?? declared)
+  return basketsOfFlags(path, rows) ?? { baskets: rows.map(withoutEmpty).filter((items) => items.length > 0) }
+}
+
+const withoutEmpty = (cells: string[]): string[] => (cells.includes('') ? cells.filter((cell) => cell !== '') : cells)
+
+function jsonLists(path: string, text: string, lines: readonly string[]): ItemLists | undefined {
+  if (/^\s*\[\s*\[/.test(text)) return parsed(path, text) as ItemLists
+  return /^\s*\[(\s*".*|[\d\s,.-]*)\]\s*$/.test(lines[0] ?? '') ? (lines.map((line) => parsed(path, line)) as ItemLists) : undefined
+}
+
+function parsed(path: string, text: string): unknown {
+  try {
+    return parseRows(text, String)
+  } catch (error) {
+    const got = error instanceof RangeError ? error.message : excerpt(text)
+    const mend = 'write one list per line, or one list of all lists'
+    throw faultAt({ area: 'baskets', path }, 'the JSON is invalid', 'lists of items', got, mend, error)
+  }
+}
+
+/** Splits lines into cells, which may be empty. As in CSV, a cell in double quotes may contain the delimiter. */
+function splitLines(lines: readonly string[], given: string | undefined): string[][] {
+  const occurs = (each: string): boolean => lines.some((line) => line.trim().includes(each))
+  const between = given ?? ['\t', ',', ';'].find(occurs) ?? ' '
+  const mark = `\\u{${between.charCodeAt(0).toString(16)}}`
+  const field = new RegExp(`${mark}(?: *"([^"]*(?:""[^"]*)*)" *?(?=${mark}|$)|([^${mark}]*))`, 'gu')
+  const fieldsOf = (line: string): string[] =>
+    line.includes('"')
+      ? Array.from(`${between}${line}`.matchAll(field), ([, quoted, plain]) => quoted?.replaceAll('""', '"') ?? plain)
+      : line.split(between)
+  const rows = lines.map((line) => fieldsOf(line).map((text) => text.trim()))
+  return between === ' ' ? rows.map(withoutEmpty) : rows
 }

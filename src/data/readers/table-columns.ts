@@ -24,6 +24,9 @@ export const missingWords: readonly string[] = [
 /** The texts that mark a missing target. `None` is not among them, because it can be a class. */
 export const missingLabels: readonly string[] = ['', '?', 'NA', 'N/A', 'NaN', 'nan', 'null']
 
+/** For a format with date and time types: the order of each column whose numbers are days. */
+export type DayColumns = readonly (DateOrder | undefined)[]
+
 /** The names and the first rows of a table, from which its column types are detected. */
 export interface TableSample {
   readonly area: string
@@ -37,8 +40,7 @@ export interface TableSample {
   /** The line of one of these rows, for messages. */
   readonly lineOf: (row: number) => number
   readonly point: DecimalPoint
-  /** Columns whose numbers are days, because the format has date and time types. */
-  readonly days?: ReadonlyMap<number, DateOrder> | undefined
+  readonly days?: DayColumns | undefined
 }
 
 /** Columns of a table and what they are read as. */
@@ -176,16 +178,16 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       faultText(`${area}: column ${label} is both the target and ignored`, 'one of the two', 'both', 'change target or ignore'),
     )
   const nameOf = (column: number): string => nameOfColumn(names, column)
-  if (options.target === undefined && kept.length > 1) {
-    const text = `${nameOf(label)} is the target, because it is the last (target names another, or none)`
-    assumed.push({ kind: 'label', column: label, text })
+  const note = (kind: Assumption['kind'], column: number, text: string, example?: string): void => {
+    assumed.push({ kind, column, text: `${nameOf(column)} ${text}`, ...(example !== undefined && { example }) })
   }
+  if (options.target === undefined && kept.length > 1)
+    note('label', label, 'is the target, because it is the last (target names another, or none)')
   const percents = new Set<number>()
   const arePercents = (column: number, present: readonly string[]): boolean => {
     if (present.length === 0 || !present.every(isPercent) || numeric.has(column) || words.has(column)) return false
     percents.add(column)
-    const text = `${nameOf(column)} has percentages: ${present[0]} is read as ${amountOf(present[0], point)}`
-    assumed.push({ kind: 'numbers', column, text })
+    note('numbers', column, `has percentages: ${present[0]} is read as ${amountOf(present[0], point)}`)
     return true
   }
   const currencies = new Map<number, string>()
@@ -194,7 +196,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const sign = prices.length * 2 > present.length && !numeric.has(column) ? currencyOf(prices) : undefined
     if (sign === undefined || prices.some((text) => Number.isNaN(amountOf(text, point)))) return false
     currencies.set(column, sign)
-    assumed.push({ kind: 'numbers', column, text: `${nameOf(column)} has amounts: ${prices[0]} is read as ${amountOf(prices[0], point)}` })
+    note('numbers', column, `has amounts: ${prices[0]} is read as ${amountOf(prices[0], point)}`)
     return true
   }
   const strays = new Map<number, StrayRule>()
@@ -206,8 +208,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     return 'numeric'
   }
   const asCodes = (column: number, what: string): ColumnRole => {
-    const text = `${nameOf(column)} has ${what}: it is read as categories; numeric: [${named(names, column)}] reads numbers`
-    assumed.push({ kind: 'numbers', column, text })
+    note('numbers', column, `has ${what}: it is read as categories; numeric: [${named(names, column)}] reads numbers`)
     return 'categorical'
   }
   /** Throws for the first field that is not a percentage, if most fields are. */
@@ -215,21 +216,14 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const examples = present.filter(isPercent)
     if (examples.length * 2 <= present.length) return
     const row = columns[column].findIndex((text) => !missing.has(text) && !isPercent(text))
-    throw fileFault({
-      area,
-      path,
-      line: sample.lineOf(row),
-      ...percentFault(sample, column, columns[column][row], examples[0], otherwise),
-    })
+    throw fileFault({ area, path, line: sample.lineOf(row), ...percentFault(sample, column, columns[column][row], examples[0], otherwise) })
   }
   const noteUnits = (column: number, present: readonly string[]): void => {
     const negative = numeric.has(column) ? undefined : present.find(isBookedNegative)
-    if (negative !== undefined && present.every((text) => isBookedNegative(text) || !Number.isNaN(numberOf(text, point)))) {
-      const text = `${nameOf(column)} has texts such as ${excerpt(negative)}: numeric: [${named(names, column)}] reads them as negative numbers`
-      assumed.push({ kind: 'numbers', column, text })
-    }
-    const note = unitNote(present, column === label ? 'classes' : 'categories')
-    if (note) assumed.push({ kind: 'numbers', column, text: `${nameOf(column)} ${note}` })
+    if (negative !== undefined && present.every((text) => isBookedNegative(text) || !Number.isNaN(numberOf(text, point))))
+      note('numbers', column, `has texts such as ${excerpt(negative)}: numeric: [${named(names, column)}] reads them as negative numbers`)
+    const advice = unitNote(present, column === label ? 'classes' : 'categories')
+    if (advice) note('numbers', column, advice)
   }
   const dates = new Map<number, DateOrder>()
   const perhapsDates = new Set<number>()
@@ -243,10 +237,10 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (column === label) {
       const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
       if (!isClass && areMostlyDates(present)) {
-        const { order, note } = dateColumn(present, options)
+        const { order, note: otherwise } = dateColumn(present, options)
         if (order) dates.set(column, order)
-        const text = order ? "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes" : note
-        assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${text}` })
+        const text = "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes"
+        note('dates', column, order ? text : otherwise)
         return 'label'
       }
       if (!isClass && arePercents(column, present)) return 'label'
@@ -260,7 +254,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       return 'label'
     }
     if (ignored.has(column) || dropped.has(column)) return 'ignored'
-    const typed = words.has(column) ? undefined : days?.get(column)
+    const typed = words.has(column) ? undefined : days?.[column]
     const order = told?.shift() ?? typed
     // The given categories also apply if this file has only those that look like numbers.
     if (categories.shift()) return 'categorical'
@@ -268,8 +262,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const guess = told || words.has(column) || numeric.has(column) || isClosed ? undefined : long[column]
     if (guess === 'codes') return asCodes(column, `long codes such as ${present[0]}`)
     if (guess === 'dates' && !isMixed && !present.some(isWord)) {
-      const text = `${nameOf(column)} has dates such as ${present[0]}: they are read as days since 1970-01-01; numeric: [${named(names, column)}] reads numbers`
-      assumed.push({ kind: 'dates', column, text, example: present[0] })
+      const text = `has dates such as ${present[0]}: they are read as days since 1970-01-01; numeric: [${named(names, column)}] reads numbers`
+      note('dates', column, text, present[0])
       dates.set(column, 'year')
       // A later field that is no date, such as 99999999, makes the reader start again and keep the numbers.
       strays.set(column, 'text')
@@ -280,8 +274,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (order) {
       if (isFull) asNumbers(column, present, present.filter(isWord))
       dates.set(column, order)
-      if (!told && present.length > 0)
-        assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${dateColumn(present, options).note}` })
+      if (!told && present.length > 0) note('dates', column, dateColumn(present, options).note)
       return 'numeric'
     }
     if (present.every(isFlag)) flags.add(column)
@@ -308,8 +301,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const others = present.filter((text) => Number.isNaN(numberOf(text, point)))
     if (others.length * 2 <= present.length) {
       if (present.length > 0 && present.every((text) => milliseconds.test(text))) {
-        const text = `${nameOf(column)} has numbers such as ${present[0]}, which may be milliseconds since 1970: they stay numbers. To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))`
-        assumed.push({ kind: 'dates', column, text })
+        const text = `has numbers such as ${present[0]}, which may be milliseconds since 1970: they stay numbers. To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))`
+        note('dates', column, text)
       }
       const numbers = present.filter((text) => !Number.isNaN(numberOf(text, point)))
       const hasCodes = areCodes(numbers, names?.[column])
@@ -320,8 +313,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       const padded = present.find((text) => /^0\d+$/.test(text))
       if (padded !== undefined) {
         if (hasCodes && (isFull || area === 'stream')) return asCodes(column, `codes with leading zeros, such as ${padded}`)
-        const text = `${nameOf(column)} has numbers with leading zeros, such as ${padded}: the zeros are dropped; categorical: [${named(names, column)}] keeps them`
-        assumed.push({ kind: 'numbers', column, text })
+        const text = `has numbers with leading zeros, such as ${padded}: the zeros are dropped; categorical: [${named(names, column)}] keeps them`
+        note('numbers', column, text)
       }
       return asNumbers(column, present, others)
     }

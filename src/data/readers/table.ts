@@ -7,12 +7,12 @@ import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, faultAt } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
-import { makeDataset } from '../make-dataset.ts'
+import { ifAny, makeDataset } from '../make-dataset.ts'
 import { fewRows, isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { alikeClasses } from './alike-classes.ts'
 import { Categories } from './categories.ts'
-import { Strays } from './strays.ts'
+import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
 import {
@@ -28,7 +28,6 @@ import {
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, roundingNotes, sortCodes, unusedOrder } from './table-feature.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
-import { unreadableField } from './unreadable-field.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
 const sortedRows = 1000
@@ -197,19 +196,15 @@ export class Table {
       classes: labelled?.classes,
       featureNames: names && this.#features.map(({ column }, at) => names[column] ?? `x${at}`),
       columnNumbers: names ? undefined : this.#features.map(({ column }) => column),
-      categories: facts.some(({ words }) => words) ? facts.map(({ words }) => words ?? null) : undefined,
-      dates: facts.some(({ date }) => date) ? facts.map(({ date }) => date ?? null) : undefined,
-      amounts: this.#features.some(({ column }) => amounts.has(column))
-        ? this.#features.map(({ column }) => amounts.has(column))
-        : undefined,
-      declared: declared.some(Boolean) ? declared : undefined,
+      categories: ifAny(facts.map(({ words }) => words ?? null)),
+      dates: ifAny(facts.map(({ date }) => date ?? null)),
+      amounts: ifAny(this.#features.map(({ column }) => amounts.has(column))),
+      declared: ifAny(declared),
       missingTexts: markers.length > 0 ? [...new Set([...this.#missing, ...markers])] : options.missingValues,
       decimal: point === ',' ? point : undefined,
       missingValues: this.#missingCount > 0 ? this.#missingCount : undefined,
-      normalize: options.normalize ?? { scale: 1, shift: 0 },
+      normalize: options.normalize,
       assumed: notes.length > 0 ? notes.map((note) => ({ ...note, text: shownText(note.text) })) : undefined,
-      source: undefined,
-      test: undefined,
     })
     return options.missing === 'mean' && this.#missingCount > 0 ? imputeMean(dataset) : dataset
   }
