@@ -1,5 +1,6 @@
 /** Metrics for the agreement of two clusterings of the same rows. The names of the clusters do not matter. */
 import { sumOf } from '../../base/sums.ts'
+import { numberLabels } from '../rows/number-labels.ts'
 import { type Label, type Truth, truthValues } from './labels.ts'
 import { requireComparable } from './weights.ts'
 
@@ -55,28 +56,16 @@ const awayFromZero = (value: number): number => (value < 0 ? Math.min(value, -Nu
 function overlapOf(who: string, truth: Truth, clusters: ArrayLike<Label>): Overlap {
   const right = truthValues(who, truth)
   requireComparable(who, right, clusters, undefined)
-  const [a, b] = [numbered(right), numbered(clusters)]
-  const [own, theirs] = [Array<number>(a.count).fill(0), Array<number>(b.count).fill(0)]
+  const [{ labels: first, sizes: own }, { labels: second, sizes: theirs }] = [numberLabels(right), numberLabels(clusters)]
+  const width = theirs.length
   // There may be as many clusters as rows, so only pairs that occur are counted.
   const pairs = new Map<number, number>()
   for (let row = 0; row < right.length; row++) {
-    const [first, second] = [a.of[row], b.of[row]]
-    own[first]++
-    theirs[second]++
-    pairs.set(first * b.count + second, (pairs.get(first * b.count + second) ?? 0) + 1)
+    const pair = first[row] * width + second[row]
+    pairs.set(pair, (pairs.get(pair) ?? 0) + 1)
   }
-  const shared = Array.from(pairs, ([pair, count]) => ({ count, own: own[Math.floor(pair / b.count)], theirs: theirs[pair % b.count] }))
+  const shared = Array.from(pairs, ([pair, count]) => ({ count, own: own[Math.floor(pair / width)], theirs: theirs[pair % width] }))
   return { shared, own, theirs, rows: right.length }
-}
-
-/** Numbers the clusters in order of first appearance. */
-function numbered(labels: ArrayLike<Label>): { readonly of: Int32Array; readonly count: number } {
-  const numbers = new Map<Label, number>()
-  const of = Int32Array.from(labels, (label) => {
-    if (!numbers.has(label)) numbers.set(label, numbers.size)
-    return numbers.get(label)!
-  })
-  return { of, count: numbers.size }
 }
 
 function entropyOf(counts: readonly number[]): number {

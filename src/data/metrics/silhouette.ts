@@ -1,3 +1,4 @@
+import { numberLabels } from '../rows/number-labels.ts'
 import { checkOptions } from './options.ts'
 import { type Dataset, isDataset } from '../dataset.ts'
 import { fromArrays } from '../convert/from-arrays.ts'
@@ -52,14 +53,9 @@ export function silhouetteScore(
   const data = drawn ? take(whole, drawn) : whole
   const { rows: n } = data
   const d = widthOf(data)
-  const names = Array.from({ length: n }, (_, row) => labels[drawn ? drawn[row] : row])
-  const clusters = [...new Set(names)]
-  const numbers = new Map(clusters.map((name, number) => [name, number]))
-  const own = Int32Array.from(names, (name) => numbers.get(name)!)
-  const k = clusters.length
+  const { labels: own, sizes: counts } = numberLabels(drawn ? Array.from(drawn, (row) => labels[row]) : labels)
+  const k = counts.length
   if (k < 2 || k >= n) throw new DataError(`silhouetteScore: wrong number of clusters — expected 2 to ${n - 1} for ${n} rows, got ${k}`)
-  const counts = new Float64Array(k)
-  for (const cluster of own) counts[cluster] += 1
 
   // |x − y|² = |x|² + |y|² − 2x·y, on centred rows for precision.
   const { values } = data.features

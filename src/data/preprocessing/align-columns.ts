@@ -1,6 +1,6 @@
 import type { Dataset } from '../dataset.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
-import { changeDataset } from '../make-dataset.ts'
+import { changeDataset, ifAny } from '../make-dataset.ts'
 import { DataError } from '../../base/errors.ts'
 import { columnPlaces } from './column-places.ts'
 import { matchedTable } from './matched-table.ts'
@@ -21,9 +21,9 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
   return changeDataset(rows, {
     features: { dtype: table.dtype, shape: [rows.rows, columns.length], values: alignedValues(table, columns) } as Dataset['features'],
     featureNames: columns.map(({ name }) => name),
-    categories: columns.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined,
-    dates: columns.some(({ date }) => date) ? columns.map(({ date }) => date ?? null) : undefined,
-    amounts: columns.some(({ isAmount }) => isAmount) ? columns.map(({ isAmount = false }) => isAmount) : undefined,
+    categories: ifAny(columns.map(({ words }) => words ?? null)),
+    dates: ifAny(columns.map(({ date }) => date ?? null)),
+    amounts: ifAny(columns.map(({ isAmount = false }) => isAmount)),
     missingTexts: columns.find(({ missing }) => missing)?.missing,
     decimal: columns.find(({ decimal }) => decimal)?.decimal,
     normalize: { scale: 1, shift: 0 },

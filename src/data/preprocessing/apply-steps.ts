@@ -102,7 +102,7 @@ export function piecesOfRows(block: RowBlock, [step, ...rest]: readonly Step[], 
 /** The names of the output columns of a fitted step with a {@link RowRule}. */
 export const namesAfter = ({ facts }: Step): readonly string[] => (facts![0] as RowFact).names
 
-const densePieces = (columns: readonly Column[]): Piece[] => columns.map(({ values }) => ({ width: 1, values }))
+export const densePieces = (columns: readonly Column[]): Piece[] => columns.map(({ values }) => ({ width: 1, values }))
 
 function applyToRows(block: RowBlock, step: Step): RowBlock {
   const rule = step.rule as RowRule

@@ -1,6 +1,7 @@
 import type { Dataset } from '../dataset.ts'
 import { ConfigError, ShapeError } from '../../base/errors.ts'
-import { applySteps } from './apply-steps.ts'
+import { ifAny } from '../make-dataset.ts'
+import { applySteps, densePieces } from './apply-steps.ts'
 import { denseWriter } from './feature-writer.ts'
 import { type Fitted, outputNames } from './fitted.ts'
 import type { Step } from './rule.ts'
@@ -30,11 +31,8 @@ export function invert(who: string, rows: TransformedRows, fitted: Fitted): Pick
   }
   const columns = [...restored].sort(([a], [b]) => a - b).map(([, column]) => column)
   const write = denseWriter(table, columns.length)
-  write.add(
-    columns.map(({ values }) => ({ width: 1, values })),
-    0,
-  )
-  const categories = columns.some(({ words }) => words) && columns.map(({ words }) => words ?? null)
+  write.add(densePieces(columns), 0)
+  const categories = ifAny(columns.map(({ words }) => words ?? null))
   return { features: write.finish(), featureNames: columns.map(({ name }) => name), ...(categories && { categories }) }
 }
 

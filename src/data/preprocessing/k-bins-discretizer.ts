@@ -1,5 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
+import { upTo } from '../../base/up-to.ts'
 import { atOnce, elementKinds, requireNumbers, type Rule } from './rule.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -30,8 +31,8 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
     if (first === last) return []
     const step = strategy === 'uniform' ? (last - first) / nBins : 100 / nBins
     const edges = Array.from({ length: nBins + 1 }, (_, i) => {
-      if (strategy === 'uniform') return i === nBins ? last : first + i * step
-      return i === nBins ? last : quantileOf(values, (i * step) / 100)
+      if (i === nBins) return last
+      return strategy === 'uniform' ? first + i * step : quantileOf(values, (i * step) / 100)
     })
     // Many equal values would create empty bins, so close edges are merged as in scikit-learn. Here the limit shrinks for columns of tiny
     // numbers.
@@ -40,8 +41,8 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   }),
 
   apply(column, edges, options) {
-    if (options.encode === 'ordinal') return [{ name: column.name, values: binsOf(column, edges) }]
     const bins = binsOf(column, edges)
+    if (options.encode === 'ordinal') return [{ name: column.name, values: bins }]
     return Array.from({ length: countOf(edges) }, (_, bin) => ({
       name: `${column.name}_${bin}`,
       values: bins.map((own) => (own === bin ? 1 : 0)),
@@ -62,17 +63,9 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
     const counted = onnx.emit('ReduceSum', [onnx.emit('Cast', [isPast], { to: elementKinds[dtype] }), axis], { keepdims: 0 })
     const bins = onnx.emit('Where', [onnx.emit('IsNaN', [x]), onnx.constant([Number.NaN], [1], dtype), counted])
     if (options.encode === 'ordinal') return bins
-    const places = facts.flatMap((own, at) => Array.from({ length: countOf(own) }, (_, bin) => ({ at, bin })))
-    const column = onnx.constant(
-      places.map(({ at }) => at),
-      [places.length],
-      'int64',
-    )
-    const wanted = onnx.constant(
-      places.map(({ bin }) => bin),
-      [1, places.length],
-      dtype,
-    )
+    const sources = facts.flatMap((own, at) => Array<number>(countOf(own)).fill(at))
+    const numbers = facts.flatMap((own) => upTo(countOf(own)))
+    const [column, wanted] = [onnx.constant(sources, [sources.length], 'int64'), onnx.constant(numbers, [1, numbers.length], dtype)]
     return onnx.emit('Cast', [onnx.emit('Equal', [onnx.emit('Gather', [bins, column], { axis: 1 }), wanted])], { to: elementKinds[dtype] })
   },
 }

@@ -72,7 +72,7 @@ function learnPart(table: Table, part: Part, target: GivenTarget, training: Trai
 function tableAfter(table: Table, part: Part): Table {
   const { name, columns, isNamed, dtype } = table
   const features = new Transformation(table, { columns, isNamed, dtype, parts: [part] }).all(0)
-  return tableOf(makeDataset({ name, features, featureNames: namesAfter(part.steps.at(-1)!), normalize: { scale: 1, shift: 0 } }))
+  return tableOf(makeDataset({ name, features, featureNames: namesAfter(part.steps.at(-1)!) }))
 }
 
 type Readers = CrossFitted<unknown>['training']
@@ -124,15 +124,7 @@ function learnColumns(table: Table, { name, columns, steps }: Part): Part {
   const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
     applySteps([readColumn(table, columns[i], start, end, steps, into)], learned[i])
   const makePass = (passes: readonly (readonly (Pass | undefined)[])[]): void => {
-    if (
-      sumByKernel(
-        table,
-        columns,
-        learned,
-        passes.map(([first]) => first),
-      )
-    )
-      return
+    if (sumByKernel(table, columns, learned, passes)) return
     for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
       for (const [i, own] of passes.entries()) {
         const made = read(i, start, end, scratch.subarray(0, end - start))

@@ -1,6 +1,7 @@
 /** Exports the counting and weighting of terms as ONNX nodes. */
 import { ConfigError } from '../../base/errors.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
+import { sumOf } from '../../base/sums.ts'
 import { spelledInCases } from './letter-cases.ts'
 import type { Lowered } from './rule.ts'
 import { multilingualPattern, stopSet, type Vocabulary, type Weighting, wordPattern } from './terms.ts'
@@ -47,12 +48,7 @@ export function lowerTerms(
     min_gram_length: fewest,
     max_gram_length: longest,
     max_skip_count: 0,
-    ngram_counts: pool.map((_, i) =>
-      pool
-        .slice(0, i)
-        .flat()
-        .reduce((sum, { own }) => sum + own.length, 0),
-    ),
+    ngram_counts: pool.map((_, i) => sumOf(pool.slice(0, i).map(({ length }, shorter) => length * (shorter + 1)))),
     ngram_indexes: pool.flat().map(({ place }) => place),
     pool_strings: pool.flat().flatMap(({ own }) => own),
   })

@@ -9,9 +9,10 @@
 import { spellingsOf } from '../spellings.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
-import { applySteps } from './apply-steps.ts'
+import { applySteps, areInOrder } from './apply-steps.ts'
 import type { Fitted } from './fitted.ts'
 import { elementKinds, type Part, type Rule } from './rule.ts'
+import { lowerKept } from './selection/keep-columns.ts'
 import { type ColumnInfo, missingTexts, numbersIn } from './table.ts'
 
 /**
@@ -21,11 +22,12 @@ import { type ColumnInfo, missingTexts, numbersIn } from './table.ts'
  * @returns the name of the output tensor, `[batch, features]`
  */
 export function lowerPreparation(
-  { columns, parts, dtype }: Fitted,
+  fitted: Fitted,
   onnx: OnnxBuilder,
   nameOf: (column: ColumnInfo) => string,
   to: ElementKind = 'float32',
 ): string {
+  const { columns, parts, dtype } = fitted
   const used = new Set(parts.flatMap((part) => part.columns))
   const inputs = columns.map((column, at) => {
     if (!used.has(at)) return ''
@@ -51,40 +53,29 @@ export function lowerPreparation(
     const code = onnx.emit('LabelEncoder', [inputs[at]], attributes, 'ai.onnx.ml')
     return dtype === 'float32' ? code : onnx.emit('Cast', [code], { to: elementKinds[dtype] })
   })
-  return lowerParts({ columns, parts, dtype }, onnx, to, ({ columns: places, steps }) => {
-    const given = steps[0]?.rule.takesTexts ? inputs : numbers
-    return joined(
-      onnx,
-      places.map((at) => given[at]),
-    )
-  })
+  const inputsOf = ({ columns: places, steps }: Part): string[] => places.map((at) => (steps[0]?.rule.takesTexts ? inputs : numbers)[at])
+  return lowerParts(fitted, onnx, to, (part) => joined(onnx, inputsOf(part)))
 }
 
 const joined = (onnx: OnnxBuilder, names: readonly string[]): string =>
-  names.length === 1 ? names[0] : onnx.node('Concat', names, { axis: 1 }, 1)[0]
+  names.length === 1 ? names[0] : onnx.emit('Concat', names, { axis: 1 })
 
 /**
  * {@link lowerPreparation} for rows that are already a numeric tensor of the graph.
  * @param x - Name of that tensor, `[batch, columns]`, in float32 or the dtype of the training rows
  * @param to - The dtype of the output
  */
-export function lowerNext({ columns, parts, dtype }: Fitted, onnx: OnnxBuilder, x: string, to: ElementKind = 'float32'): string {
-  const numbers = dtype === 'float32' ? x : onnx.node('Cast', [x], { to: elementKinds[dtype] }, 1)[0]
-  const isWhole = (places: readonly number[]): boolean => places.length === columns.length && places.every((place, at) => place === at)
-  return lowerParts({ columns, parts, dtype }, onnx, to, ({ columns: places }) =>
-    isWhole(places) ? numbers : onnx.node('Gather', [numbers, onnx.constant(places, [places.length], 'int64')], { axis: 1 }, 1)[0],
-  )
+export function lowerNext(fitted: Fitted, onnx: OnnxBuilder, x: string, to: ElementKind = 'float32'): string {
+  const { columns, dtype } = fitted
+  const numbers = dtype === 'float32' ? x : onnx.emit('Cast', [x], { to: elementKinds[dtype] })
+  const isWhole = (places: readonly number[]): boolean => places.length === columns.length && areInOrder(places)
+  return lowerParts(fitted, onnx, to, (part) => (isWhole(part.columns) ? numbers : lowerKept(onnx, numbers, part.columns)))
 }
 
 type ElementKind = Fitted['dtype']
 
 /** @param read - Adds the nodes that join the columns of a part into one tensor, and returns its name */
-function lowerParts(
-  { columns, parts, dtype }: Pick<Fitted, 'columns' | 'parts' | 'dtype'>,
-  onnx: OnnxBuilder,
-  to: ElementKind,
-  read: (part: Part) => string,
-): string {
+function lowerParts({ columns, parts, dtype }: Fitted, onnx: OnnxBuilder, to: ElementKind, read: (part: Part) => string): string {
   const prepared = parts.map((part) => {
     let x = read(part)
     const none = part.columns.map((at) => ({ ...columns[at], values: new Float64Array(0) }))
@@ -99,5 +90,5 @@ function lowerParts(
     return x
   })
   const x = joined(onnx, prepared)
-  return dtype === to ? x : onnx.node('Cast', [x], { to: elementKinds[to] }, 1)[0]
+  return dtype === to ? x : onnx.emit('Cast', [x], { to: elementKinds[to] })
 }

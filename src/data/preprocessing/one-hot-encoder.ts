@@ -3,6 +3,7 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { remembered } from './remembered.ts'
 import { elementKinds, type Learning, type Lowered, type Rule } from './rule.ts'
+import { lowerKept } from './selection/keep-columns.ts'
 import type { Column, ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 import { upTo } from '../../base/up-to.ts'
@@ -105,13 +106,12 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
 
   lower(x, step) {
     const { onnx, dtype, facts } = step
-    const integers = (values: readonly number[]): string => onnx.constant(values, [values.length], 'int64')
     const places = lowerPlaces(x, step)
     const widths = facts.map((fact) => namesOf('', fact).length)
     const sources = widths.flatMap((width, at) => Array<number>(width).fill(at))
     const own = widths.flatMap((width) => upTo(width))
     const all = places.length === 1 ? places[0] : onnx.emit('Concat', places, { axis: 1 })
-    const spread = onnx.emit('Gather', [all, integers(sources)], { axis: 1 })
+    const spread = lowerKept(onnx, all, sources)
     return onnx.emit('Cast', [onnx.emit('Equal', [spread, onnx.constant(own, [1, own.length], 'int64')])], { to: elementKinds[dtype] })
   },
 }
@@ -152,7 +152,7 @@ export function lowerPlaces(x: string, { onnx, columns, facts, options }: Lowere
     const codes = codesOfWords(columns[at])
     const keys = [...placesOf(fact)].map(([category, place]) => [keyOf(category, codes), place] as const)
     const known = { keys_floats: { floats: keys.map(([key]) => key) }, values_int64s: keys.map(([, place]) => place) }
-    const column = onnx.emit('Gather', [present, onnx.constant([at], [1], 'int64')], { axis: 1 })
+    const column = lowerKept(onnx, present, [at])
     return onnx.emit('LabelEncoder', [column], { ...known, default_int64: placeOfUnknown(fact, options) ?? -1 }, 'ai.onnx.ml')
   })
 }

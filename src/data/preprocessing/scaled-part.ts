@@ -41,21 +41,22 @@ export function scaledPart(table: Table, { columns, steps }: Part): ScaledColumn
 /**
  * Runs the passes of all columns in a kernel, if they all need only sums. Returns whether it did.
  * @param learned - For each column, the fitted steps before the current one
+ * @param passes - For each column, the passes of the columns that those steps have made of it
  */
 export function sumByKernel(
   table: Table,
   columns: readonly number[],
   learned: readonly (readonly Step[])[],
-  passes: readonly (Pass | undefined)[],
+  passes: readonly (readonly (Pass | undefined)[])[],
 ): boolean {
   const kernel = kernelFor(table, columns, (at) => {
-    const [before, pass] = [scalingOf(learned[at], 0), passes[at]]
+    const [before, pass] = [scalingOf(learned[at], 0), passes[at][0]]
     return before && !('shift' in before) && typeof pass === 'object' ? { ...before, shift: pass.origin } : undefined
   })
   if (!kernel) return false
   for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows!)) kernel.add(table.floats!.read(start, end))
   // If a value is infinite, the ordinary path runs instead, because its error names the row.
   if (!columns.every((_, at) => Number.isFinite(kernel.sums(at).sum))) return false
-  for (const [at, pass] of passes.entries()) Object.assign(pass!, kernel.sums(at))
+  for (const [at, [pass]] of passes.entries()) Object.assign(pass!, kernel.sums(at))
   return true
 }

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { learnMean, requireNumbers, resultOf, type Rule } from './rule.ts'
+import { lowerKept } from './selection/keep-columns.ts'
 import type { ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 
@@ -46,14 +47,13 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
 
   lower(x, { onnx, dtype, columns, facts }) {
     const kept = facts.flatMap((filler, at) => (filler === null ? [] : [at]))
-    const some = kept.length === facts.length ? x : onnx.node('Gather', [x, onnx.constant(kept, [kept.length], 'int64')], { axis: 1 }, 1)[0]
+    const some = kept.length === facts.length ? x : lowerKept(onnx, x, kept)
     const fillers = kept.map((at) => {
       const [filler, words = []] = [facts[at], columns[at].words]
       // A replacement that is not a category of the column gets the next free code, as in `apply`.
       return typeof filler !== 'string' ? filler! : words.includes(filler) ? words.indexOf(filler) : words.length
     })
-    const isMissing = onnx.node('IsNaN', [some], {}, 1)[0]
-    return onnx.node('Where', [isMissing, onnx.constant(fillers, [1, fillers.length], dtype), some], {}, 1)[0]
+    return onnx.emit('Where', [onnx.emit('IsNaN', [some]), onnx.constant(fillers, [1, fillers.length], dtype), some])
   },
 }
 

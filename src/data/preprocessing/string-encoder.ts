@@ -5,6 +5,7 @@ import { upTo } from '../../base/up-to.ts'
 import { type CrossFitOptions, type CrossFitted, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
 import { foldedTarget, outputOf, type TargetRule } from './cross-fitting.ts'
 import { elementKinds } from './rule.ts'
+import { lowerKept } from './selection/keep-columns.ts'
 import { ridgeFitter, singularWeights } from './strings/directions.ts'
 import { commonHashes, emptyTexts, encodeTexts, hashGrams, type Projection, projectAll, renumber } from './strings/grams.ts'
 import { lowerStrings } from './strings/lower-strings.ts'
@@ -49,8 +50,7 @@ const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
   },
 
   lower(x, { onnx, dtype, columns, facts }) {
-    const columnAt = (at: number): string => onnx.emit('Gather', [x, onnx.constant([at], [1], 'int64')], { axis: 1 })
-    const each = facts.map((fact, at) => lowerStrings(onnx, columnAt(at), columns[at], fact))
+    const each = facts.map((fact, at) => lowerStrings(onnx, lowerKept(onnx, x, [at]), columns[at], fact))
     return onnx.emit('Cast', [onnx.emit('Concat', each, { axis: 1 })], { to: elementKinds[dtype] })
   },
 }

@@ -1,5 +1,6 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
 import { cellFault } from '../cell-fault.ts'
+import { numbersAmong } from '../readers/table-options.ts'
 import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
@@ -101,6 +102,7 @@ function tableOfDataset(dataset: Dataset): Table {
   }
   const columns = arePlain ? plainColumns(names) : names.map(described)
   const strip = lazy && width > wideColumns ? columnStrip(lazy, width) : undefined
+  const isUnscaled = scale === 1 && shift === 0
   return {
     name,
     rows,
@@ -109,14 +111,12 @@ function tableOfDataset(dataset: Dataset): Table {
     dtype: features.dtype === 'float64' ? 'float64' : 'float32',
     blockRows: lazy?.blockRows,
     ...(features.dtype.startsWith('float') &&
-      scale === 1 &&
-      shift === 0 && {
+      isUnscaled && {
         readRows: (start, end) => (lazy ? blockOf(lazy.read(start, end) as Dataset['features']) : blockOf(features, start, end)),
         isSparse: isSparse(features),
       }),
     ...(lazy?.dtype === 'float32' &&
-      scale === 1 &&
-      shift === 0 && {
+      isUnscaled && {
         floats: { width, places: [...columns.keys()], read: (start, end) => lazy.read(start, end).values as Float32Array },
       }),
     read(column, start, end, into = new Float64Array(end - start)) {
@@ -127,7 +127,7 @@ function tableOfDataset(dataset: Dataset): Table {
           const next = Math.min(end, at + lazy.blockRows)
           copyColumn(lazy.read(at, next).values, column, width, into, at - start, next - start)
         }
-      const isPlain = categories?.[column] != null || (scale === 1 && shift === 0)
+      const isPlain = categories?.[column] != null || isUnscaled
       if (!isPlain) for (let i = 0; i < into.length; i++) into[i] = into[i] * scale + shift
       return into
     },
@@ -218,14 +218,11 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   const absent = like.columns.filter((_, at) => places[at] === -1 && needed?.has(at) !== false)
   if (absent.length > 0) {
     const asked = like.columns.filter((_, at) => needed?.has(at) !== false)
-    const [expected, got] = [asked, table.columns].map((columns) => listed(columns.map(({ name }) => name)))
+    const [expected, got] = [asked, table.columns].map((columns) => columns.map(({ name }) => name))
     const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent.map(({ name }) => name))}`
-    const nearest = nearestName(
-      absent[0].name,
-      table.columns.map(({ name }) => name),
-    )
+    const nearest = nearestName(absent[0].name, got)
     const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
-    throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, fix))
+    throw new DataError(faultText(`data: ${table.name} lacks ${which}`, listed(expected), listed(got), fix))
   }
   if (!byName && table.columns.length !== like.columns.length) {
     const what = `data: ${table.name} has the wrong number of columns`
@@ -364,8 +361,7 @@ export function meaningOf(word: string, { date, isAmount = false, decimal }: Pic
 
 /** The values of those texts that are numbers, both exact and rounded to float32. */
 export function numbersIn(texts: readonly string[] = []): number[] {
-  const numbers = texts.filter((text) => text.trim() !== '').map(Number)
-  return [...new Set(numbers.flatMap((value) => (Number.isFinite(value) ? [value, Math.fround(value)] : [])))]
+  return [...new Set(numbersAmong(texts).flatMap((value) => [value, Math.fround(value)]))]
 }
 
 /**

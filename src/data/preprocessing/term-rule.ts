@@ -4,6 +4,7 @@ import { GrowableArray } from '../growable-array.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import { lowerTerms } from './lower-terms.ts'
 import { atOnce, type Rule } from './rule.ts'
+import { lowerKept } from './selection/keep-columns.ts'
 import { learnVocabulary, termFinder, textsOf, type Vocabulary, type Weighting } from './terms.ts'
 
 /** The rule of a vectorizer, which gives each term of a text column its own column. @param fixed - Options that the user cannot set */
@@ -36,11 +37,8 @@ export function termRule(kind: string, fixed: Weighting): Rule<Weighting, Vocabu
           faultText(what, 'an analyzer of words', `'${options.analyzer}'`, 'use StringEncoder, or save as .safetensors'),
         )
       }
-      const each = facts.map((fact, at) => {
-        const [column] = onnx.node('Gather', [x, onnx.constant([at], [1], 'int64')], { axis: 1 }, 1) as [string]
-        return lowerTerms(kind, column, fact, { ...step, options: { ...options, ...fixed } })
-      })
-      return each.length === 1 ? each[0] : onnx.node('Concat', each, { axis: 1 }, 1)[0]
+      const each = facts.map((fact, at) => lowerTerms(kind, lowerKept(onnx, x, [at]), fact, { ...step, options: { ...options, ...fixed } }))
+      return each.length === 1 ? each[0] : onnx.emit('Concat', each, { axis: 1 })
     },
   }
 }

@@ -102,7 +102,7 @@ export class Batches {
     const isOwn = typeof rows !== 'number'
     const expected = `at least globalBatchSize ${globalBatchSize} rows${isOwn ? ' in total, with enough on each worker' : ''}`
     const got = `${Math.min(...this.#counts)}${isOwn ? ' on one worker' : ''}`
-    throw new ConfigError(faultText('data: an epoch has no batch', expected, got, "choose a smaller globalBatchSize, or lastBatch: 'pad'"))
+    throw refusal('an epoch has no batch', expected, got, "choose a smaller globalBatchSize, or lastBatch: 'pad'")
   }
 
   /** The position of the batch that {@link next} returns next. */
@@ -113,14 +113,8 @@ export class Batches {
   /** Continues from a saved cursor. */
   restore({ epoch, batch }: BatchCursor): void {
     if (!(Number.isInteger(epoch) && epoch >= 0 && Number.isInteger(batch) && batch >= 0 && batch < this.batchesPerEpoch)) {
-      throw new ConfigError(
-        faultText(
-          'data: the cursor is out of range',
-          `a batch below ${this.batchesPerEpoch}`,
-          `epoch ${epoch}, batch ${batch}`,
-          'resume with the same rows and globalBatchSize',
-        ),
-      )
+      const [expected, got] = [`a batch below ${this.batchesPerEpoch}`, `epoch ${epoch}, batch ${batch}`]
+      throw refusal('the cursor is out of range', expected, got, 'resume with the same rows and globalBatchSize')
     }
     this.#epoch = epoch
     this.#batch = batch
@@ -165,7 +159,7 @@ export class Batches {
     if (kept.epoch !== epoch) {
       const numberOf = numberAt(own)
       for (let i = 0; i < kept.rows.length; i++) kept.rows[i] = numberOf(i)
-      visitOrder({ ...this.#visit, batchSize: this.#ownBatchSize(owner) }, epoch, kept.rows, kept.rows)
+      visitOrder({ ...this.#visit, batchSize: this.#ownBatchSize(owner) }, epoch, kept.rows)
       kept.epoch = epoch
     }
     return kept.rows
@@ -210,46 +204,28 @@ export function batchesPerEpoch(counts: readonly number[], globalBatchSize: numb
 }
 
 function checkSizes({ rows }: BatchOptions, globalBatchSize: number, worldSize: number, rank: number): void {
-  if (!(Number.isInteger(worldSize) && worldSize >= 1 && Number.isInteger(rank) && rank >= 0 && rank < worldSize)) {
-    throw new ConfigError(faultText('data: rank is out of range', `0 to ${worldSize - 1}`, rank, 'correct rank or worldSize'))
-  }
+  if (!(Number.isInteger(worldSize) && worldSize >= 1 && Number.isInteger(rank) && rank >= 0 && rank < worldSize))
+    throw refusal('rank is out of range', `0 to ${worldSize - 1}`, rank, 'correct rank or worldSize')
   if (!(Number.isInteger(globalBatchSize) && globalBatchSize >= worldSize)) {
-    throw new ConfigError(
-      faultText(
-        'data: globalBatchSize is too small',
-        `at least one row for each of ${worldSize} workers`,
-        globalBatchSize,
-        'raise globalBatchSize or use fewer workers',
-      ),
-    )
+    const expected = `at least one row for each of ${worldSize} workers`
+    throw refusal('globalBatchSize is too small', expected, globalBatchSize, 'raise globalBatchSize or use fewer workers')
   }
   if (typeof rows !== 'number' && rows.length !== worldSize) {
-    throw new ConfigError(
-      faultText(
-        'data: the partition has the wrong size',
-        `rows for ${worldSize} workers`,
-        rows.length,
-        'partition for the same number of workers',
-      ),
-    )
+    const expected = `rows for ${worldSize} workers`
+    throw refusal('the partition has the wrong size', expected, rows.length, 'partition for the same number of workers')
   }
 }
 
 function checkStreams({ rows, globalBatchSize, order }: BatchOptions): void {
   if (order?.kind !== 'sequential' || order.streams === undefined) return
-  const { streams } = order
-  if (globalBatchSize !== streams) {
-    throw new ConfigError(
-      faultText(
-        'data: the batch size differs from the number of streams',
-        `globalBatchSize ${streams}`,
-        globalBatchSize,
-        'load the dataset with the option streams set to the batch size',
-      ),
-    )
+  if (globalBatchSize !== order.streams) {
+    const fix = 'load the dataset with the option streams set to the batch size'
+    throw refusal('the batch size differs from the number of streams', `globalBatchSize ${order.streams}`, globalBatchSize, fix)
   }
-  if (typeof rows !== 'number') {
-    const expected = 'one order that all workers share'
-    throw new ConfigError(faultText('data: streams cannot be partitioned', expected, 'a partition', "choose partition 'shared'"))
-  }
+  if (typeof rows !== 'number')
+    throw refusal('streams cannot be partitioned', 'one order that all workers share', 'a partition', "choose partition 'shared'")
+}
+
+function refusal(what: string, expected: string, got: string | number, fix: string): ConfigError {
+  return new ConfigError(faultText(`data: ${what}`, expected, got, fix))
 }

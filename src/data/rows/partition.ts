@@ -1,9 +1,13 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { F64, I32 } from '../../base/memory/dtype.ts'
 import { blockRange } from '../../base/block-range.ts'
+import { sumOf } from '../../base/sums.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../dataset.ts'
 import { u } from '../../base/rng.ts'
+import { rowLength } from '../disk/lazy-tensor.ts'
 import { hashArrays } from '../hash.ts'
+import { groupFolds, rowsBy } from './fold-numbers.ts'
 import { drawnOrder, sortByKey } from './order.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { joined } from './row-numbers.ts'
@@ -50,13 +54,7 @@ export function partition(dataset: Dealt, workers: number, options: PartitionOpt
   checkWorkers(workers, n, 'rows')
   switch (options.kind) {
     case 'contiguous':
-      return finish(
-        'contiguous',
-        dealt(
-          Int32Array.from({ length: n }, (_, row) => row),
-          workers,
-        ),
-      )
+      return finish('contiguous', dealt(inOrder(n), workers))
     case 'iid':
       return finish('iid', dealt(drawnOrder(options.seed ?? 1, partitionStream, 0, n), workers))
     case 'byLabel':
@@ -71,10 +69,7 @@ export function partition(dataset: Dealt, workers: number, options: PartitionOpt
 /** Assigns the columns of `[rows, dims]` features to workers, in contiguous blocks. With a seed, the columns are shuffled first. */
 export function partitionColumns(dims: number, workers: number, options: { readonly seed?: number } = {}): Partition {
   checkWorkers(workers, dims, 'columns')
-  const order =
-    options.seed === undefined
-      ? Int32Array.from({ length: dims }, (_, column) => column)
-      : drawnOrder(options.seed, partitionStream, 1, dims)
+  const order = options.seed === undefined ? inOrder(dims) : drawnOrder(options.seed, partitionStream, 1, dims)
   const columns = dealt(order, workers).map((own) => own.sort())
   return { kind: 'byColumn', rows: [], columns, hash: hashOf('byColumn', columns) }
 }
@@ -83,6 +78,8 @@ function finish(kind: PartitionOptions['kind'], rows: readonly I32[]): Partition
   for (const own of rows) own.sort()
   return { kind, rows, hash: hashOf(kind, rows) }
 }
+
+const inOrder = (count: number): I32 => new Int32Array(count).map((_, number) => number)
 
 function dealt(order: I32, workers: number): I32[] {
   return Array.from({ length: workers }, (_, rank) => {
@@ -94,14 +91,8 @@ function dealt(order: I32, workers: number): I32[] {
 function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: number): I32[] {
   const numShards = workers * shardsPerWorker
   if (!(Number.isInteger(shardsPerWorker) && shardsPerWorker >= 1 && numShards <= dataset.rows)) {
-    throw new ConfigError(
-      faultText(
-        `partition: cannot make ${shardsPerWorker} shards for each of ${workers} workers`,
-        `1 to ${Math.floor(dataset.rows / workers)}`,
-        shardsPerWorker,
-        'change shardsPerWorker',
-      ),
-    )
+    const what = `cannot make ${shardsPerWorker} shards for each of ${workers} workers`
+    throw refusal(what, `1 to ${Math.floor(dataset.rows / workers)}`, shardsPerWorker, 'change shardsPerWorker')
   }
   const labels = labelsOf(dataset)
   // The rows are shuffled first, so that the file order within a class does not affect the assignment.
@@ -110,32 +101,16 @@ function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: 
     Uint32Array.from(byLabel, (row) => labels[row]),
     byLabel,
   )
-  const deal = drawnOrder(seed, partitionStream, 1, numShards)
-  return Array.from({ length: workers }, (_, rank) => {
-    const own = Array.from(deal.subarray(rank * shardsPerWorker, (rank + 1) * shardsPerWorker), (shard) => {
-      const { start, end } = blockRange(byLabel.length, numShards, shard)
-      return byLabel.subarray(start, end)
-    })
-    return joined(own)
-  })
+  const [all, deal] = [dealt(byLabel, numShards), drawnOrder(seed, partitionStream, 1, numShards)]
+  return dealt(deal, workers).map((own) => joined(Array.from(own, (shard) => all[shard])))
 }
 
 function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & { kind: 'dirichlet' }): I32[] {
   const { alpha, minRows = 1, seed = 1 } = options
   if (!(alpha > 0 && Number.isFinite(alpha)))
-    throw new ConfigError(
-      faultText(`partition: alpha cannot be ${alpha}`, 'a number above 0', alpha, '0.1 is very uneven, 100 almost even'),
-    )
-  if (minRows * workers > dataset.rows) {
-    throw new ConfigError(
-      faultText(
-        'partition: too few rows',
-        `at least ${minRows} for each of ${workers} workers`,
-        `${dataset.rows} in total`,
-        'lower minRows',
-      ),
-    )
-  }
+    throw refusal(`alpha cannot be ${alpha}`, 'a number above 0', alpha, '0.1 is very uneven, 100 almost even')
+  const enough = `at least ${minRows} for each of ${workers} workers`
+  if (minRows * workers > dataset.rows) throw refusal('too few rows', enough, `${dataset.rows} in total`, 'lower minRows')
   const labels = labelsOf(dataset)
   const order = drawnOrder(seed, partitionStream, 0, dataset.rows)
   const classes = dataset.classes!.map((_, label) => order.filter((row) => labels[row] === label))
@@ -157,14 +132,8 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
     const parts = own.map(joined)
     if (parts.every((part) => part.length >= minRows)) return parts
   }
-  throw new ConfigError(
-    faultText(
-      'partition: no random draw gives every worker enough rows',
-      `at least ${minRows} for each of ${workers} workers with alpha ${alpha}`,
-      `fewer in ${attempts} draws`,
-      'raise alpha or lower minRows',
-    ),
-  )
+  const what = 'no random draw gives every worker enough rows'
+  throw refusal(what, `${enough} with alpha ${alpha}`, `fewer in ${attempts} draws`, 'raise alpha or lower minRows')
 }
 
 /** Assigns the groups by descending size, with ties in random order. Each group goes to the worker that has the fewest rows. */
@@ -173,42 +142,26 @@ function groups(
   workers: number,
   { column, seed = 1, groups: given }: PartitionOptions & { kind: 'byGroup' },
 ): I32[] {
-  const width = features?.shape.slice(1).reduce((a, b) => a * b, 1) ?? 0
+  const width = features ? rowLength(features) : 0
   const place = typeof column === 'string' && featureNames.includes(column) ? featureNames.indexOf(column) : Number(column)
   if (!given && !(features && Number.isInteger(place) && place >= 0 && place < width)) {
     const expected = `0 to ${width - 1}${featureNames.length > 0 ? ` or one of ${listed(featureNames)}` : ''}`
-    throw new ConfigError(
-      faultText(`partition: ${name} has no column ${column}`, expected, column, 'name the column that identifies the groups'),
-    )
+    throw refusal(`${name} has no column ${column}`, expected, column, 'name the column that identifies the groups')
   }
   if (given && given.length !== rows)
-    throw new ConfigError(faultText(`partition: groups does not match ${name}`, `${rows} values`, given.length, 'give one for each row'))
-  const byValue = new Map<number, number[]>()
-  for (let row = 0; row < rows; row++) {
-    const value = given ? given[row] : features!.values[row * width + place]
-    const group = byValue.get(value)
-    if (group) group.push(row)
-    else byValue.set(value, [row])
-  }
-  if (byValue.size < workers) {
-    throw new ConfigError(
-      faultText(`partition: column ${column} of ${name} has too few groups`, `at least ${workers}`, byValue.size, 'use fewer workers'),
-    )
-  }
-  const own: number[][] = Array.from({ length: workers }, () => [])
-  const all = [...byValue.values()]
+    throw refusal(`groups does not match ${name}`, `${rows} values`, given.length, 'give one for each row')
+  const all = [...rowsBy(given ?? new Float64Array(rows).map((_, row) => features!.values[row * width + place])).values()]
+  if (all.length < workers)
+    throw refusal(`column ${column} of ${name} has too few groups`, `at least ${workers}`, all.length, 'use fewer workers')
   const drawn = Array.from(drawnOrder(seed, partitionStream, 0, all.length), (group) => all[group])
-  for (const group of drawn.sort((a, b) => b.length - a.length)) {
-    const poorest = own.reduce((least, rows) => (rows.length < least.length ? rows : least))
-    for (const row of group) poorest.push(row)
-  }
-  return own.map((rows) => Int32Array.from(rows))
+  const own = rowsBy(groupFolds(drawn, workers))
+  return upTo(workers).map((rank) => Int32Array.from(own.get(rank)!))
 }
 
 function labelsOf({ name, target, classes }: Dealt): Int32Array {
   if (classes && target?.dtype === 'int32' && target.shape.length === 1) return target.values as Int32Array
   const got = target ? `${target.dtype} targets [${target.shape.join(', ')}]` : 'no target'
-  throw new ConfigError(faultText(`partition: ${name} has no classes`, 'class labels', got, "choose kind: 'iid' or 'contiguous'"))
+  throw refusal(`${name} has no classes`, 'class labels', got, "choose kind: 'iid' or 'contiguous'")
 }
 
 function hashOf(kind: string, parts: readonly Int32Array[]): string {
@@ -217,14 +170,11 @@ function hashOf(kind: string, parts: readonly Int32Array[]): string {
 
 function checkWorkers(workers: number, available: number, what: string): void {
   if (Number.isInteger(workers) && workers >= 1 && workers <= available) return
-  throw new ConfigError(
-    faultText(
-      `partition: ${what} cannot be assigned to ${workers} workers`,
-      `1 to ${available} workers`,
-      workers,
-      'change the number of workers',
-    ),
-  )
+  throw refusal(`${what} cannot be assigned to ${workers} workers`, `1 to ${available} workers`, workers, 'change the number of workers')
+}
+
+function refusal(what: string, expected: string, got: string | number, fix: string): ConfigError {
+  return new ConfigError(faultText(`partition: ${what}`, expected, got, fix))
 }
 
 /**
@@ -233,13 +183,10 @@ function checkWorkers(workers: number, available: number, what: string): void {
  */
 export function dirichletShares(alpha: number, count: number, seed: number, row: number, attempt: number): F64 {
   // This uses logarithms, because most gamma variates underflow if alpha is small.
-  const shares = Float64Array.from({ length: count }, (_, party) => logGamma(alpha, seed, row, attempt * count + party))
-  const largest = shares.reduce((a, b) => Math.max(a, b))
-  let sum = 0
-  for (let i = 0; i < count; i++) {
-    shares[i] = Math.exp(shares[i] - largest)
-    sum += shares[i]
-  }
+  const logarithms = Float64Array.from({ length: count }, (_, party) => logGamma(alpha, seed, row, attempt * count + party))
+  const largest = logarithms.reduce((a, b) => Math.max(a, b))
+  const shares = logarithms.map((logarithm) => Math.exp(logarithm - largest))
+  const sum = sumOf(shares)
   return shares.map((share) => share / sum)
 }
 

@@ -1,4 +1,5 @@
-import { crc32 } from 'node:zlib'
+import { checksumOf } from '../../base/files/checksum.ts'
+import { bytesOf } from '../../base/memory/bytes-of.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { copyTensor, sparseArrays } from '../disk/blocks.ts'
 import { blockRowsOf, cutRange, emptyArray, rowLength } from '../disk/lazy-tensor.ts'
@@ -26,7 +27,7 @@ function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, befor
   for (const range of cutRange({ start: 0, end: countOf(numbers) }, blockRows)) {
     const into = block.subarray(0, countOf(range) * width)
     copyTensor(tensor, partOf(numbers, range), into, first)
-    checksum = updated(checksum, into)
+    checksum = checksumOf([bytesOf(into)], checksum)
   }
   return checksum
 }
@@ -35,10 +36,6 @@ function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, befor
 function sparseChecksum(features: Dataset['features'], numbers: RowNumbers, first: number): number {
   const checksums = new Uint32Array(3)
   for (const arrays of sparseArrays(features, numbers, first))
-    for (const [at, array] of arrays.entries()) checksums[at] = updated(checksums[at], array)
-  return updated(0, checksums)
-}
-
-function updated(checksum: number, { buffer, byteOffset, byteLength }: ArrayBufferView): number {
-  return byteLength === 0 ? checksum : crc32(new Uint8Array(buffer, byteOffset, byteLength), checksum)
+    for (const [at, array] of arrays.entries()) checksums[at] = checksumOf([bytesOf(array)], checksums[at])
+  return checksumOf([bytesOf(checksums)])
 }

@@ -27,8 +27,7 @@ export function thinRows(data: Dataset): Dataset {
   const thin = known.get(features) ?? (lazy ? lazyTensor(thinLazy(lazy, thinned)) : thinned(features))
   known.set(features, thin)
   const { name, target, classes, featureNames } = data
-  const parts = { name, target, classes, featureNames, features: thin, normalize: { scale: 1, shift: 0 } }
-  return makeDataset(parts as Parameters<typeof makeDataset>[0], `${fingerprintOf(data)} without zeros`)
+  return makeDataset({ name, target, classes, featureNames, features: thin }, `${fingerprintOf(data)} without zeros`)
 }
 
 function thinLazy(lazy: LazyRows, thinned: (block: Tensor) => Tensor): LazyRows {

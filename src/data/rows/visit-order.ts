@@ -18,31 +18,21 @@ export interface VisitOptions {
 }
 
 /**
- * The order in which an epoch visits the rows. It depends only on the arguments, so all workers compute the same order.
+ * Puts row numbers into the random or bucketed order of an epoch. It depends only on the arguments, so all workers compute the same order.
  *
  *     bucketed   shuffled  │ 7 2 9 4 0 5 │ 1 8 3 6 │      blocks of 6, batches of 2
  *                by length │ 9 0 2 7 4 5 │ 6 1 3 8 │
  *                batches   │ 4 5 9 0 2 7 │ 6 1 3 8 │      shuffled within a block; an incomplete batch stays last
- *
- * @param rows - The number of rows, or the row numbers to order, such as those of one worker.
- * @param into - Array for the result, with one element per row.
  */
-export function visitOrder(options: VisitOptions, epoch: number, rows: number | Int32Array, into: Int32Array): Int32Array {
-  const { seed, order, batchSize, units, lengths } = options
-  if (order?.kind === 'sequential') {
-    if (typeof rows !== 'number') into.set(rows)
-    else for (let row = 0; row < rows; row++) into[row] = row
-    return into
-  }
-  epochOrder(seed, epoch, rows, into)
-  if (order === undefined) return into
+export function visitOrder({ seed, order, batchSize, units, lengths }: VisitOptions, epoch: number, rows: Int32Array): void {
+  epochOrder(seed, epoch, rows, rows)
+  if (order?.kind !== 'bucketed') return
   // A block contains only complete batches, so that only the last batch of an epoch can be incomplete.
   const block = Math.max(1, Math.floor(order.block / batchSize)) * batchSize
   // The incomplete batch may be dropped. It stays unsorted, because otherwise the longest texts would never be learned.
-  const sorted = lengths ? into.subarray(0, into.length - (into.length % batchSize)) : into
+  const sorted = lengths ? rows.subarray(0, rows.length - (rows.length % batchSize)) : rows
   for (let start = 0; start < sorted.length; start += block)
     bucket(sorted.subarray(start, start + block), seed, epoch, batchSize, lengths ?? units)
-  return into
 }
 
 function bucket(rows: Int32Array, seed: number, epoch: number, batchSize: number, units: number | Int32Array): void {
@@ -52,13 +42,8 @@ function bucket(rows: Int32Array, seed: number, epoch: number, batchSize: number
   sortByKey(lengths, rows)
   const whole = Math.floor(rows.length / batchSize)
   const sorted = rows.slice()
-  const deal = drawnOrder(
-    seed,
-    dealStream,
-    epoch,
-    Int32Array.from({ length: whole }, (_, batch) => first + batch),
-  )
-  deal.forEach((drawn, to) => {
+  const batches = Int32Array.from({ length: whole }, (_, batch) => first + batch)
+  drawnOrder(seed, dealStream, epoch, batches).forEach((drawn, to) => {
     const from = (drawn - first) * batchSize
     rows.set(sorted.subarray(from, from + batchSize), to * batchSize)
   })

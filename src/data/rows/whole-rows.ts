@@ -28,7 +28,6 @@ export function wholeRows(dataset: Dataset): Dataset {
     featureNames: featureNames && [...featureNames, targetName],
     categories: categories && [...categories, null],
     missingValues: dataset.missingValues,
-    normalize: { scale: 1, shift: 0 },
     assumed: assumed?.filter((each) => each !== label),
   })
 }

@@ -1,7 +1,7 @@
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Dataset } from '../dataset.ts'
 import { denseRows, emptyArray, lazyOf, lazyTensor } from '../disk/lazy-tensor.ts'
-import { changeDataset } from '../make-dataset.ts'
+import { changeDataset, ifAny } from '../make-dataset.ts'
 import { widthOf } from '../sparse.ts'
 import { countMissing } from './take.ts'
 
@@ -22,15 +22,14 @@ export function withoutColumn(dataset: Dataset, column: number): Dataset {
     ? lazyTensor(denseRows(type, fill))
     : ({ ...type, values: copy(features.values, emptyArray(type.dtype, rows * (width - 1))) } as Dataset['features'])
   const others = <T>(list: readonly T[] | undefined): T[] | undefined => list?.toSpliced(column, 1)
-  const anyOthers = <T>(list: readonly T[] | undefined): T[] | undefined => (others(list)?.some(Boolean) ? others(list) : undefined)
   return changeDataset(dataset, {
     features: narrow,
     featureNames: others(featureNames),
     columnNumbers: others(columnNumbers),
-    categories: anyOthers(categories),
-    dates: anyOthers(dates),
-    amounts: anyOthers(amounts),
-    declared: anyOthers(dataset.declared),
+    categories: ifAny(others(categories)),
+    dates: ifAny(others(dates)),
+    amounts: ifAny(others(amounts)),
+    declared: ifAny(others(dataset.declared)),
     missingValues: countMissing({ features: narrow, missingValues }),
     scaled: scaled && { mean: others(scaled.mean)!, std: others(scaled.std)! },
     source: undefined,

@@ -1,4 +1,6 @@
 import { DataError } from '../../base/errors.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { sumOf } from '../../base/sums.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
@@ -56,7 +58,7 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions & { reado
   const known = [...time.values.keys()].filter((row) => Number.isFinite(time.values[row] + targets[row]))
   if (known.length < table.rows) notes.push(`left out ${counted(table.rows - known.length, 'row')} without a time or a value`)
   known.sort((a, b) => time.values[a] - time.values[b])
-  const groups = groupRows(known, by)
+  const groups = groupBy(known, (row) => by.map(({ values }) => values[row]).join())
   const times = groups.map((rows) => withoutStrays([...new Set(rows.map((row) => time.values[row]))]))
   const timeline = { ...timelineFor(time, times, options.timeline), ...(format && { format }) }
   const positions = time.values.map((each) => positionOf(timeline, each))
@@ -66,7 +68,7 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions & { reado
   note(known.filter(isStray), (count) => `left out ${count} outside the usual times`)
   const kept = groups.map((rows) => rows.filter((row) => !isStray(row))).filter((rows) => rows.length > 0)
   const lengths = kept.map((rows) => positions[rows.at(-1)!] - positions[rows[0]] + 1)
-  const steps = lengths.reduce((a, b) => a + b, 0)
+  const steps = sumOf(lengths)
   if (steps === 0 || steps > maxStepsPerRow * known.length + 1000) {
     const got = `${counted(kept.flat().length, 'row')} in ${counted(steps, 'step')}`
     const fix = 'correct wrong times, or round the times to hours or days'
@@ -97,16 +99,6 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions & { reado
 function cellText({ values, words, date }: Column, row: number): string {
   if (Number.isNaN(values[row])) return ''
   return words?.[values[row]] ?? (date ? textOfDays(values[row], date === 'time') : String(values[row]))
-}
-
-function groupRows(rows: readonly number[], by: readonly Column[]): number[][] {
-  const groups = new Map<string, number[]>()
-  for (const row of rows) {
-    const key = by.map(({ values }) => values[row]).join()
-    if (!groups.has(key)) groups.set(key, [])
-    groups.get(key)!.push(row)
-  }
-  return [...groups.values()]
 }
 
 /** Removes the few times at each end that are far from all others, such as 1900-01-01 for an unknown date. */

@@ -111,5 +111,5 @@ function arraysOf(name: string, rows: readonly Window[], length: number, horizon
     for (const [value] of steps.slice(at, at + horizon)) targets.push((value - level) / spread)
   }
   const target = horizon > 0 ? targets.finish([horizon]) : undefined
-  return { name, features: features.finish([length, width]), target, normalize: { scale: 1, shift: 0 } }
+  return { name, features: features.finish([length, width]), target }
 }

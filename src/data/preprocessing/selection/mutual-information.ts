@@ -2,11 +2,12 @@
 import { faultText } from '../../../base/text/fault-text.ts'
 import { DataError } from '../../../base/errors.ts'
 import { z } from '../../../base/rng.ts'
+import type { NumberedLabels } from '../../rows/number-labels.ts'
 import { countRows, valuesOf } from '../row-block.ts'
 import type { LearnedRows } from '../row-rule.ts'
 import { informationOfGroups, informationOfPairs } from './neighbour-information.ts'
 import type { ColumnScores } from './scores.ts'
-import { centredTarget, type Classes, classesOf } from './targets.ts'
+import { centredTarget, classesOf } from './targets.ts'
 
 /** Maximum number of values that are stored, or that are searched for neighbours. */
 const mostValues = 2 ** 26
@@ -101,7 +102,7 @@ function withoutTies(values: Float64Array, noise: Float64Array): Float64Array {
 }
 
 /** The exact mutual information of a table of counts, with one row per value and one column per class. */
-function informationOfCounts({ rows, values }: StoredColumn, { labels, sizes }: Classes): number {
+function informationOfCounts({ rows, values }: StoredColumn, { labels, sizes }: NumberedLabels): number {
   const zeros = [...sizes]
   const table = new Map([[0, zeros]])
   for (let at = 0; at < rows.length; at++) {

@@ -1,4 +1,6 @@
 /** Estimates mutual information, in nats, from the distances between neighbours. The values must not have ties. */
+import { concatenate } from '../../../base/memory/concatenate.ts'
+import { rowsBy } from '../../rows/fold-numbers.ts'
 import { digamma } from '../distributions.ts'
 
 const neighbours = 3
@@ -22,21 +24,10 @@ function countWithin(sorted: Float64Array, centre: number, radius: number): numb
 
 /** @see Ross, Mutual information between discrete and continuous data sets, PLoS ONE 9, 2014 */
 export function informationOfGroups(values: Float64Array, labels: ArrayLike<number>): number {
-  const byLabel = new Map<number, number[]>()
-  for (let row = 0; row < values.length; row++) {
-    const group = byLabel.get(labels[row])
-    if (group) group.push(values[row])
-    else byLabel.set(labels[row], [values[row]])
-  }
-  const groups = [...byLabel.values()].filter(({ length }) => length > 1).map((group) => Float64Array.from(group).sort())
-  const all = new Float64Array(groups.reduce((sum, { length }) => sum + length, 0))
+  const byLabel = [...rowsBy(labels).values()].filter(({ length }) => length > 1)
+  const groups = byLabel.map((rows) => new Float64Array(rows.map((row) => values[row])).sort())
+  const all = concatenate(Float64Array, groups).sort()
   if (all.length === 0) return 0
-  let end = 0
-  for (const group of groups) {
-    all.set(group, end)
-    end += group.length
-  }
-  all.sort()
   let sum = 0
   for (const group of groups) {
     const k = Math.min(neighbours, group.length - 1)

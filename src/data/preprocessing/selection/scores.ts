@@ -1,6 +1,7 @@
 /** Statistical tests of how strongly each column depends on the target. Each takes one pass, and skips the missing values of a column. */
 import { faultText } from '../../../base/text/fault-text.ts'
 import { cutRange, requireLoadable } from '../../disk/lazy-tensor.ts'
+import type { NumberedLabels } from '../../rows/number-labels.ts'
 import type { SparseRows } from '../../sparse.ts'
 import { DataError } from '../../../base/errors.ts'
 import { correlateColumns, suitsKernel } from '../../../base/kernels/row-steps.ts'
@@ -8,7 +9,7 @@ import type { F64 } from '../../../base/memory/dtype.ts'
 import { chiSquareTail, fTail } from '../distributions.ts'
 import { countRows, type Floats, type RowBlock, valuesOf } from '../row-block.ts'
 import type { LearnedRows } from '../row-rule.ts'
-import { centredTarget, type Classes, classesOf } from './targets.ts'
+import { centredTarget, classesOf } from './targets.ts'
 
 /** The result of a score function, with one number per column. A higher score means a more useful column. */
 export interface ColumnScores {
@@ -35,7 +36,7 @@ function firstValue(matrix: ArrayLike<number>, column: number, width: number): n
 }
 
 /** The sums and the missing values of each class and column, `[classes, columns]`, and the sum of squares of each column. */
-function classSums(rows: LearnedRows, { labels, sizes }: Classes, isShifted: boolean) {
+function classSums(rows: LearnedRows, { labels, sizes }: NumberedLabels, isShifted: boolean) {
   const width = rows.columns.length
   requireLoadable({ dtype: 'float64', shape: [sizes.length, width] })
   const [sums, missing] = [new Float64Array(sizes.length * width), new Int32Array(sizes.length * width)]

@@ -2,37 +2,18 @@
 import { faultText } from '../../../base/text/fault-text.ts'
 import { DataError } from '../../../base/errors.ts'
 import { shown } from '../../../base/option-checks.ts'
+import { type NumberedLabels, numberLabels } from '../../rows/number-labels.ts'
 import type { LearnedRows } from '../row-rule.ts'
 
-/** The class number of each row, and the number of rows in each class. */
-export interface Classes {
-  readonly labels: Int32Array
-  readonly sizes: readonly number[]
-}
-
 /** @throws {DataError} unless the target has at least two classes, which are integers or texts */
-export function classesOf(who: string, rows: LearnedRows): Classes {
+export function classesOf(who: string, rows: LearnedRows): NumberedLabels {
   const target = rows.target(who)
-  const numbers = new Map<number | string, number>()
-  const labels = new Int32Array(target.length)
-  const sizes: number[] = []
-  for (let row = 0; row < labels.length; row++) {
-    const label = target[row]
-    let number = numbers.get(label)
-    if (number === undefined) {
-      if (typeof label !== 'string' && !Number.isInteger(label)) {
-        const fix = 'for a regression target, use fRegression or mutualInfoRegression'
-        throw new DataError(
-          faultText(`${who}: the target is not a list of classes`, 'integers or texts', `${shown(label)} in row ${row}`, fix),
-        )
-      }
-      number = sizes.push(0) - 1
-      numbers.set(label, number)
-    }
-    labels[row] = number
-    sizes[number]++
-  }
-  if (sizes.length > 1) return { labels, sizes }
+  const classes = numberLabels(target, (row) => {
+    if (typeof target[row] === 'string' || Number.isInteger(target[row])) return
+    const [got, fix] = [`${shown(target[row])} in row ${row}`, 'for a regression target, use fRegression or mutualInfoRegression']
+    throw new DataError(faultText(`${who}: the target is not a list of classes`, 'integers or texts', got, fix))
+  })
+  if (classes.sizes.length > 1) return classes
   throw new DataError(`${who}: the target has too few classes — expected at least 2, got 1`)
 }
 
