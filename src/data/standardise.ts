@@ -1,5 +1,6 @@
-import { DataError, DTypeError, ShapeError } from '../base/errors.ts'
+import { type DataError, DTypeError, ShapeError } from '../base/errors.ts'
 import type { F64 } from '../base/memory/dtype.ts'
+import { cellFault } from './cell-fault.ts'
 import type { Dataset } from './dataset.ts'
 import { denseValues } from './disk/blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
@@ -80,23 +81,20 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
       if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(scaled.length / width), column, input)
       scaled.push(std[column] > 0 ? (input - mean[column]) / std[column] : input - mean[column])
     }
-  const used = moments ?? { mean, std }
+  const source = moments ? undefined : derived(dataset.source, 'standardise', {})
+  const test = dataset.test && standardise(dataset.test, momentsFor(dataset.test, dataset, { mean, std }))
   return changeDataset(dataset, {
     features: scaled.finish(features.shape.slice(1)),
     normalize: { scale: 1, shift: 0 },
     scaled: after(dataset.scaled, { mean: [...mean], std: [...std] }),
-    source: moments ? undefined : derived(dataset.source, 'standardise', {}),
-    test:
-      dataset.test &&
-      changeDataset(standardise(dataset.test, momentsFor(dataset.test, dataset, used)), {
-        source: moments ? undefined : derived(derived(dataset.source, 'standardise', {}), 'test', {}),
-      }),
+    source,
+    test: test && changeDataset(test, { source: derived(source, 'test', {}) }),
   })
 }
 
 function infiniteNumber({ name, featureNames }: Dataset, row: number, column: number, value: number): DataError {
   const what = `standardise: column ${featureNames?.[column] ?? column} of ${name} contains an infinite number`
-  return new DataError(faultText(what, 'finite numbers', `${value} in row ${row}`, 'correct it, or remove the row'), { row, column })
+  return cellFault(row, column, what, 'finite numbers', value, 'correct it, or remove the row')
 }
 
 /** Reorders the moments to match the column names of another dataset. */

@@ -1,6 +1,6 @@
 import { CellParser, cellKinds } from '../../base/kernels/cells.ts'
 import { memoryStream, openByteStream } from '../files/byte-stream.ts'
-import { fileFault, rowTooLong } from '../files/file-fault.ts'
+import { faultAt, rowTooLong } from '../files/file-fault.ts'
 import { partFiles, totalBytes } from '../files/part-files.ts'
 import { Letters } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -9,8 +9,7 @@ import type { CsvLayout } from './detected.ts'
 import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts, withProgress } from './parts.ts'
-import { copyNote, HeaderCopies } from './repeated-header.ts'
-import { strayQuoteNote } from './stray-quote.ts'
+import { copyNote, HeaderCopies, type Rows } from './repeated-header.ts'
 import type { Assumption } from '../assumption.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { availableCores } from '../../base/memory/machine.ts'
@@ -198,15 +197,8 @@ function square(parser: CellParser, first: number, width: number, path: string):
       for (let i = at + width; i < end; i++) if (!Number.isNaN(cells[i]) || words[2 * i] !== 0) isRight = false
     }
     if (!isRight) {
-      throw fileFault({
-        area: 'csv',
-        path,
-        line: records[2 * r + 1],
-        what: 'wrong number of fields',
-        expected: `${width}, as in the first line`,
-        got: `${length}`,
-        mend: 'fix the line, or check whether the file is complete',
-      })
+      const [place, mend] = [{ area: 'csv', path, line: records[2 * r + 1] }, 'fix the line, or check whether the file is complete']
+      throw faultAt(place, 'wrong number of fields', `${width}, as in the first line`, `${length}`, mend)
     }
     if (at > into) cells.copyWithin(into, at, at + width)
     at = end
@@ -216,19 +208,44 @@ function square(parser: CellParser, first: number, width: number, path: string):
 }
 
 function openQuote(path: string, line: number): Error {
-  const what = 'a quoted field does not end'
-  return fileFault({ area: 'csv', path, line, what, expected: 'a closing quote', got: 'none', mend: 'close the quote in this line' })
+  return faultAt({ area: 'csv', path, line }, 'a quoted field does not end', 'a closing quote', 'none', 'close the quote in this line')
 }
 
 function tooLong(path: string, line: number): Error {
   const got = 'more than 1 GiB of distinct texts, or a line with far too many fields'
-  return fileFault({
-    area: 'csv',
-    path,
-    line,
-    what: 'the file has too much text',
-    expected: 'a table of numbers and classes',
+  return faultAt(
+    { area: 'csv', path, line },
+    'the file has too much text',
+    'a table of numbers and classes',
     got,
-    mend: 'ignore the text columns',
-  })
+    'ignore the text columns',
+  )
+}
+
+/** The text of an ignored column is unknown, so such a field is suspicious only if it has this many lines. */
+const manyLines = 50
+
+/** The note about the first record of a block in which a quoted field seems to contain other rows. */
+function strayQuoteNote({ parser, texts, first, end, at }: Rows, layout: CsvLayout, columns: TableColumns): Assumption | undefined {
+  const { records, block } = parser
+  const { width, delimiter } = layout
+  const lineOf = (record: number): number => (record < end ? records[2 * record + 1] : parser.line)
+  if (width < 2 || lineOf(end) - lineOf(first) <= end - first) return undefined
+  const hasRows = (text: string): boolean => {
+    const lines = text.split('\n').slice(1, -1)
+    const rows = lines.filter((line) => line.split(delimiter).length === width).length
+    return rows * (width - 1) >= 4 && rows >= 0.8 * lines.length
+  }
+  for (let record = first, cell = at; record < end; record++, cell += width) {
+    const [line, count] = [lineOf(record), lineOf(record + 1) - lineOf(record)]
+    if (count < 3) continue
+    const spread = columns.roles
+      .map((role, i) => (role !== 'ignored' && Number.isNaN(block.cells[cell + i]) ? texts.at(block.words[2 * (cell + i)]) : ''))
+      .filter((text) => text.includes('\n'))
+    const isHidden = spread.length === 0 && count >= manyLines && record < end - 1 && columns.roles.includes('ignored')
+    if (!isHidden && !spread.some(hasRows)) continue
+    const text = `${count} lines from line ${line} on are read as one row (if they are separate rows, remove the stray quote in line ${line})`
+    return { kind: 'rows', text }
+  }
+  return undefined
 }

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { grouped } from '../../base/text/format.ts'
-import { bytesPerElement, type DType, type F32, type F64, type I32, type U8 } from '../../base/memory/dtype.ts'
+import { bytesPerElement, type DType, type U8 } from '../../base/memory/dtype.ts'
 import { kinds } from '../../base/option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
+import { emptyArray } from '../disk/lazy-tensor.ts'
 import { mostBytesInMemory, requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { openByteStream } from '../files/byte-stream.ts'
-import { fileFault } from '../files/file-fault.ts'
+import { faultAt } from '../files/file-fault.ts'
 import { GrowableArray } from '../growable-array.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -20,12 +21,9 @@ export interface IdxOptions extends ReadOptions {
 }
 
 /** The array of an IDX file, in a dtype that preserves its values exactly. */
-export interface IdxArray {
-  readonly dtype: Exclude<DType, 'bool'>
-  readonly shape: readonly number[]
+export interface IdxArray extends Tensor<Exclude<DType, 'bool'>> {
   /** Size of one element in the file, in bytes. */
   readonly fileBytes: number
-  readonly values: U8 | I32 | F32 | F64
 }
 
 interface Element {
@@ -44,7 +42,6 @@ const elements: Readonly<Record<number, Element>> = {
   14: { sizeBytes: 8, dtype: 'float64', read: (view, byte) => view.getFloat64(byte) },
 }
 
-const arrays = { uint8: Uint8Array, int32: Int32Array, float32: Float32Array, float64: Float64Array } as const
 const blockBytes = 2 ** 18
 
 /**
@@ -83,31 +80,15 @@ async function readLabels(
 ): Promise<ReturnType<LabelColumn['finish']>> {
   const { shape, values, fileBytes } = await readIdxArray(path, options, context)
   if (shape.length !== 1 || shape[0] !== rows) {
-    const got = `an array of ${shape.join(' × ')}`
-    throw fileFault({
-      area: 'idx',
-      path,
-      byte: 4,
-      what: 'the labels do not match the images',
-      expected: `${rows} labels`,
-      got,
-      mend: 'use the label file of the same dataset',
-    })
+    const [got, mend] = [`an array of ${shape.join(' × ')}`, 'use the label file of the same dataset']
+    throw faultAt({ area: 'idx', path, byte: 4 }, 'the labels do not match the images', `${rows} labels`, got, mend)
   }
   const column = new LabelColumn({ task: 'classification', ...options, dtype: 'float32' })
   for (let row = 0; row < rows; row++) {
     const expected = column.add(String(values[row]))
     if (expected === undefined) continue
-    const byte = 8 + (row + (options.skipRows ?? 0)) * fileBytes
-    throw fileFault({
-      area: 'idx',
-      path,
-      byte,
-      what: `label ${row} cannot be used`,
-      expected,
-      got: `${values[row]}`,
-      mend: 'fetch the file again, or correct classes',
-    })
+    const place = { area: 'idx', path, byte: 8 + (row + (options.skipRows ?? 0)) * fileBytes }
+    throw faultAt(place, `label ${row} cannot be used`, expected, `${values[row]}`, 'fetch the file again, or correct classes')
   }
   return column.finish()
 }
@@ -142,13 +123,8 @@ async function readIdxTensor(
 ): Promise<{ readonly tensor: Tensor<IdxArray['dtype']>; readonly fileBytes: number }> {
   const stream = await openByteStream(path, context)
   const iterator = stream[Symbol.asyncIterator]()
-  const fault = (
-    byte: number,
-    what: string,
-    expected: string,
-    got: string,
-    mend = 'check that the file is the right one and is complete',
-  ): Error => fileFault({ area: 'idx', path, byte, what, expected, got, mend })
+  const fault = (byte: number, what: string, expected: string, got: string): Error =>
+    faultAt({ area: 'idx', path, byte }, what, expected, got, 'check that the file is the right one and is complete')
   try {
     let pending: Uint8Array = new Uint8Array(0)
     let position = 0
@@ -223,7 +199,7 @@ function imageWriter<D extends DType>(dtype: D, length: number): Pick<RowWriter<
 
 function decode(bytes: U8, element: Element): IdxArray['values'] {
   if (element.dtype === 'uint8') return bytes
-  const values = new arrays[element.dtype](bytes.length / element.sizeBytes)
+  const values = emptyArray(element.dtype, bytes.length / element.sizeBytes)
   const view = new DataView(bytes.buffer)
   for (let i = 0; i < values.length; i++) values[i] = element.read(view, i * element.sizeBytes)
   return values

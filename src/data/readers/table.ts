@@ -5,14 +5,14 @@ import type { Dataset } from '../dataset.ts'
 import { valueReader } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
+import { excerpt, faultAt } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
-import { makeDataset } from '../make-dataset.ts'
+import { ifAny, makeDataset } from '../make-dataset.ts'
 import { fewRows, isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { alikeClasses } from './alike-classes.ts'
 import { Categories } from './categories.ts'
-import { Strays } from './strays.ts'
+import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
 import {
@@ -28,7 +28,6 @@ import {
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, roundingNotes, sortCodes, unusedOrder } from './table-feature.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
-import { unreadableField } from './unreadable-field.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
 const sortedRows = 1000
@@ -92,14 +91,8 @@ export class Table {
         }
       })
     if (this.width === 0) {
-      throw fileFault({
-        ...this.#area,
-        line: 1,
-        what: 'there are no features',
-        expected: 'at least one column besides the target',
-        got: `${roles.length} column(s), none of them a feature`,
-        mend: "set the delimiter, or target: 'none'",
-      })
+      const [got, mend] = [`${roles.length} column(s), none of them a feature`, "set the delimiter, or target: 'none'"]
+      throw this.#fault(1, 'there are no features', 'at least one column besides the target', got, mend)
     }
     this.#limit = new CategoryLimit(this.#features, columns, options)
     this.#values = new RowWriter(dtype, expectedRows * this.width)
@@ -203,19 +196,15 @@ export class Table {
       classes: labelled?.classes,
       featureNames: names && this.#features.map(({ column }, at) => names[column] ?? `x${at}`),
       columnNumbers: names ? undefined : this.#features.map(({ column }) => column),
-      categories: facts.some(({ words }) => words) ? facts.map(({ words }) => words ?? null) : undefined,
-      dates: facts.some(({ date }) => date) ? facts.map(({ date }) => date ?? null) : undefined,
-      amounts: this.#features.some(({ column }) => amounts.has(column))
-        ? this.#features.map(({ column }) => amounts.has(column))
-        : undefined,
-      declared: declared.some(Boolean) ? declared : undefined,
+      categories: ifAny(facts.map(({ words }) => words ?? null)),
+      dates: ifAny(facts.map(({ date }) => date ?? null)),
+      amounts: ifAny(this.#features.map(({ column }) => amounts.has(column))),
+      declared: ifAny(declared),
       missingTexts: markers.length > 0 ? [...new Set([...this.#missing, ...markers])] : options.missingValues,
       decimal: point === ',' ? point : undefined,
       missingValues: this.#missingCount > 0 ? this.#missingCount : undefined,
-      normalize: options.normalize ?? { scale: 1, shift: 0 },
+      normalize: options.normalize,
       assumed: notes.length > 0 ? notes.map((note) => ({ ...note, text: shownText(note.text) })) : undefined,
-      source: undefined,
-      test: undefined,
     })
     return options.missing === 'mean' && this.#missingCount > 0 ? imputeMean(dataset) : dataset
   }
@@ -228,10 +217,6 @@ export class Table {
     const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
     const lenient = this.#strays.texts.length > 0 && { strays: [...strays] }
     return { ...lenient, ...(dtype && { dtype }), names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
-  }
-
-  get #area(): { area: string; path: string } {
-    return { area: this.#columns.area, path: this.#path }
   }
 
   /** Timestamps and ids have too many distinct texts to keep. So timestamps are stored as numbers from now on, and ids are rejected. */
@@ -374,7 +359,7 @@ export class Table {
     if (areKept) {
       const what = `${this.#nameOf(this.labelColumn)} has unlabelled rows`
       const mend = "task: 'classification' reads the numbers as classes"
-      throw fileFault({ ...this.#area, what, expected: 'classes in the other rows', got: 'regression values', mend })
+      throw faultAt({ area: this.#columns.area, path: this.#path }, what, 'classes in the other rows', 'regression values', mend)
     }
     const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
     const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
@@ -386,6 +371,6 @@ export class Table {
   }
 
   #fault(line: number, what: string, expected: string, got: string, mend: string): Error {
-    return fileFault({ ...this.#area, line, what, expected, got, mend })
+    return faultAt({ area: this.#columns.area, path: this.#path, line }, what, expected, got, mend)
   }
 }
