@@ -1,30 +1,24 @@
 /** Workloads from the papers on distributed boosting. */
-import type { StatisticWorkload } from './workload.ts'
+import { statisticWorkloads } from './workload.ts'
 
 const texts = {
-  kind: 'statistic',
-  dataOptions: { testRows: 0 },
   defaultSystems: ['boost-mr-grid', 'boost-mr-grid'],
-  systemOptions: {},
   source: 'Sarnovsky, Vronc 2014',
   scoring: { metric: 'accuracy' },
 } as const
 
-export const boostingWorkloads: readonly StatisticWorkload[] = [
+export const boostingWorkloads = statisticWorkloads([
   {
-    kind: 'statistic',
     id: 'boosting/led',
     title: 'boosted trees, ten digits on a generated faulty display',
     data: 'led-24',
     dataOptions: { rows: 6000, testRows: 0 },
     defaultSystems: ['boost-lo-par', 'boost-lo-par'],
     maxSteps: 60,
-    systemOptions: {},
     scoring: { metric: 'accuracy' },
     source: 'Lazarevic, Obradovic 2002',
   },
   {
-    kind: 'statistic',
     id: 'boosting/twonorm',
     title: 'boosted stumps, two overlapping Gaussians, 20,000 generated rows × 20',
     data: 'twonorm',
@@ -36,19 +30,16 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     source: 'Cooper, Reyzin 2017',
   },
   {
-    kind: 'statistic',
     id: 'boosting/wide',
     title: 'boosted trees, two overlapping Gaussians, 20,000 generated rows × 200',
     data: 'twonorm',
     dataOptions: { rows: 20_000, testRows: 0, dims: 200 },
     defaultSystems: ['gbt-hist', 'gbt-hist'],
     maxSteps: 50,
-    systemOptions: {},
     scoring: { metric: 'accuracy' },
     source: 'Breiman 1996',
   },
   {
-    kind: 'statistic',
     id: 'gbt/friedman',
     title: 'boosted regression trees, 100,000 generated rows × 50, of which five columns matter',
     data: 'friedman',
@@ -60,14 +51,11 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     source: 'Friedman 1991',
   },
   {
-    kind: 'statistic',
     id: 'boosting/thresholds',
     title: 'boosted stumps, 65,536 generated rows that one threshold separates, with one wrong label in 10,000',
     data: 'thresholds',
-    dataOptions: { testRows: 0 },
     defaultSystems: ['boost-resilient', 'boost-resilient'],
     maxSteps: 100,
-    systemOptions: {},
     quickTest: { rows: 6000, steps: 8, score: 0.01, systemOptions: { rounds: 24, sample: 20 } },
     scoring: { metric: 'accuracy' },
     source: 'Filmus, Mehalel, Moran 2022',
@@ -86,4 +74,4 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     data: 'ohsumed-counts',
     maxSteps: 23,
   },
-]
+])

@@ -2,7 +2,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { batchesOf } from '../../systems/decomposition/pca-incremental.ts'
-import type { StatisticWorkload, WorkloadRow } from './workload.ts'
+import { statisticWorkloads, waveforms } from './workload.ts'
 
 // The settings that the workloads of one method share.
 const kMeans = {
@@ -31,7 +31,7 @@ const neighbours = {
 } as const
 const svm = { defaultSystems: ['svm-dpsvm', 'svm-dpsvm'], maxSteps: 40, scoring: { metric: 'accuracy' } } as const
 
-const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptions'>[] = [
+export const classicalWorkloads = statisticWorkloads([
   {
     ...kMeans,
     id: 'kmeans/mnist',
@@ -112,8 +112,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     ...linear,
     id: 'linear/waveform',
     title: 'linear model, three classes of generated waves',
-    data: 'waveform-21',
-    dataOptions: { rows: 20_000, testRows: 0 },
+    ...waveforms(20_000),
     quickTest: { rows: 600, steps: 40, score: 0.6 },
     source: 'Breiman et al. 1984',
   },
@@ -127,8 +126,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'perceptron/waveform',
     title: 'perceptron as in MLPClassifier, three classes of generated waves',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     defaultSystems: ['mlp-adam', 'mlp-adam'],
     maxSteps: 20,
     quickTest: { rows: 600, steps: 20, score: 0.6 },
@@ -146,8 +144,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     ...pca,
     id: 'pca/waveform',
     title: 'principal components of generated waves, 6,000 rows × 21',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     systemOptions: { components: 3 },
     quickTest: { rows: 600, steps: 4, score: 0.5 },
   },
@@ -162,8 +159,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     ...naiveBayes,
     id: 'bayes/waveform',
     title: 'naive Bayes on three classes of generated waves, 6,000 rows × 21',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     quickTest: { rows: 600, steps: 4, score: -60 },
   },
   {
@@ -177,15 +173,13 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     ...neighbours,
     id: 'knn/waveform',
     title: 'nearest neighbours of 6,000 generated waves among each other',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     quickTest: { rows: 600, steps: 4, score: 0.7 },
   },
   {
     id: 'boosting/waveform',
     title: 'boosted trees, three classes of generated waves',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     defaultSystems: ['boost-lo-dist', 'boost-lo-dist'],
     maxSteps: 60,
     quickTest: { rows: 600, steps: 8, score: 0.6 },
@@ -214,8 +208,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'forest/waveform',
     title: 'random forest, three classes of generated waves',
-    data: 'waveform-21',
-    dataOptions: { rows: 6000, testRows: 0 },
+    ...waveforms(6000),
     defaultSystems: ['rf-dist', 'rf-dist'],
     maxSteps: 100,
     systemOptions: { features: 4 },
@@ -265,8 +258,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'tune/models',
     title: 'the best model for generated waveforms, among boosting, forests, networks and others',
-    data: 'waveform-21',
-    dataOptions: { rows: 2000, testRows: 0 },
+    ...waveforms(2000),
     defaultSystems: ['automl-autofit', 'automl-autofit'],
     maxSteps: 1000,
     quickTest: { rows: 120, steps: 15, score: -0.9, systemOptions: { trials: 2 } },
@@ -276,8 +268,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'tune/svm',
     title: 'C and gamma of a kernel SVM on generated waveforms, by cross-validation',
-    data: 'waveform-21',
-    dataOptions: { rows: 2000, testRows: 0 },
+    ...waveforms(2000),
     defaultSystems: ['automl-tpe', 'automl-tpe'],
     maxSteps: 1000,
     quickTest: { rows: 120, steps: 14, score: 0.5, systemOptions: { folds: 2 } },
@@ -287,8 +278,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'tune/waveform',
     title: 'learning rate, momentum and weight decay of a perceptron on generated waveforms',
-    data: 'waveform-21',
-    dataOptions: { rows: 4000, testRows: 0 },
+    ...waveforms(4000),
     defaultSystems: ['automl-asha', 'automl-asha'],
     maxSteps: 200,
     quickTest: { rows: 400, steps: 12, score: 1, systemOptions: { trials: 6, rungs: 2 } },
@@ -298,18 +288,12 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
   {
     id: 'explain/waveform',
     title: 'explanations of a model of three classes of generated waves, 2,000 rows × 21',
-    data: 'waveform-21',
-    dataOptions: { rows: 2000, testRows: 0 },
+    ...waveforms(2000),
     defaultSystems: ['treeshap', 'treeshap'],
     maxSteps: 40,
     quickTest: { rows: 120, steps: 8, score: 0.005 },
     scoring: { none: 'explanations have no true values to compare with' },
     source: 'Breiman et al. 1984',
   },
-]
+])
 
-/** By default, a classical workload loads no test rows and sets no options of its system. */
-export const classicalWorkloads = rows.map((row): StatisticWorkload => {
-  const { id, title, data, dataOptions = { testRows: 0 }, defaultSystems, maxSteps, systemOptions = {}, source, ...rest } = row
-  return { kind: 'statistic', id, title, data, dataOptions, defaultSystems, maxSteps, systemOptions, ...rest, source }
-})

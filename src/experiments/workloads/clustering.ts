@@ -1,9 +1,9 @@
 /** Workloads for the systems that cluster columns, samples or classifiers, and for the pixels of an image. */
-import type { StatisticWorkload } from './workload.ts'
+import { statisticWorkloads } from './workload.ts'
 
-const kMeans = { kind: 'statistic', defaultSystems: ['km-lloyd', 'km-lloyd'], maxSteps: 100, scoring: { metric: 'inertiaPerRow' } } as const
+const kMeans = { defaultSystems: ['km-lloyd', 'km-lloyd'], maxSteps: 100, scoring: { metric: 'inertiaPerRow' } } as const
 
-export const clusteringWorkloads: readonly StatisticWorkload[] = [
+export const clusteringWorkloads = statisticWorkloads([
   {
     ...kMeans,
     id: 'kmeans/blobs-wide',
@@ -19,7 +19,6 @@ export const clusteringWorkloads: readonly StatisticWorkload[] = [
     id: 'kmeans/yearprediction',
     title: 'k-means, 10 clusters of songs by their timbre',
     data: 'yearprediction',
-    dataOptions: { testRows: 0 },
     systemOptions: { k: 10 },
     scoring: { metric: 'inertiaPerRow', on: 'training' },
     source: 'Ding, Liu, Huang, Li 2016',
@@ -44,17 +43,14 @@ export const clusteringWorkloads: readonly StatisticWorkload[] = [
     source: 'Benchara, Youssfi 2021',
   },
   {
-    kind: 'statistic',
     id: 'classifiers/concepts',
     title: 'clusters of the trees of 12 generated databases with 3 different rules',
     data: 'concepts',
-    dataOptions: { testRows: 0 },
     defaultSystems: ['clf-cluster', 'clf-cluster'],
     maxSteps: 2,
-    systemOptions: {},
     quickTest: { steps: 5, score: 0.5 },
     isOrdered: true,
     scoring: { metric: 'accuracy' },
     source: 'Tsoumakas, Angelis, Vlahavas 2004',
   },
-]
+])

@@ -3,7 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { smallCnn } from '../../nn/models/small-cnn.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import type { OwnWorkload, Recipe, Workload } from './workload.ts'
+import { type OwnWorkload, type Recipe, waveforms, type Workload } from './workload.ts'
 
 /** The hyperparameters of `ssl-fixmatch`. */
 const fixmatchRecipe: Recipe = {
@@ -36,7 +36,6 @@ const active = {
   scoring: { none: 'the result is a list of rows to label and no model' },
 } as const
 const pendigits = { data: 'pendigits', dataOptions: { testRows: 0 } } as const
-const waveform = { data: 'waveform-21', dataOptions: { rows: 4000, testRows: 0 } } as const
 
 export const fewLabelWorkloads: readonly Workload[] = [
   {
@@ -63,7 +62,7 @@ export const fewLabelWorkloads: readonly Workload[] = [
   },
   {
     ...propagation,
-    ...waveform,
+    ...waveforms(4000),
     id: 'labelprop/waveform',
     title: 'label spreading on 4,000 generated waves with 30 labels',
     maxSteps: 100,
@@ -80,7 +79,7 @@ export const fewLabelWorkloads: readonly Workload[] = [
   },
   {
     ...active,
-    ...waveform,
+    ...waveforms(4000),
     id: 'active/waveform',
     title: 'active learning of three classes of generated waves, from 6 to 206 labels',
     maxSteps: 21,

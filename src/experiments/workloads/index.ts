@@ -5,8 +5,7 @@ import { present } from '../../base/present.ts'
 import { boostingWorkloads } from './boosting.ts'
 import { classicalWorkloads } from './classical.ts'
 import { clusteringWorkloads } from './clustering.ts'
-import { agentWorkloads } from './environments.ts'
-import { gameWorkloads } from './games.ts'
+import { environmentWorkloads } from './environments.ts'
 import { workloadOfName } from './environment-workload.ts'
 import { fewLabelWorkloads } from './few-labels.ts'
 import { imageWorkloads } from './images.ts'
@@ -18,7 +17,6 @@ import { svmWorkloads } from './svm.ts'
 import { tableWorkloads } from './tables.ts'
 import { targets } from './targets.ts'
 import { textWorkloads } from './texts.ts'
-import { treeStreamWorkloads } from './tree-streams.ts'
 import type { Workload } from './workload.ts'
 
 /** Every workload, by id. */
@@ -36,9 +34,7 @@ export const workloads: Readonly<Record<string, Workload>> = Object.fromEntries(
     ...miningWorkloads,
     ...privateWorkloads,
     ...streamWorkloads,
-    ...treeStreamWorkloads,
-    ...agentWorkloads,
-    ...gameWorkloads,
+    ...environmentWorkloads,
   ].map((workload) => [workload.id, { ...workload, ...present({ target: targets[workload.id] }) }]),
 )
 

@@ -1,30 +1,25 @@
 /** Workloads for products and factorisations of matrices. */
-import type { StatisticWorkload } from './workload.ts'
+import { statisticWorkloads } from './workload.ts'
 
-export const matrixWorkloads: readonly StatisticWorkload[] = [
+export const matrixWorkloads = statisticWorkloads([
   {
-    kind: 'statistic',
     id: 'matmul/normal',
     title: 'the product of two matrices of 1,024 × 1,024 normal random numbers',
     data: 'linear',
     dataOptions: { rows: 2048, testRows: 0, dims: 1024 },
     defaultSystems: ['mm-summa', 'mm-summa'],
     maxSteps: 2048,
-    systemOptions: {},
     quickTest: { rows: 46, steps: 8, score: 0.99999 },
     scoring: { none: 'the result is an exact computation and no model' },
     source: 'van de Geijn, Watts 1997',
   },
   {
-    kind: 'statistic',
     id: 'ols/ill-conditioned',
     title: 'least squares, 4,096 generated rows × 22 with a condition number of about 10⁷',
     data: 'ill-conditioned',
-    dataOptions: { testRows: 0 },
     defaultSystems: ['la-tsqr', 'la-tsqr'],
     maxSteps: 1,
-    systemOptions: {},
     scoring: { metric: 'rmse' },
     source: 'Demmel, Grigori, Hoemmen, Langou 2012',
   },
-]
+])

@@ -1,13 +1,11 @@
 /** Workloads for association rules, and for the systems on MapReduce that learn no model. */
-import type { StatisticWorkload } from './workload.ts'
+import { statisticWorkloads } from './workload.ts'
 
-export const miningWorkloads: readonly StatisticWorkload[] = [
+export const miningWorkloads = statisticWorkloads([
   {
-    kind: 'statistic',
     id: 'itemsets/quest',
     title: 'frequent itemsets in 100,000 generated baskets (T10.I4.D100K)',
     data: 'quest',
-    dataOptions: { testRows: 0 },
     defaultSystems: ['ar-pfp', 'ar-count'],
     maxSteps: 30,
     systemOptions: { minSupport: 0.005 },
@@ -16,20 +14,16 @@ export const miningWorkloads: readonly StatisticWorkload[] = [
     source: 'Agrawal, Srikant 1994',
   },
   {
-    kind: 'statistic',
     id: 'word-count/shakespeare',
     title: "the count of each word in 1 MB of Shakespeare's plays",
     data: 'shakespeare-text',
-    dataOptions: { testRows: 0 },
     defaultSystems: ['fab-mapreduce', 'fab-mapreduce'],
     maxSteps: 100,
-    systemOptions: {},
     quickTest: { rows: 100, steps: 10, score: 400, systemOptions: { splits: 4, jobBytes: 2000 } },
     scoring: { none: 'the result is an exact computation and no model' },
     source: 'Dean, Ghemawat 2004',
   },
   {
-    kind: 'statistic',
     id: 'similar/profiles',
     title: 'the 10 best of 1,000 jobs for 4,000 applicants, by their generated skills',
     data: 'profiles',
@@ -41,4 +35,4 @@ export const miningWorkloads: readonly StatisticWorkload[] = [
     scoring: { none: 'the result is an exact computation and no model' },
     source: 'Dicky, Erwin, Ipung 2021',
   },
-]
+])

@@ -1,25 +1,23 @@
 /** Workloads for the distributed SVMs, and for linear models on many rows. */
 import type { Dataset } from '../../data/dataset.ts'
 import { fromSparse } from '../../data/convert/from-sparse.ts'
-import type { StatisticWorkload } from './workload.ts'
+import { type StatisticWorkload, statisticWorkloads, waveforms } from './workload.ts'
 
 const bits = 18
 
 /** Knuth's multiplicative hash. */
 const columnOf = (key: number): number => Math.imul(key, 0x9e3779b1) >>> (32 - bits)
 
-const kernel = { kind: 'statistic', defaultSystems: ['svm-smo', 'svm-dks'], maxSteps: 10_000, scoring: { metric: 'accuracy' } } as const
-const linearSvm = {
-  kind: 'statistic',
-  defaultSystems: ['lin-dual', 'svm-ke'],
+const kernel = { defaultSystems: ['svm-smo', 'svm-dks'], maxSteps: 10_000, scoring: { metric: 'accuracy' } } as const
+const linearSvm = {   defaultSystems: ['lin-dual', 'svm-ke'],
   maxSteps: 1000,
   systemOptions: { l2: 100 },
   scoring: { metric: 'accuracy' },
 } as const
-const waveform = { data: 'waveform-21', dataOptions: { rows: 6000, testRows: 0 }, source: 'Breiman et al. 1984' } as const
+const waveform = { ...waveforms(6000), source: 'Breiman et al. 1984' }
 
 /** The error of a global SVR differs widely between scenes, so there are several. */
-const coast = (seed: number): Omit<StatisticWorkload, 'id'> => ({
+const coast = (seed: number): Omit<StatisticWorkload, 'kind' | 'id'> => ({
   ...kernel,
   title: `kernel regression, water depth at 3,000 places of generated coast ${seed}`,
   data: 'bathymetry',
@@ -30,13 +28,12 @@ const coast = (seed: number): Omit<StatisticWorkload, 'id'> => ({
   source: 'Wang, Liu, Su, Wang 2019',
 })
 
-export const svmWorkloads: readonly StatisticWorkload[] = [
+export const svmWorkloads = statisticWorkloads([
   {
     ...kernel,
     ...waveform,
     id: 'svm/waveform',
     title: 'kernel SVM, three classes of generated waves, 6,000 rows × 21',
-    systemOptions: {},
     quickTest: { rows: 240, steps: 20, score: -50 },
   },
   {
@@ -67,7 +64,6 @@ export const svmWorkloads: readonly StatisticWorkload[] = [
     source: 'LeCun et al. 1998',
   },
   {
-    kind: 'statistic',
     id: 'linear/twonorm',
     title: 'logistic regression by SGD, two Gaussians, 100,000 generated rows × 20',
     data: 'twonorm',
@@ -80,7 +76,6 @@ export const svmWorkloads: readonly StatisticWorkload[] = [
     source: 'Breiman 1996',
   },
   {
-    kind: 'statistic',
     id: 'linear/clicks',
     title: 'logistic regression, 100,000 generated clicks as sparse rows with 262,144 hashed columns',
     data: 'ctr',
@@ -92,7 +87,7 @@ export const svmWorkloads: readonly StatisticWorkload[] = [
     scoring: { metric: 'accuracy' },
     source: 'Agarwal, Chapelle, Dudik, Langford 2014',
   },
-]
+])
 
 /**
  * Converts the rows of `ctr` to sparse rows by the hashing trick. Each id, and each pair of ids in neighbouring fields, adds 1 to one of

@@ -120,12 +120,28 @@ export type AnyWorkload = Workload | OwnWorkload
 export const defaultSystems = ['solo', 'bsp'] as const
 
 /** A row in a table of workloads. It leaves out `kind`, and may leave out the fields in `Defaulted`. */
-export type WorkloadRow<W, Defaulted extends keyof W> = Omit<W, 'kind' | Defaulted> & Partial<Pick<W, Defaulted>>
+type WorkloadRow<W, Defaulted extends keyof W> = Omit<W, 'kind' | Defaulted> & Partial<Pick<W, Defaulted>>
 
 /** Completes a table of networks. By default, they load their dataset without options and use {@link defaultSystems}. */
 export function deepWorkloads(rows: readonly WorkloadRow<DeepWorkload, 'dataOptions' | 'defaultSystems'>[]): readonly DeepWorkload[] {
   return rows.map(({ id, title, data, ...rest }) => ({ kind: 'deep', id, title, data, dataOptions: {}, defaultSystems, ...rest }))
 }
+
+/** Completes a table of classical workloads. By default, they load no test rows and set no options of their systems. */
+export function statisticWorkloads(rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptions'>[]): StatisticWorkload[] {
+  return rows.map((row) => {
+    const { id, title, data, dataOptions = { testRows: 0 }, defaultSystems, maxSteps, systemOptions = {}, source, ...rest } = row
+    return { kind: 'statistic', id, title, data, dataOptions, defaultSystems, maxSteps, systemOptions, ...rest, source }
+  })
+}
+
+/** Completes a table of environments. By default, they set no options of their systems. */
+export function agentWorkloads(rows: readonly WorkloadRow<AgentWorkload, 'dataOptions' | 'systemOptions'>[]): AgentWorkload[] {
+  return rows.map(({ id, title, data, ...rest }) => ({ kind: 'agent', id, title, data, dataOptions: {}, systemOptions: {}, ...rest }))
+}
+
+/** The fields of a workload on generated waveforms. */
+export const waveforms = (rows: number) => ({ data: 'waveform-21', dataOptions: { rows, testRows: 0 } }) as const
 
 /** The number of classes in a dataset. */
 export const classesOf = ({ classes = [] }: Dataset): number => classes.length
