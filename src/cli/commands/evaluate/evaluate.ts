@@ -1,4 +1,5 @@
 import type { AddCommand } from '../../terminal/context.ts'
+import { asErrorOf } from '../../terminal/failure.ts'
 import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
 
 /** The flags of `tutti evaluate`. */
@@ -23,8 +24,11 @@ export const addEvaluate: AddCommand = (program, context) => {
       'after',
       '\nExamples:\n  tutti evaluate runs/my-run people.csv\n  tutti evaluate runs/my-run people.csv --target income --out scores.html',
     )
-    // This module is imported late, so that `--help` is fast.
-    .action(async (from: string, file: string) => (await import('./run-evaluate.ts')).runEvaluate(from, file, command, context))
+    .action(async (from: string, file: string) => {
+      // This module is imported late, so that `--help` is fast.
+      const { runEvaluate } = await import('./run-evaluate.ts')
+      await runEvaluate(from, file, command, context).catch((error: unknown) => Promise.reject(asErrorOf('evaluate', error, '--keep')))
+    })
   command.options.find(({ long }) => long === '--target')!.description =
     'target column: first, last, a name, or a number from 0 (default: that of training)'
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Command } from 'commander'
-import { ConfigError, TuttiError } from '../../../base/errors.ts'
+import { ConfigError } from '../../../base/errors.ts'
 import { replaceFile, requireWritable } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
@@ -19,15 +19,7 @@ import { judgeFile } from './judge-file.ts'
 import { openEvaluated } from './open-evaluated.ts'
 import { readTruth } from './read-truth.ts'
 
-/** Runs the command. The code that it shares with `tutti predict` names that command in its errors, so they are renamed. */
-export function runEvaluate(from: string, file: string, command: Command, context: CommandContext): Promise<void> {
-  return run(from, file, command, context).catch((error: unknown) => {
-    if (error instanceof TuttiError) error.message = error.message.replace(/^(predict|--keep): /, 'evaluate: ')
-    throw error
-  })
-}
-
-async function run(from: string, file: string, command: Command, { output }: CommandContext): Promise<void> {
+export async function runEvaluate(from: string, file: string, command: Command, { output }: CommandContext): Promise<void> {
   const flags = command.opts<EvaluateFlags>()
   const source = findModelToUse('evaluate', from)
   const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))

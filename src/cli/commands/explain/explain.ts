@@ -4,6 +4,7 @@ import { fabricNames, type FabricName } from '../../../fabric/launch.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
 import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
+import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
 import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
 import { addOptions, runOptions } from '../../options/run-options.ts'
@@ -79,6 +80,6 @@ export const addExplain: AddCommand = (program, context) => {
       if (flags.trainings && !flags.by) throw new ConfigError('explain: --trainings has no effect (add --by worker)')
       // This module is imported late, so that `--help` is fast.
       const { runExplain } = await import('./run-explain.ts')
-      await runExplain(from, file, flags, context)
+      await runExplain(from, file, flags, context).catch((error: unknown) => Promise.reject(asErrorOf('explain', error, 'partialDependence')))
     })
 }

@@ -1,6 +1,6 @@
 /** Opens the model and the background of `tutti explain`, and explains the rows of a file or the whole model. */
 import { basename, extname, resolve } from 'node:path'
-import { ConfigError, TuttiError } from '../../../base/errors.ts'
+import { ConfigError } from '../../../base/errors.ts'
 import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
@@ -20,15 +20,7 @@ import { spreadOf } from '../../options/run-options.ts'
 
 const formats = ['.svg', '.html'] as const
 
-/** Runs the command. The code that it shares with `tutti predict` names that command in its errors, so they are renamed. */
-export function runExplain(from: string, file: string | undefined, flags: ExplainFlags, context: CommandContext): Promise<void> {
-  return run(from, file, flags, context).catch((error: unknown) => {
-    if (error instanceof TuttiError) error.message = error.message.replace(/^(predict|partialDependence): /, 'explain: ')
-    throw error
-  })
-}
-
-async function run(from: string, file: string | undefined, flags: ExplainFlags, context: CommandContext): Promise<void> {
+export async function runExplain(from: string, file: string | undefined, flags: ExplainFlags, context: CommandContext): Promise<void> {
   const { output } = context
   const format = formats.find((ending) => ending === extname(flags.output ?? '').toLowerCase())
   if (flags.output !== undefined && !format && !tableFormat(flags.output))

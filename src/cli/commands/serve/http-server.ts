@@ -6,6 +6,7 @@ import { unescape as unescaped } from 'node:querystring'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { brief } from '../../../base/text/fault-text.ts'
 import { formatBytes } from '../../../base/text/format.ts'
+import { asErrorOf } from '../../terminal/failure.ts'
 
 /** The keys have a method and a path, such as `POST /predict`. */
 export type Routes = Readonly<Record<string, (body: Buffer, request: IncomingMessage) => unknown>>
@@ -45,7 +46,8 @@ export async function startServer(
     try {
       const route = routeOf(routes, request)
       text = JSON.stringify(await route(await readBody(request, own, open), request))
-    } catch (error) {
+    } catch (thrown) {
+      const error = asErrorOf('serve', thrown)
       status = error instanceof Refusal ? error.status : error instanceof TuttiError && error.isUsage ? 400 : 500
       if (status === 500) onFault(error)
       text = JSON.stringify({ error: status === 500 ? 'serve: internal error (see the log of the server)' : (error as Error).message })

@@ -1,3 +1,4 @@
+import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, parseCount, parseInteger } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
@@ -45,6 +46,7 @@ export const addServe: AddCommand = (program, context) => {
     .action(async (from: string, flags: ServeFlags) => {
       const typed = Object.keys(flags).filter((name) => command.getOptionValueSource(name) === 'cli')
       // This module is imported late, so that `--help` is fast.
-      await (await import('./run-serve.ts')).runServe(from, { ...flags, typed }, context)
+      const { runServe } = await import('./run-serve.ts')
+      await runServe(from, { ...flags, typed }, context).catch((error: unknown) => Promise.reject(asErrorOf('serve', error)))
     })
 }
