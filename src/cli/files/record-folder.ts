@@ -1,10 +1,11 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { isPretrained } from '../../engine/records/find-model.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
 import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
 import { requireUnlocked } from '../../engine/records/folder-lock.ts'
+import { withoutLogin } from '../../fabric/broker/broker-url.ts'
 
 /** The file in a run folder with the settings of `tutti run`. `--resume` needs it. */
 export const settingsFile = 'command.json'
@@ -72,4 +73,15 @@ export function forgetUnbegunRun(dir: string): void {
   const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
   const learned = ['summary.json', 'model.onnx', 'model.safetensors']
   if (!hasStepped && !hasCheckpoint(dir) && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })
+}
+
+/** The error for a folder whose `file` with the settings cannot be read. @param expected - What the folder should belong to */
+export function notResumable(dir: string, file: string, expected: string): CheckpointError {
+  const got = existsSync(join(dir, file)) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'
+  return new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of ${expected}, got ${got}`, { dir })
+}
+
+/** Settings as the content of their file, without the logins in their addresses. */
+export function settingsText(settings: object): string {
+  return `${JSON.stringify(settings, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)}\n`
 }

@@ -1,4 +1,5 @@
-import { errorFromJSON, TuttiError } from '../../base/errors.ts'
+import { TuttiError } from '../../base/errors.ts'
+import { reworded } from '../terminal/failure.ts'
 import { flagOf, otherFlags } from '../terminal/output.ts'
 import { kebabCase } from '../terminal/parse.ts'
 import { runOptions } from './run-options.ts'
@@ -11,7 +12,7 @@ const flags = new Set([...runOptions.map(({ name }) => name), ...otherFlags.keys
  */
 export function asTyped(thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError && (thrown.isUsage || thrown.code === 'DIVERGED'))) return thrown
-  const { code, message, details } = thrown
+  const { message, details } = thrown
   const set = message.replace(
     /\bsystemOptions: \{ (\w+): (\S+) \}/,
     (_, name: string, value: string) => `--set ${kebabCase(name)}=${value}`,
@@ -19,6 +20,5 @@ export function asTyped(thrown: unknown): unknown {
   const typed = set.replace(/(?<![\w./"'-])(?:until\.[a-z]+|[a-z]+(?:[A-Z][a-z0-9]*)+)(?![\w/"'(]|\.\w)/g, (name) =>
     flags.has(name) ? flagOf(name) : details['option'] === undefined ? name : kebabCase(name),
   )
-  const error = errorFromJSON({ code, message: typed, details })
-  return Object.defineProperty(error, 'cause', { value: thrown })
+  return reworded(thrown, typed)
 }

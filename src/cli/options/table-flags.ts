@@ -1,4 +1,5 @@
-import { errorFromJSON, TuttiError } from '../../base/errors.ts'
+import { TuttiError } from '../../base/errors.ts'
+import { reworded } from '../terminal/failure.ts'
 import { flagOf } from '../terminal/output.ts'
 
 /**
@@ -24,9 +25,7 @@ export function withTableFlags(text: string): string {
 
 /** Applies {@link withTableFlags} to the message of a reader's error. */
 export function withTableFlagsIn(thrown: unknown): unknown {
-  if (!(thrown instanceof TuttiError && thrown.isUsage)) return thrown
-  const { code, message, details } = thrown
-  return Object.defineProperty(errorFromJSON({ code, message: withTableFlags(message), details }), 'cause', { value: thrown })
+  return thrown instanceof TuttiError && thrown.isUsage ? reworded(thrown, withTableFlags(thrown.message)) : thrown
 }
 
 /** Quotes a name for a comma-separated list, if necessary. */

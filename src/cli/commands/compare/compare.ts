@@ -1,14 +1,14 @@
 import { Option } from 'commander'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import type { CompareCase, CompareProgress, Comparison } from '../../../experiments/compare/compare.ts'
-import { errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { TuttiError } from '../../../base/errors.ts'
 import { counted } from '../../../base/text/format.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
 import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { exitCodes } from '../../terminal/failure.ts'
+import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { requireFreeComparisonFolder } from '../../files/record-folder.ts'
 import { type CompareSettings, compareOptions } from '../../options/compare-options.ts'
 import { requireNamedModule } from '../../options/named-module.ts'
@@ -47,9 +47,7 @@ export const addCompare: AddCommand = (program, context) => {
     .option('--force', 'overwrite the report in --out')
     .option('--json', 'print one JSON document: results.json')
     .addHelpText('after', examples)
-    .action(async (flags: CompareFlags) => {
-      await runCompare(flags, context)
-    })
+    .action((flags: CompareFlags) => runCompare(flags, context))
 }
 
 interface CompareFlags extends Readonly<Record<string, unknown>> {
@@ -107,11 +105,8 @@ async function withReportSoFar(
 ): Promise<unknown> {
   if (soFar === undefined || !(error instanceof TuttiError)) return error
   const { reportPath } = await soFar.write(out, written)
-  const { code, message, details } = error
-  const text = `${message}; the report so far: ${reportPath}; continue with: tutti compare --resume ${out}`
-  const named = errorFromJSON({ code, message: text, details: { ...details, reportPath } })
-  named.cause = error
-  return named
+  const message = `${error.message}; the report so far: ${reportPath}; continue with: tutti compare --resume ${out}`
+  return reworded(error, message, { ...error.details, reportPath })
 }
 
 /** These modules are imported late, so that `--help` is fast. */

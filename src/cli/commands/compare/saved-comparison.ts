@@ -1,12 +1,11 @@
 /** The settings in the folder of a comparison, with which `--resume` continues or extends it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { CheckpointError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import type { Format } from '../../../experiments/publish/formats.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
-import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
+import { notResumable, settingsText } from '../../files/record-folder.ts'
 import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
 import { settingsOver } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
@@ -44,23 +43,14 @@ export function extendedHistory(dir: string, call: History): History {
 /** @param defaults - The lists that the settings leave to the library, so that a later call can extend them */
 export function rememberComparison(dir: string, settings: CompareSettings, defaults: CompareSettings, history: History): void {
   const { minutes: _, retryFailed: __, ...lasting } = withAbsolutePaths({ ...defaults, ...settings })
-  const text = JSON.stringify(
-    { ...lasting, history },
-    (_key, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value),
-    2,
-  )
-  replaceFile(join(dir, file), new TextEncoder().encode(`${text}\n`))
+  replaceFile(join(dir, file), Buffer.from(settingsText({ ...lasting, history })))
 }
 
 /** The saved settings with the given ones. A given list extends the saved list, and any other setting replaces the saved one. */
 export function extendedComparison(dir: string, given: CompareSettings): CompareSettings {
-  const path = join(dir, file)
   const saved = savedIn(dir) as CompareSettings | undefined
   const names = ['systems', 'workloads', 'fabrics', 'workers', 'rows'] as const
-  if (saved === undefined || names.some((name) => !Array.isArray(saved[name] ?? []))) {
-    const got = existsSync(path) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'
-    throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of \`tutti compare\`, got ${got}`, { dir })
-  }
+  if (saved === undefined || names.some((name) => !Array.isArray(saved[name] ?? []))) throw notResumable(dir, file, '`tutti compare`')
   const added = withAbsolutePaths(given)
   const lists = names.flatMap((name) => {
     const all = new Set([...(saved[name] ?? []), ...(added[name] ?? [])])

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { AbortError, ConfigError, errorFromJSON, errorToJSON, type TuttiError } from '../../../base/errors.ts'
+import { AbortError, ConfigError, errorFromJSON, errorToJSON, TuttiError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { lazyOf } from '../../../data/disk/lazy-tensor.ts'
 import type { MetricId } from '../../../estimators/automl/search-metrics.ts'
@@ -11,12 +11,12 @@ import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
 import type { Fitted, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { nameOfData } from '../../files/load-data.ts'
-import { forgetUnbegunRun, requireFreeRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import { exitCodeOf, exitCodes } from '../../terminal/failure.ts'
+import { exitCodeOf, exitCodes, reworded } from '../../terminal/failure.ts'
 import { formatCount } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { camelCase } from '../../terminal/parse.ts'
@@ -122,8 +122,7 @@ export function chooseFolder(flags: FitFlags, id: string, output: Output): strin
     )
   if (flags.save !== undefined) requireWritable(flags.save)
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${nameOfData(flags.data)}`, new Date())
-  forgetUnbegunRun(dir)
-  if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir, flags.resumeOrStart)
+  claimRunFolder(dir, flags)
   if (flags.resume !== undefined && !output.json) output.note(`resuming ${dir}: reading the data again`)
   return dir
 }
@@ -134,8 +133,7 @@ const resumeHint = (dir: string): string => `continue with: tutti fit --resume $
 export function withResumeHint(error: unknown, dir: string): unknown {
   if (!hasCheckpoint(dir)) return error
   if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted; ${resumeHint(dir)}`)
-  const { code, message, details } = errorToJSON(error)
-  return code === 'PEER_LOST' ? errorFromJSON({ code, message: `${message}; ${resumeHint(dir)}`, details }) : error
+  return error instanceof TuttiError && error.code === 'PEER_LOST' ? reworded(error, `${error.message}; ${resumeHint(dir)}`) : error
 }
 
 /** Adds to an error of the second fit that the model of the first fit is saved. */

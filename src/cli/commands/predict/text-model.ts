@@ -1,8 +1,9 @@
 import { faultText } from '../../../base/text/fault-text.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { generates } from '../../../nn/inference/generation/generates.ts'
 import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { shorten, stepsOf } from '../../../nn/shorten.ts'
+import { reworded } from '../../terminal/failure.ts'
 import { type Asked, type Predicting, refuseFlags } from './answering.ts'
 import type { Answer } from './answers.ts'
 import { answererOf } from './network.ts'
@@ -65,5 +66,5 @@ export function withFlags(error: unknown): unknown {
     .replace(/\bmaxTokens\b/, '--max-tokens')
     .replace(/\bimageSize\b/, '--image-size')
     .replace(/^predict: tokens /, 'predict: --tokens ')
-  return message === error.message ? error : errorFromJSON({ ...error.toJSON(), message })
+  return message === error.message ? error : reworded(error, message)
 }

@@ -4,7 +4,7 @@ import { shownText } from '../../../base/text/fault-text.ts'
 import type { Item } from '../../../data/convert/from-baskets.ts'
 import { type BasketFileOptions, readBaskets } from '../../../data/readers/read-baskets.ts'
 import { sparseOf } from '../../../data/sparse.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { AssociationRules } from '../../../estimators/association/association-rules.ts'
 import type { AssociationOptions, AssociationRule } from '../../../estimators/association/find-rules.ts'
 import { assumptions } from '../../files/column-facts.ts'
@@ -15,6 +15,7 @@ import { type RunOption, settingsOf, spreadOf } from '../../options/run-options.
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { formatCount, formatPercent, formatRatio } from '../../../base/text/format.ts'
+import { reworded } from '../../terminal/failure.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { openTableFile } from '../../tables/table-file.ts'
@@ -86,9 +87,8 @@ function hasEqualLines({ features, rows }: Dataset): boolean {
 
 /** Replaces the options of the estimator in an error by their flags. */
 function withFlags(error: unknown): unknown {
-  if (!(error instanceof TuttiError)) return error
-  const { code, message, details } = error
-  return errorFromJSON({ code, message: message.replaceAll(new RegExp(`\\b(${ruleOptions.join('|')})\\b`, 'g'), flagOf), details })
+  const names = new RegExp(`\\b(${ruleOptions.join('|')})\\b`, 'g')
+  return error instanceof TuttiError ? reworded(error, error.message.replaceAll(names, flagOf)) : error
 }
 
 function textOf(

@@ -7,7 +7,7 @@ import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../exp
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
@@ -23,7 +23,7 @@ import { readSettings } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
-import { exitCodes } from '../../terminal/failure.ts'
+import { exitCodes, reworded } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
@@ -369,7 +369,5 @@ function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: FailedRun
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
     notes.push(`resume with: tutti run --resume ${dir}`)
   else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
-  const hinted = errorFromJSON({ code, message: notes.join('; '), details })
-  hinted.cause = error
-  return hinted
+  return reworded(error, notes.join('; '))
 }

@@ -1,19 +1,17 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { CheckpointError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
 import { plainModel } from '../../../experiments/workloads/own-defaults.ts'
-import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
-import { settingsFile } from '../../files/record-folder.ts'
+import { notResumable, settingsFile, settingsText } from '../../files/record-folder.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
 import { isTrained } from './fine-tune.ts'
 
 /** Saves the settings in the run folder, which must exist, so that `--resume` needs no other flag. */
 export function rememberSettings(dir: string, settings: RunSettings): void {
-  replaceFile(join(dir, settingsFile), new TextEncoder().encode(`${textOf(settings)}\n`))
+  replaceFile(join(dir, settingsFile), Buffer.from(textOf(settings)))
 }
 
 /** Whether the run in a folder has these settings. */
@@ -21,7 +19,7 @@ export const hasSettings = (dir: string, settings: RunSettings): boolean => text
 
 function textOf(settings: RunSettings): string {
   const { system, data, model, environment, hostsFrom } = settings
-  const absolute = {
+  return settingsText({
     ...(data !== undefined && { isLegacy: false }),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
@@ -29,8 +27,7 @@ function textOf(settings: RunSettings): string {
     ...(data === undefined || 'group' in settings ? {} : { data: portableSource(data) }),
     ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
     ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
-  }
-  return JSON.stringify(absolute, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)
+  })
 }
 
 /** The settings that the folders of older versions lack. */
@@ -38,14 +35,9 @@ const olderDefaults = { model: plainModel, isLegacy: true }
 
 export function recallSettings(dir: string): RunSettings {
   const path = join(dir, settingsFile)
-  const isThere = existsSync(path)
-  const remembered: RunSettings | undefined = isThere ? objectIn(readFileSync(path, 'utf8')) : undefined
-  if (typeof (remembered?.system ?? remembered?.workload ?? remembered?.data ?? remembered?.environment) !== 'string') {
-    const got = isThere ? `a damaged ${settingsFile}` : existsSync(dir) ? `no ${settingsFile} there` : 'no such folder'
-    throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of a run that \`tutti run\` started, got ${got}`, {
-      dir,
-    })
-  }
+  const remembered: RunSettings | undefined = existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
+  if (typeof (remembered?.system ?? remembered?.workload ?? remembered?.data ?? remembered?.environment) !== 'string')
+    throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
   // An injected fault has already happened, so it is not repeated.
   const { fault: _, ...settings } = remembered as RunSettings
   return settings.data === undefined ? settings : { ...olderDefaults, ...settings }

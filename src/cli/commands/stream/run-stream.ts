@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { readBookmark } from '../../../run/stream/bookmark.ts'
 import { stream } from '../../../run/stream/stream.ts'
@@ -11,7 +11,7 @@ import { requireFreeRunFolder } from '../../files/record-folder.ts'
 import { type ReadingSettings, spreadOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import { exitCodes } from '../../terminal/failure.ts'
+import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { shownLines, type TextSink } from '../../terminal/output.ts'
 import { StreamDisplay, withStreamFlags } from './stream-display.ts'
 import { autoFolder } from '../../../run/options/auto-resume.ts'
@@ -82,7 +82,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
     if (!(error instanceof TuttiError)) throw error
     const text = withStreamFlags(error.message).replace(' (resume from the last checkpoint)', '')
     const canResume = display.hasStarted && error.code !== 'CHECKPOINT' && hasCheckpoint(out)
-    throw Object.assign(errorFromJSON({ ...error.toJSON(), message: canResume ? `${text}; ${hint}` : text }), { cause: error })
+    throw reworded(error, canResume ? `${text}; ${hint}` : text)
   })
   if (run.endedBy !== 'output') display.showEnd(run)
   if (run.endedBy !== 'signal') return
