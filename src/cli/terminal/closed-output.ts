@@ -1,14 +1,11 @@
 import { exitCodes } from './failure.ts'
+import type { TextSink } from './output.ts'
 
 /** Commands that train a model. They continue to their end even if their output is closed. */
 const learningCommands: ReadonlySet<string | undefined> = new Set(['run', 'fit', 'compare', 'stream'])
 
 /** Standard output that may be closed before the command ends. */
-export interface GuardedOutput {
-  write(text: string): void
-  writeThen(text: string, done: (error?: Error | null) => void): void
-  readonly isTTY: boolean
-  readonly columns: number | undefined
+export interface GuardedOutput extends TextSink {
   /** Turns a successful `exitCode` into a failure if the result could not be printed. */
   exitCodeAfter(exitCode: number): number
 }

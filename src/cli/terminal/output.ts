@@ -27,7 +27,7 @@ export class Output {
   isQuiet = false
   /** The addresses that are printed instead of the paths of their local copies. */
   readonly aliases = new Map<string, string>()
-  #hasResult = false
+  hasResult = false
   #held: string[] | undefined
   #indent: number | undefined = 2
 
@@ -60,8 +60,8 @@ export class Output {
 
   /** The result: `text` for people, or `value` as the one JSON document. @throws {Error} on a second result. */
   result(value: unknown, text: () => string): void {
-    if (this.#hasResult) throw new Error('a command has one result')
-    this.#hasResult = true
+    if (this.hasResult) throw new Error('a command has one result')
+    this.hasResult = true
     const printed = this.json
       ? this.aliased(JSON.stringify(value, replaceSpecial, this.#indent))
       : forReader(this.aliased(text()), this.stdout)
@@ -76,7 +76,7 @@ export class Output {
     return (isPrinted) => {
       this.#held = undefined
       if (isPrinted) for (const text of held) this.stdout.write(`${text}\n`)
-      else if (this.json) this.#hasResult = false
+      else if (this.json) this.hasResult = false
     }
   }
 
@@ -88,10 +88,6 @@ export class Output {
   /** Prints one line of JSON. */
   event(value: object): void {
     this.stdout.write(`${JSON.stringify(value, replaceSpecial)}\n`)
-  }
-
-  get hasResult(): boolean {
-    return this.#hasResult
   }
 }
 

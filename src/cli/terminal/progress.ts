@@ -33,7 +33,7 @@ export interface ProgressOptions {
 export function createProgress(output: Output, options: ProgressOptions): Progress {
   if (output.isQuiet) return silent
   if (output.stderr.isTTY === true) return new BarProgress(output, options)
-  return output.json ? silent : new LineProgress(output, options)
+  return output.json ? silent : lineProgress(output, options)
 }
 
 /** Like {@link createProgress}, but shows nothing during the first second. Pass the total to `update`. */
@@ -148,51 +148,30 @@ function withoutPlaces(sink: TextSink): NodeJS.WritableStream {
   return Object.create(sink, { write: { value: write } }) as NodeJS.WritableStream
 }
 
-class LineProgress implements Progress {
-  readonly #output: Output
-  readonly #options: ProgressOptions
-  readonly #now: () => number
-  readonly #startedMs: number
-  #total: number
-  #shownTenth = 0
-  #shownMs: number
-
-  constructor(output: Output, options: ProgressOptions) {
-    this.#output = output
-    this.#options = options
-    this.#now = options.now ?? (() => performance.now())
-    this.#startedMs = this.#now()
-    this.#shownMs = this.#startedMs
-    this.#total = Number.isFinite(options.total) ? options.total : 0
-  }
-
-  update(done: number, text = '', total = this.#total): void {
-    this.#total = total
-    const now = this.#now()
+function lineProgress(output: Output, options: ProgressOptions): Progress {
+  const { title, now = () => performance.now() } = options
+  const unit = options.unit === '' ? '' : ` ${options.unit}`
+  const startedMs = now()
+  let lastTotal = Number.isFinite(options.total) ? options.total : 0
+  let shown = { tenth: 0, ms: startedMs }
+  function update(done: number, text = '', total = lastTotal): void {
+    lastTotal = total
+    const ms = now()
     const tenth = total > 0 ? Math.floor((10 * done) / total) : 0
-    const isDue = total > 0 ? tenth > this.#shownTenth : now - this.#shownMs >= 5 * linePauseMs
+    const isDue = total > 0 ? tenth > shown.tenth : ms - shown.ms >= 5 * linePauseMs
     // The last line is printed only after an earlier one, so that very short work prints nothing.
-    const isEnd = total > 0 && done >= total && this.#shownMs > this.#startedMs
-    if (!isDue || (now - this.#shownMs < linePauseMs && !isEnd)) return
-    this.#shownTenth = tenth
-    this.#shownMs = now
-    const unit = this.#options.unit === '' ? '' : ` ${this.#options.unit}`
+    const isEnd = total > 0 && done >= total && shown.ms > startedMs
+    if (!isDue || (ms - shown.ms < linePauseMs && !isEnd)) return
+    shown = { tenth, ms }
     const share =
       total > 0
         ? `${Math.min(100, Math.floor((100 * done) / total))} % (${formatCount(done)} of ${formatCount(total)}${unit})`
         : `${formatCount(done)}${unit}`
     const tail = text === '' ? '' : `, ${text}`
-    const elapsed = this.#options.elapsed?.() ?? formatSeconds((now - this.#startedMs) / 1000)
-    this.#output.note(`${this.#options.title}: ${share} after ${elapsed}${tail}`)
+    const elapsed = options.elapsed?.() ?? formatSeconds((ms - startedMs) / 1000)
+    output.note(`${title}: ${share} after ${elapsed}${tail}`)
   }
-
-  note(line: string): void {
-    this.#output.note(line)
-  }
-
-  close(): void {}
-
-  [Symbol.dispose](): void {}
+  return { ...silent, update, note: (line) => output.note(line) }
 }
 
 const silent: Progress = { update() {}, note() {}, close() {}, [Symbol.dispose]() {} }

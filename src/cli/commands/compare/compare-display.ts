@@ -1,12 +1,11 @@
-import { restartText } from '../../../engine/records/run-outcome.ts'
 import { reportedText, scoreOfRun, scoreText } from '../../../engine/records/run-score.ts'
-import { unsavedText } from '../../../run/options/events.ts'
 import type { CompareCase, CompareProgress } from '../../../experiments/compare/compare.ts'
 import { rankLoss } from '../../../engine/records/run-outcome.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { formatMetric, formatTrainTime } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { noteOf } from '../run/run-display.ts'
 
 /** Shows the progress of a comparison: a bar for the current run, and a line for each finished run. */
 export class CompareDisplay implements Disposable {
@@ -48,22 +47,10 @@ export class CompareDisplay implements Disposable {
       case 'skipped':
         if (!this.#output.json && !event.isPostponed) this.#output.note(`${title}: left out, ${event.reason}`)
         return
-      case 'unsaved':
-        this.#output.note(`${title}: ${unsavedText(event)}`)
-        return
-      case 'waiting':
-      case 'scoring':
-        this.#output.note(`${title}: ${event.message}`)
-        return
-      case 'restarted':
-        this.#output.note(`${title}: ${restartText(event)}`)
-        return
-      case 'replaced':
-      case 'chosen':
-      case 'evaluation':
-      case 'checkpoint':
-      case 'lost':
-        return
+      default: {
+        const note = noteOf(event)
+        if (note !== undefined) this.#output.note(`${title}: ${note}`)
+      }
     }
   }
 

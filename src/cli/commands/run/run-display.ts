@@ -50,6 +50,8 @@ export class RunDisplay implements Disposable {
   }
 
   readonly onEvent = (event: RunEvent): void => {
+    const note = event.type === 'replaced' ? replacementText(event) : noteOf(event)
+    if (note !== undefined) this.#note(note)
     switch (event.type) {
       case 'chosen':
         this.#output.note(event.reason)
@@ -80,25 +82,13 @@ export class RunDisplay implements Disposable {
       case 'evaluation':
         this.#showScore(event)
         return
-      case 'unsaved':
-        this.#note(unsavedText(event))
-        return
-      case 'replaced':
-        this.#note(replacementText(event))
-        return
-      case 'waiting':
-      case 'scoring':
-        this.#note(event.message)
-        return
       case 'restarted':
-        this.#note(restartText(event))
         // The title, the rate and the time left depend on the workers.
         this.close()
         this.#first = undefined
         this.#startBar(event.workers)
         return
-      case 'checkpoint':
-      case 'lost':
+      default:
         return
     }
   }
@@ -146,6 +136,13 @@ export class RunDisplay implements Disposable {
   [Symbol.dispose](): void {
     this.close()
   }
+}
+
+/** The line for an event that interrupts the steps. */
+export function noteOf(event: RunEvent): string | undefined {
+  if (event.type === 'unsaved') return unsavedText(event)
+  if (event.type === 'restarted') return restartText(event)
+  return event.type === 'waiting' || event.type === 'scoring' ? event.message : undefined
 }
 
 /** Prints the line for a restart or a wait, in commands without a {@link RunDisplay}. */

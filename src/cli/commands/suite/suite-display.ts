@@ -1,44 +1,10 @@
-import { AbortError } from '../../../base/errors.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { counted, formatCount, formatSeconds } from '../../../base/text/format.ts'
-import type { CompareProgress } from '../../../experiments/compare/compare.ts'
 import type { Change } from '../../../experiments/suite/changes.ts'
 import type { Missing } from '../../../experiments/suite/part-file.ts'
 import type { SuiteReport } from '../../../experiments/suite/report.ts'
-import type { Output } from '../../terminal/output.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
-import { CompareDisplay } from '../compare/compare-display.ts'
 import { type ReportPaths, shortPath } from '../compare/compare-report.ts'
-
-/** Shows the runs of each part as a comparison does. */
-export class SuiteDisplay implements Disposable {
-  readonly #output: Output
-  readonly #runs: CompareDisplay
-
-  constructor(output: Output) {
-    this.#output = output
-    this.#runs = new CompareDisplay(output)
-  }
-
-  readonly onPart = (name: string, runs: number): void => {
-    if (!this.#output.json) this.#output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
-  }
-
-  readonly onProgress = (progress: CompareProgress): void => this.#runs.onProgress(progress)
-
-  close(): void {
-    this.#runs.close()
-  }
-
-  [Symbol.dispose](): void {
-    this.close()
-  }
-}
-
-export function withResumeHint(error: unknown, out: string): unknown {
-  if (!(error instanceof AbortError)) return error
-  return new AbortError(`suite: stopped; ${out} keeps the finished runs (to continue, repeat the command)`)
-}
 
 interface Waiting {
   readonly part: string

@@ -1,10 +1,13 @@
 import { type Command, Option } from 'commander'
+import { AbortError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
+import { counted } from '../../../base/text/format.ts'
 import { type Format, formats } from '../../../experiments/publish/formats.ts'
 import { type Preset, presets } from '../../../experiments/suite/presets.ts'
 import { parseHosts } from '../../options/parse-experiment.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { argument, parseList, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { CompareDisplay } from '../compare/compare-display.ts'
 import { formatFlag } from '../compare/format-flag.ts'
 
 const examples = `
@@ -80,17 +83,20 @@ function addRun(suite: Command, context: CommandContext): void {
 async function run({ part: parts, dryRun, ...flags }: RunFlags, context: CommandContext): Promise<void> {
   const { output, interrupts } = context
   const { runSuite } = await import('../../../experiments/suite/run-suite.ts')
-  const { formatWaiting, SuiteDisplay, withResumeHint } = await import('./suite-display.ts')
+  const { formatWaiting } = await import('./suite-display.ts')
   using stop = interrupts()
-  using display = new SuiteDisplay(output)
+  using display = new CompareDisplay(output)
   const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
-  const { onPart, onProgress } = display
-  const listeners = dryRun ? { onPart } : { onPart, onProgress, signal: stop.listen('the results so far').signal }
+  const onPart = (name: string, runs: number): void => {
+    if (!output.json) output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
+  }
+  const listeners = dryRun ? { onPart } : { onPart, onProgress: display.onProgress, signal: stop.listen('the results so far').signal }
   const states = []
   try {
     for await (const state of runSuite(spec, listeners)) states.push(state)
   } catch (error) {
-    throw withResumeHint(error, flags.out)
+    if (!(error instanceof AbortError)) throw error
+    throw new AbortError(`suite: stopped; ${flags.out} keeps the finished runs (to continue, repeat the command)`)
   }
   display.close()
   const waiting = states.map(({ part, waiting: runs, missing, seconds }) => ({
