@@ -11,7 +11,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatNumber, formatRatio, formatSpread } from '../../base/text/format.ts'
-import { argument, parseInteger } from '../terminal/parse.ts'
+import { integerIn } from '../terminal/parse.ts'
 import { formatTable } from '../terminal/table.ts'
 import { installedVersions } from '../../base/files/versions.ts'
 
@@ -34,7 +34,7 @@ export const addBench: AddCommand = (program, { output }) => {
     .option(
       '--rounds <n>',
       'rounds per case, at least 3 (default: set by the benchmark)',
-      argument((text) => parseInteger(text, { min: 3 })),
+      integerIn({ min: 3 }),
     )
     .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
     .option('--json', 'print one JSON document')

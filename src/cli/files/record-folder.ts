@@ -30,11 +30,19 @@ export function requireFreeRunFolder(dir: string, startsAgain = false): void {
   throw taken(`run: ${dir} contains ${what}`, `${goOn}choose another --out, or overwrite it with --force`)
 }
 
+/** The flags that say where a command writes its record. */
+export interface FolderFlags {
+  readonly out?: string
+  readonly resume?: string
+  readonly resumeOrStart?: boolean
+  readonly force?: boolean
+}
+
 /**
  * Frees the folder of a run that is about to start, or refuses it.
  * @returns Whether the run continues the one in this folder
  */
-export function claimRunFolder(dir: string, flags: { resume?: string; force?: boolean; resumeOrStart?: boolean }): boolean {
+export function claimRunFolder(dir: string, flags: FolderFlags): boolean {
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
   if (flags.force !== true && !goesOn) requireFreeRunFolder(dir, flags.resumeOrStart)

@@ -3,7 +3,7 @@ import type { CompareSpec } from '../../experiments/compare/spec.ts'
 import { fabricNames } from '../../fabric/launch.ts'
 import { compareSpec } from '../../run/options/option-table.ts'
 import { parseBytes, parseCount, parseListOf, parseOneOf, parseSetting, parseSize, parseUntil } from '../terminal/parse.ts'
-import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
+import { flagsOf, inLibrary, type ValuesOf } from './flags-of.ts'
 import { parseComparedFault } from './parse-experiment.ts'
 import {
   readingOptions,
@@ -77,8 +77,6 @@ const limits = {
 }
 
 const continuing = ofCompare({ retryFailed: {}, minutes: { value: 'n' } })
-
-type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
 /** The settings of `tutti compare`. */
 export type CompareSettings = TrainingSettings &

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { parseJson } from '../../base/files/parse-json.ts'
+import { kinds } from '../../base/option-checks.ts'
 import { withSecretsAside } from '../files/local-copies.ts'
 import type { Output } from '../terminal/output.ts'
 import { requireLocalOptions } from '../files/command-paths.ts'
@@ -83,6 +84,4 @@ function textOf(value: unknown): string {
   return String(value)
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
+const isRecord = (value: unknown): value is Record<string, unknown> => kinds.object.fits(value)

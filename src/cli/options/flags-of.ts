@@ -35,11 +35,14 @@ type Needed<T, K> = K extends keyof T
   : { parse(text: string): unknown } & ({ readonly of: keyof T } | { readonly doc: string })
 
 /** The type of the parsed value of a flag. */
-export type ValueOf<O> = O extends { readonly repeatable: true; parse(text: string): infer V }
+type ValueOf<O> = O extends { readonly repeatable: true; parse(text: string): infer V }
   ? readonly V[]
   : O extends { parse(text: string): infer V }
     ? V
     : never
+
+/** The parsed values of a table of flags. */
+export type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
 /** Picks the settings that are library options, and renames them to the names of those options. */
 export function inLibrary<R extends Readonly<Record<string, { readonly of: string | undefined }>>>(

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
 import { flagOf } from '../terminal/output.ts'
-import { argument, parseNumber } from '../terminal/parse.ts'
+import { numberIn } from '../terminal/parse.ts'
 
 export interface GroupFlags {
   readonly group?: string
@@ -16,7 +16,7 @@ export function addGroupFlags(command: Command): Command {
     .option(
       '--epsilon <n>',
       'with sites: train with differential privacy for each row, and spend this much of their budgets',
-      argument((text) => parseNumber(text, { min: 0.001, max: 1000 })),
+      numberIn({ min: 0.001, max: 1000 }),
     )
 }
 

@@ -6,7 +6,7 @@ import { parseHosts as checkHosts } from '../../fabric/mpi/host-list.ts'
 import { type ScheduleSpec, schedule } from '../../nn/schedule.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { PartitionSpec } from '../../engine/job/job.ts'
-import { parseBytes, parseInteger, parseList, parseNumber, parseOneOf } from '../terminal/parse.ts'
+import { parseBytes, parseCount, parseInteger, parseList, parseNotNegative, parseNumber, parseOneOf } from '../terminal/parse.ts'
 
 /** A profile's name, or `DELAY:BANDWIDTH`, such as `5ms:12.5mb`. */
 export function parseNetwork(text: string): LinkShape {
@@ -18,7 +18,7 @@ export function parseNetwork(text: string): LinkShape {
       `expected ${names.join(', ')} or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb, got '${text}'${text === '1gbit' ? ' (lan has 1 Gbit/s)' : didYouMean(text, names)}`,
     )
   }
-  return { latencyMs: parseNumber(delay.slice(0, -2), { min: 0 }), bandwidthBytesPerS: parseBytes(bandwidth) }
+  return { latencyMs: parseNotNegative(delay.slice(0, -2)), bandwidthBytesPerS: parseBytes(bandwidth) }
 }
 
 /** Formats a network so that {@link parseNetwork} can read it. */
@@ -57,14 +57,10 @@ export function parseSchedule(text: string): ScheduleSpec {
   const [kind, first, second] = text.split(':')
   if (kind === 'constant' && first === undefined) return schedule.constant()
   if (kind === 'cosine') return schedule.cosine(first === undefined ? {} : { floor: parseNumber(first, { min: 0, max: 1 }) })
-  if (kind === 'step' && first !== undefined) {
-    return schedule.step({
-      every: parseInteger(first, { min: 1 }),
-      ...(second === undefined ? {} : { factor: parseNumber(second, { min: 0 }) }),
-    })
-  }
+  if (kind === 'step' && first !== undefined)
+    return schedule.step({ every: parseCount(first), ...(second !== undefined && { factor: parseNotNegative(second) }) })
   if (kind === 'polynomial') return schedule.polynomial(first === undefined ? {} : { power: parseNumber(first, { above: 0 }) })
-  if (kind === 'inverse-sqrt' && first !== undefined) return schedule.inverseSqrt(parseInteger(first, { min: 1 }))
+  if (kind === 'inverse-sqrt' && first !== undefined) return schedule.inverseSqrt(parseCount(first))
   throw new ConfigError(`expected constant, cosine[:FLOOR], step:EVERY[:FACTOR], polynomial[:POWER] or inverse-sqrt:STEPS, got '${text}'`)
 }
 

@@ -5,7 +5,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { readFitState } from '../../estimators/workflow/fit-state.ts'
-import { settingsFile } from '../files/record-folder.ts'
+import { type FolderFlags, settingsFile } from '../files/record-folder.ts'
 import { type Settings, spreadOf } from './run-options.ts'
 
 /** The flag for supervisors that repeat one command. */
@@ -16,12 +16,12 @@ export const resumeOrStartFlag = (): Option =>
  * Collects what the workers of a lost driver have saved, and turns `--resume-or-start` into `--resume` if the folder allows it.
  * @param marks - Files that let the command resume even without a checkpoint
  */
-export async function withResumeFlag<Flags extends Settings & { readonly out?: string; readonly resume?: string }>(
+export async function withResumeFlag<Flags extends Settings & FolderFlags>(
   flags: Flags,
   marks?: readonly string[],
 ): Promise<Flags> {
   const { resume, ...others } = flags
-  const mayStart = flags['resumeOrStart'] === true || (resume === 'auto' && !existsSync(resume))
+  const mayStart = flags.resumeOrStart === true || (resume === 'auto' && !existsSync(resume))
   const dir = mayStart ? flags.out : resume
   if (dir === undefined && !mayStart) return flags
   if (dir === undefined)

@@ -9,7 +9,7 @@ import { ending, trainSpec } from '../../run/options/option-table.ts'
 import type { Ending, TrainSpec } from '../../run/options/spec.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { fineTuning } from './fine-tuning-options.ts'
-import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
+import { flagsOf, inLibrary, type ValuesOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
 import {
   argument,
@@ -55,7 +55,6 @@ function parseMemory(text: string): number {
   if (bytes >= 100_000) return bytes
   throw new ConfigError(`expected a size with its unit, such as 500MB or 2GB, got '${text}'`)
 }
-const aboveZero = (text: string): number => parseNumber(text, { above: 0 })
 
 const ofTrain = flagsOf<TrainSpec>(trainSpec)
 
@@ -202,7 +201,7 @@ const training = ofTrain({
     default: ofWorkload,
     parse: parseOneOf(optimizerNames),
   },
-  learningRate: { value: 'x', doc: 'base learning rate', parse: aboveZero },
+  learningRate: { value: 'x', doc: 'base learning rate', parse: (text: string) => parseNumber(text, { above: 0 }) },
   momentum: { value: 'x', doc: 'momentum of sgd, rmsprop or lars', parse: (text: string) => parseNumber(text, { min: 0, below: 1 }) },
   weightDecay: { value: 'x', doc: 'weight decay of the optimiser', parse: parseNotNegative },
   schedule: {
@@ -234,8 +233,6 @@ const training = ofTrain({
   precision: {},
   costs: { value: 'name', takes: 'fixed or measured', parse: parseOneOf(['fixed', 'measured'] as const) },
 })
-
-type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
 /** The settings of `tutti run`. */
 export type RunSettings = ValuesOf<typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training>
@@ -282,21 +279,10 @@ export const runOptions: readonly RunOption[] = [
   ...tableOf('Training of networks (overrides the workload):', training),
 ]
 
+const plannedTraining = ['globalBatchSize', 'microBatches', 'intraOpThreads', 'driver', 'backend', 'precision'] as const
+
 /** The settings of `tutti plan`. */
-export type PlanSettings = Pick<
-  RunSettings,
-  | 'workload'
-  | 'rows'
-  | 'workers'
-  | 'fabric'
-  | 'network'
-  | 'globalBatchSize'
-  | 'microBatches'
-  | 'intraOpThreads'
-  | 'driver'
-  | 'backend'
-  | 'precision'
->
+export type PlanSettings = Pick<RunSettings, 'workload' | 'rows' | 'workers' | 'fabric' | 'network' | (typeof plannedTraining)[number]>
 
 /** Options of `tutti plan`. */
 export const planOptions: readonly RunOption[] = [
@@ -315,14 +301,7 @@ export const planOptions: readonly RunOption[] = [
       fabric: { ...fabric, doc: `list only systems that run on this fabric: ${fabricNames.join(', ')}` },
     }),
   ),
-  ...tableOf('Training (overrides the workload):', {
-    globalBatchSize: training.globalBatchSize,
-    microBatches: training.microBatches,
-    intraOpThreads: training.intraOpThreads,
-    driver: training.driver,
-    backend: training.backend,
-    precision: training.precision,
-  }),
+  ...tableOf('Training (overrides the workload):', Object.fromEntries(plannedTraining.map((name) => [name, training[name]]))),
 ]
 
 /** Adds the options to a command, under their headings. */

@@ -3,12 +3,7 @@ import type { RunSettings } from './run-options.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
 /** The number of cores that all workers of a run share. Undefined for workers on other hosts, and on `virtual`. */
-export function sharedCores({
-  fabric,
-  hosts,
-  hostsFrom,
-  mpirunArg,
-}: Pick<RunSettings, 'fabric' | 'hosts' | 'hostsFrom' | 'mpirunArg'>): number | undefined {
+export function sharedCores({ fabric, hosts, hostsFrom, mpirunArg }: RunSettings): number | undefined {
   const isElsewhere = (fabric === 'mpi' || fabric === 'hybrid') && (hostsFrom !== undefined || leavesThisHost(hosts, mpirunArg))
   return fabric === 'virtual' || isElsewhere ? undefined : availableCores()
 }

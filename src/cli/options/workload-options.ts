@@ -1,3 +1,4 @@
+import { capital } from '../../base/text/format.ts'
 import { type AnyWorkload, metricOfWorkload, takes, type WorkloadOptions } from '../../experiments/workloads/workload.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { requireReachable } from '../../nn/metrics.ts'
@@ -11,16 +12,8 @@ import { type RunSettings, spreadOf, type TrainingSettings, trainingNames, train
 /** Converts the settings of `tutti run` to options of `runWorkload`. @throws {ConfigError} for a flag that the workload does not accept */
 export function workloadOptions(settings: RunSettings, workload: AnyWorkload): WorkloadOptions {
   const { seed, rows, set } = settings
-  return {
-    ...spreadOf(settings),
-    ...present({
-      seed,
-      rows,
-      systemOptions: set && Object.fromEntries(set),
-      until: untilOf(settings, workload),
-      train: trainOverrides(settings, workload),
-    }),
-  }
+  const [until, train] = [untilOf(settings, workload), trainOverrides(settings, workload)]
+  return { ...spreadOf(settings), ...present({ seed, rows, systemOptions: set && Object.fromEntries(set), until, train }) }
 }
 
 /** When to stop. Undefined means the workload's default. */
@@ -28,7 +21,7 @@ export function untilOf({ epochs, steps, until }: TrainingSettings, workload: An
   requireTaken(workload, { 'until.epochs': epochs, 'until.metric': until })
   if (until !== undefined && workload.kind !== 'statistic') {
     const metric = workload.kind === 'agent' ? 'return' : metricOfWorkload(workload)
-    if (![metric, `test${metric.charAt(0).toUpperCase()}${metric.slice(1)}`].includes(until.metric))
+    if (![metric, `test${capital(metric)}`].includes(until.metric))
       throw new ConfigError(`--until: ${workload.id} has no metric ${until.metric} — expected ${metric}, such as ${metric}=${until.value}`)
     if (workload.kind === 'deep') requireReachable(metricOfWorkload(workload), until.value)
   }

@@ -127,6 +127,12 @@ export function argument<T>(parse: (text: string) => T): (text: string) => T {
   }
 }
 
+/** The commander argument parser for a number within limits. */
+export const numberIn = (limits: NumberLimits) => argument((text) => parseNumber(text, limits))
+
+/** The commander argument parser for an integer within limits. */
+export const integerIn = (limits: NumberLimits) => argument((text) => parseInteger(text, limits))
+
 /** A commander argument parser for options that may be given several times. */
 export function repeatable<T>(parse: (text: string) => T): (text: string, earlier: T[] | undefined) => T[] {
   const one = argument(parse)

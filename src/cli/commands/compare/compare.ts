@@ -9,7 +9,7 @@ import { CompareDisplay } from './compare-display.ts'
 import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes, reworded } from '../../terminal/failure.ts'
-import { requireFreeComparisonFolder } from '../../files/record-folder.ts'
+import { type FolderFlags, requireFreeComparisonFolder } from '../../files/record-folder.ts'
 import { type CompareSettings, compareOptions } from '../../options/compare-options.ts'
 import { requireNamedModule } from '../../options/named-module.ts'
 import { addOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
@@ -50,11 +50,8 @@ export const addCompare: AddCommand = (program, context) => {
     .action((flags: CompareFlags) => runCompare(flags, context))
 }
 
-interface CompareFlags extends Readonly<Record<string, unknown>> {
+interface CompareFlags extends FolderFlags, Readonly<Record<string, unknown>> {
   readonly config?: string
-  readonly out?: string
-  readonly force?: boolean
-  readonly resume?: string
   readonly format?: readonly Format[]
 }
 

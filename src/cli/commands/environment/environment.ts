@@ -7,7 +7,7 @@ import { type EnvironmentInfo, infoOf } from '../../../systems/reinforcement/par
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { counted, formatCount, formatNumber } from '../../../base/text/format.ts'
-import { argument, parseNumber } from '../../terminal/parse.ts'
+import { numberIn } from '../../terminal/parse.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
 
 /** `tutti environment list | check ID|FILE` lists the environments for reinforcement learning, or tests one. */
@@ -37,7 +37,7 @@ export const addEnvironment: AddCommand = (program, context) => {
     .option(
       '--timeout <seconds>',
       'maximum time for one call of the environment',
-      argument((text) => parseNumber(text, { min: 1, max: 86_400 })),
+      numberIn({ min: 1, max: 86_400 }),
       30,
     )
     .option('--json', 'print one JSON document')

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import type { FolderFlags } from '../../files/record-folder.ts'
 import type { GroupFlags } from '../../options/group-flags.ts'
 import { resolve } from 'node:path'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
@@ -6,7 +7,7 @@ import { readingOptions, runOptions } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
 
 /** The parsed flags of `tutti fit`. */
-export interface FitFlags extends GroupFlags, Readonly<Record<string, unknown>> {
+export interface FitFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unknown>> {
   /** One id, or several with commas. */
   readonly estimator?: string
   readonly minutes?: number
@@ -25,12 +26,8 @@ export interface FitFlags extends GroupFlags, Readonly<Record<string, unknown>> 
   readonly set?: readonly (readonly [string, unknown])[]
   readonly system?: string
   readonly systemSet?: readonly (readonly [string, unknown])[]
-  readonly resume?: string
-  readonly resumeOrStart?: boolean
   readonly hostsFrom?: string
-  readonly out?: string
   readonly save?: string
-  readonly force?: boolean
 }
 
 /** Whether the flags ask for a search, and not for one estimator with the given options. */

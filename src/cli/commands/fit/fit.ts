@@ -9,10 +9,13 @@ import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
-import { argument, camelCase, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { addSeriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
+
+/** From a tenth of a second to a week. */
+const minutes = numberIn({ min: 0.001, max: 10_080 })
 
 const examples = `
 Examples:
@@ -52,7 +55,7 @@ export const addFit: AddCommand = (program, context) => {
     .option(
       '--test <share>',
       'fraction of the rows to hold out for scoring, unless the dataset has test rows',
-      argument((text) => parseNumber(text, { min: 0, max: 0.9 })),
+      numberIn({ min: 0, max: 0.9 }),
       0.2,
     )
     .option('--weight <column>', 'column with the weight of each row in the fits and the scores; it is not a feature')
@@ -64,7 +67,7 @@ export const addFit: AddCommand = (program, context) => {
   const options = shared.map((each) => (each.name === 'workers' ? { ...each, doc: each.doc.replace(': 1)', ': auto)') } : each))
   addSeriesFlags(addOptions(command, options))
     .optionsGroup('Search:')
-    .option('--minutes <n>', 'time for the search and the final fits (default: 1, or no limit with --trials)', argument(parseMinutes))
+    .option('--minutes <n>', 'time for the search and the final fits (default: 1, or no limit with --trials)', minutes)
     .option(
       '--trials <n>',
       'number of models to try, but at least the default of each estimator (default: 100, or no limit with --minutes)',
@@ -133,9 +136,6 @@ export function addGroupFitFlags(demo: Command, fit: Command): Command {
     if (names.includes(option.attributeName()) && !own.includes(option.attributeName())) demo.addOption(option)
   return demo
 }
-
-/** From a tenth of a second to a week. */
-const parseMinutes = (text: string): number => parseNumber(text, { min: 0.001, max: 10_080 })
 
 /** The flags of a new fit, or those of the fit to resume. On resuming, only flags for the workers and the output may change. */
 function flagsOf(flags: FitFlags, command: Command): FitFlags {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import { argument, parseCells, parseCount, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCells, parseCount, parseOneOf } from '../../terminal/parse.ts'
 import { refuseTyped } from './refuse-typed.ts'
 
 /** Adds the flags of `tutti fit`. */
@@ -25,10 +25,10 @@ export function addSeriesFlags(command: Command): Command {
 
 /** Adds the flags of `tutti predict` and `tutti serve`. */
 export function addForecastFlags(command: Command, writesFiles = true): Command {
-  const parseLevel = (text: string): number => parseNumber(text, { min: 0.5, max: 0.99 })
+  const level = numberIn({ min: 0.5, max: 0.99 })
   command
     .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
-    .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', argument(parseLevel))
+    .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', level)
   return writesFiles ? command.option('--chart <file>', 'for a forecast: draw it in this .svg file') : command
 }
 

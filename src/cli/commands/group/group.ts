@@ -1,6 +1,6 @@
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, parseInteger } from '../../terminal/parse.ts'
+import { integerIn } from '../../terminal/parse.ts'
 import { addGroupFitFlags } from '../fit/fit.ts'
 
 const examples = `
@@ -13,7 +13,7 @@ Examples:
 The broker runs while a command of the coordinator needs it. Keys and members are in TUTTI_HOME (default: ~/.tutti).`
 
 const groupFlag = ['--group <name>', 'the group, if you have several'] as const
-const parseInvitations = argument((text) => parseInteger(text, { min: 1, max: 200 }))
+const parseInvitations = integerIn({ min: 1, max: 200 })
 
 /** This module is imported late, so that `--help` is fast. */
 async function actions(): Promise<typeof import('./group-actions.ts')> {

@@ -48,18 +48,8 @@ function notFeatures({ keep, target }: ReadingFlags): Pick<RowOptions, 'ignore'>
   return keep ? { ignore: keep.filter((column) => column !== target) } : {}
 }
 
-export function rowOptions({ target, header, delimiter, decimal, scale, shift, ...flags }: ReadingFlags): RowOptions {
-  const { sheet, headerRow, encoding, dates } = flags
-  return present({
-    target,
-    header: header === false ? header : undefined,
-    delimiter,
-    decimal,
-    scale,
-    shift,
-    sheet,
-    headerRow,
-    encoding,
-    dates,
-  })
+export function rowOptions(flags: ReadingFlags): RowOptions {
+  const { target, delimiter, decimal, scale, shift, sheet, headerRow, encoding, dates } = flags
+  const header = flags.header === false ? false : undefined
+  return present({ target, header, delimiter, decimal, scale, shift, sheet, headerRow, encoding, dates })
 }

@@ -1,22 +1,17 @@
 import { type Command, Option } from 'commander'
 import { withTargetAs } from '../../../data/readers/table-options.ts'
-import { addOptions, readingOptions } from '../../options/run-options.ts'
+import { addOptions, readingOptions, type ReadingSettings } from '../../options/run-options.ts'
 import { argument, parseCells, parseNumber, parseOneOf } from '../../terminal/parse.ts'
 
 /** The flags for reading that training has, too. */
 export const layoutFlags = ['sheet', 'headerRow', 'encoding', 'dates']
 
 /** The flags that control how the rows for a trained model are read. */
-export interface ReadingFlags {
+export interface ReadingFlags extends Pick<ReadingSettings, 'sheet' | 'headerRow' | 'encoding' | 'dates' | 'decimal'> {
   readonly keep?: readonly string[] | undefined
   readonly target?: string
   readonly header?: boolean
-  readonly sheet?: string
-  readonly headerRow?: number
-  readonly encoding?: string
-  readonly dates?: 'day' | 'month'
   readonly delimiter?: string
-  readonly decimal?: '.' | ','
   readonly missingValues?: readonly string[]
   readonly indexBase?: '0' | '1'
   readonly scale?: number

@@ -2,7 +2,7 @@ import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { ofRun } from '../fit/fit-flags.ts'
 import type { RulesFlags } from './mine-rules.ts'
 
@@ -16,7 +16,7 @@ A text file has one basket per line. Its items are separated by tabs, commas, se
 JSON lists of items work too, and so does CSV with one column of 0 and 1 per item.
 A table has one row per item of a basket; name its two columns with --basket and --item.`
 
-const share = argument((text) => parseNumber(text, { min: 0, max: 1 }))
+const share = numberIn({ min: 0, max: 1 })
 const count = argument(parseCount)
 
 /** Options that `tutti run` has, too. */

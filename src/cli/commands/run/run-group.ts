@@ -15,7 +15,7 @@ import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/gro
 import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
 import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
-import { claimRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
@@ -32,12 +32,6 @@ const atSites = [
   ...['epochs', 'steps', 'globalBatchSize', 'optimizer', 'learningRate', 'momentum', 'weightDecay', 'schedule', 'warmup'],
   ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy'],
 ]
-
-interface FolderFlags {
-  readonly out?: string
-  readonly resume?: string
-  readonly force?: boolean
-}
 
 export async function runAtSites(
   given: RunSettings & GroupFlags,

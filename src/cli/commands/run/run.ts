@@ -28,7 +28,7 @@ import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
-import { claimRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
@@ -106,13 +106,9 @@ export const addRun: AddCommand = (program, context) => {
     })
 }
 
-interface RunFlags extends GroupFlags, Readonly<Record<string, unknown>> {
+interface RunFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unknown>> {
   readonly config?: string
-  readonly resume?: string
-  readonly resumeOrStart?: boolean
   readonly standby?: string
-  readonly out?: string
-  readonly force?: boolean
 }
 
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */

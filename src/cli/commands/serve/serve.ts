@@ -1,5 +1,5 @@
 import { asErrorOf } from '../../terminal/failure.ts'
-import { argument, parseCount, parseInteger } from '../../terminal/parse.ts'
+import { argument, integerIn, parseCount } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import type { Asked } from '../predict/answering.ts'
@@ -23,8 +23,6 @@ POST /predict takes a list of rows, and answers as tutti predict --json does. GE
 The routes below /v2 are those of the Open Inference Protocol, which the clients of KServe and Triton use.
 The server has no TLS and no logins, so put a proxy in front of it. SIGTERM and Ctrl-C finish the open requests.`
 
-const parsePort = (text: string): number => parseInteger(text, { min: 0, max: 65_535 })
-
 /** `tutti serve` answers HTTP requests with a saved model. */
 export const addServe: AddCommand = (program, context) => {
   const command = program
@@ -32,7 +30,7 @@ export const addServe: AddCommand = (program, context) => {
     .summary('predict over HTTP')
     .description('Serves a saved model over HTTP, with the same answers as tutti predict.')
     .argument('<model>', 'a run folder, a model file or a pretrained model, as for tutti predict')
-    .option('--port <n>', 'port to listen on; 0 takes a free one', argument(parsePort), 8080)
+    .option('--port <n>', 'port to listen on; 0 takes a free one', integerIn({ min: 0, max: 65_535 }), 8080)
     .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
     .option('--name <name>', 'name of the model in /v2/models/NAME', 'model')
     .option('--batch-size <n>', 'rows that a network computes at once; fewer are padded', argument(parseCount), 16)

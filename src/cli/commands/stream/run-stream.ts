@@ -7,7 +7,7 @@ import { stream } from '../../../run/stream/stream.ts'
 import type { StreamSpec } from '../../../run/stream/stream-spec.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
-import { requireFreeRunFolder } from '../../files/record-folder.ts'
+import { type FolderFlags, requireFreeRunFolder } from '../../files/record-folder.ts'
 import { type ReadingSettings, spreadOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
@@ -39,15 +39,13 @@ const sameNames = [
 /** The parsed flags of `tutti stream`. */
 export type StreamFlags = Readonly<Record<string, unknown>> &
   Pick<StreamSpec, (typeof sameNames)[number]> &
+  FolderFlags &
   ReadingSettings & {
     readonly system?: string
     readonly set?: readonly (readonly [string, unknown])[]
     readonly keep?: readonly (readonly string[])[]
     readonly header: boolean
     readonly output?: string
-    readonly out?: string
-    readonly resumeOrStart?: boolean
-    readonly force?: boolean
   }
 
 export async function runStream(named: string | undefined, flags: StreamFlags, context: CommandContext): Promise<void> {

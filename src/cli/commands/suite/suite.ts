@@ -3,10 +3,11 @@ import { AbortError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { counted } from '../../../base/text/format.ts'
 import { type Format, formats } from '../../../experiments/publish/formats.ts'
-import { type Preset, presets } from '../../../experiments/suite/presets.ts'
+import { presets } from '../../../experiments/suite/presets.ts'
+import type { SuiteSpec } from '../../../experiments/suite/run-suite.ts'
 import { parseHosts } from '../../options/parse-experiment.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { argument, parseList, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { argument, numberIn, parseList, parseOneOf } from '../../terminal/parse.ts'
 import { CompareDisplay } from '../compare/compare-display.ts'
 import { formatFlag } from '../compare/format-flag.ts'
 
@@ -17,17 +18,8 @@ Examples:
   tutti suite run --preset standard --out runs/standard --part classical --minutes 30
   tutti suite report runs/suite`
 
-interface RunFlags {
-  readonly preset?: Preset
-  readonly out: string
+interface RunFlags extends Omit<SuiteSpec, 'parts' | 'isDryRun'> {
   readonly part?: string[]
-  readonly systems?: string[]
-  readonly workloads?: string[]
-  readonly redo?: string[]
-  readonly retryFailed?: boolean
-  readonly retryNoisy?: boolean
-  readonly minutes?: number
-  readonly hosts?: string[]
   readonly dryRun?: boolean
 }
 
@@ -72,7 +64,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .option(
       '--minutes <n>',
       'start no further run after this time',
-      argument((text) => parseNumber(text, { above: 0 })),
+      numberIn({ above: 0 }),
     )
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
