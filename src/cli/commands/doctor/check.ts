@@ -12,22 +12,21 @@ export interface Check {
   readonly mend?: string
 }
 
+export const ok = (name: string, detail: string): Check => ({ name, status: 'ok', detail })
+export const missing = (name: string, detail: string, mend: string): Check => ({ name, status: 'missing', detail, mend })
+export const problem = (name: string, detail: string, mend: string): Check => ({ name, status: 'problem', detail, mend })
+
 /** Finds the first of these programs on the PATH. */
 export function findProgram(...names: readonly string[]): string | undefined {
   const endings = process.platform === 'win32' ? ['.exe', '.cmd', ''] : ['']
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '')
-  for (const name of names) {
-    for (const folder of folders) {
-      const found = endings.map((ending) => join(folder, name + ending)).find(isExecutable)
-      if (found !== undefined) return found
-    }
-  }
-  return undefined
+  const paths = names.flatMap((name) => folders.flatMap((folder) => endings.map((ending) => join(folder, name + ending))))
+  return paths.find(isExecutable)
 }
 
-/** The standard output of a program. Undefined if it cannot be run, fails, or takes longer than `timeoutMs`. */
-export function outputOf(command: string, args: readonly string[], timeoutMs = 10_000): string | undefined {
-  const result = spawnSync(command, args, { encoding: 'utf8', timeout: timeoutMs, stdio: ['ignore', 'pipe', 'pipe'] })
+/** The standard output of a program. Undefined if it cannot be run, fails, or takes longer than ten seconds. */
+export function outputOf(command: string, args: readonly string[]): string | undefined {
+  const result = spawnSync(command, args, { encoding: 'utf8', timeout: 10_000, stdio: ['ignore', 'pipe', 'pipe'] })
   return result.status === 0 ? result.stdout.trim() : undefined
 }
 

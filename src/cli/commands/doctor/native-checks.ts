@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { sendNoTelemetry } from '../../../nn/runtime/ort-library.ts'
-import { type Check, installHint } from './check.ts'
+import { type Check, installHint, missing, ok, problem } from './check.ts'
 import { installOnnxruntime, loadOnnxruntime, nativeFolder } from '../../../nn/runtime/ort-package.ts'
 import { koffiCheck } from './package-checks.ts'
 
@@ -8,7 +8,7 @@ import { koffiCheck } from './package-checks.ts'
 export async function nativeChecks(): Promise<Check[]> {
   const koffi = await koffiCheck()
   if (koffi.status === 'ok') return [onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck(), koffi]
-  const unchecked = (name: string): Check => ({ name, status: 'missing', detail: 'cannot be checked without koffi', mend: 'install koffi' })
+  const unchecked = (name: string): Check => (missing(name, 'cannot be checked without koffi', 'install koffi'))
   return [unchecked('ONNX Runtime'), kernelsCheck(), unchecked('oneDNN'), unchecked('MPI'), koffi]
 }
 
@@ -18,13 +18,9 @@ function onnxruntimeCheck(): Check {
     sendNoTelemetry()
     const { env, listSupportedBackends } = loadOnnxruntime()
     const providers = listSupportedBackends().filter((backend) => backend.bundled || hasProvider(backend.name))
-    return {
-      name,
-      status: 'ok',
-      detail: `${env.versions.node}, execution providers: ${providers.map((backend) => backend.name).join(', ')}`,
-    }
+    return ok(name, `${env.versions.node}, execution providers: ${providers.map((backend) => backend.name).join(', ')}`)
   } catch (error) {
-    return { name, status: 'problem', detail: (error as Error).message.split('\n')[0]!, mend: installOnnxruntime }
+    return problem(name, (error as Error).message.split('\n')[0]!, installOnnxruntime)
   }
 }
 
@@ -35,13 +31,8 @@ function hasProvider(name: string): boolean {
 
 function kernelsCheck(): Check {
   const file = new URL('../../../base/kernels/kernels.wasm', import.meta.url)
-  if (existsSync(file)) return { name: 'kernels', status: 'ok', detail: 'WebAssembly SIMD' }
-  return {
-    name: 'kernels',
-    status: 'problem',
-    detail: 'kernels.wasm is missing',
-    mend: 'npm run build in a clone; otherwise install the package again',
-  }
+  if (existsSync(file)) return ok('kernels', 'WebAssembly SIMD')
+  return problem('kernels', 'kernels.wasm is missing', 'npm run build in a clone; otherwise install the package again')
 }
 
 async function onednnCheck(): Promise<Check> {
@@ -50,32 +41,19 @@ async function onednnCheck(): Promise<Check> {
   const library = findLibrary()
   if (!('problem' in library)) {
     const rounds = library.instructions.bfloat16 ? 'in float32 or bfloat16' : 'in float32 (this processor has no bfloat16)'
-    return {
-      name,
-      status: 'ok',
-      detail: `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it, ${rounds}`,
-    }
+    return ok(name, `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it, ${rounds}`)
   }
-  return {
-    name,
-    status: 'missing',
-    detail: `everything runs on ONNX Runtime: ${library.problem}`,
-    mend: installHint('libdnnl3.6 (or libdnnl3 or libdnnl2, depending on the release)', 'onednn'),
-  }
+  return missing(name, `everything runs on ONNX Runtime: ${library.problem}`, installHint('libdnnl3.6 (or libdnnl3 or libdnnl2, depending on the release)', 'onednn'))
 }
 
 async function mpiCheck(): Promise<Check> {
   const name = 'MPI'
   const { fabricRequirements } = await import('../../../fabric/requirements.ts')
   const { mpirun, libmpi, mpiProblem } = await fabricRequirements()
-  if (mpiProblem === undefined) return { name, status: 'ok', detail: `${libmpi}, ${mpirun}` }
-  return {
-    name,
-    status: 'missing',
-    detail: `--fabric mpi and hybrid cannot run: ${mpiProblem}`,
-    mend:
-      mpirun && libmpi
-        ? 'put the bin folder of one Open MPI installation first on PATH, and its lib folder on LD_LIBRARY_PATH'
-        : installHint('openmpi-bin', 'open-mpi'),
-  }
+  if (mpiProblem === undefined) return ok(name, `${libmpi}, ${mpirun}`)
+  const mend =
+    mpirun && libmpi
+      ? 'put the bin folder of one Open MPI installation first on PATH, and its lib folder on LD_LIBRARY_PATH'
+      : installHint('openmpi-bin', 'open-mpi')
+  return missing(name, `--fabric mpi and hybrid cannot run: ${mpiProblem}`, mend)
 }

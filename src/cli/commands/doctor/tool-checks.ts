@@ -1,4 +1,4 @@
-import { type Check, findProgram, installHint, outputOf } from './check.ts'
+import { type Check, findProgram, installHint, missing, ok, outputOf } from './check.ts'
 
 /** Checks the optional tools that environments, tests, benchmarks and reports use. */
 export function toolChecks(): Check[] {
@@ -17,24 +17,18 @@ export function toolChecks(): Check[] {
 function namespaceCheck(): Check {
   const name = 'network namespaces'
   if (process.platform !== 'linux')
-    return { name, status: 'missing', detail: 'only on Linux: slow networks are simulated instead', mend: 'nothing to do' }
-  if (findProgram('ip') === undefined) return { name, status: 'missing', detail: 'no ip command', mend: installHint('iproute2') }
-  if (findProgram('unshare') !== undefined && outputOf('unshare', ['--net', 'true']) !== undefined) {
-    return { name, status: 'ok', detail: 'allowed: this machine can emulate several hosts with slow links' }
-  }
-  return {
-    name,
-    status: 'missing',
-    detail: 'not allowed: tests with several hosts are skipped',
-    mend: 'run as root, or give the container CAP_SYS_ADMIN',
-  }
+    return missing(name, 'only on Linux: slow networks are simulated instead', 'nothing to do')
+  if (findProgram('ip') === undefined) return missing(name, 'no ip command', installHint('iproute2'))
+  if (findProgram('unshare') !== undefined && outputOf('unshare', ['--net', 'true']) !== undefined)
+    return ok(name, 'allowed: this machine can emulate several hosts with slow links')
+  return missing(name, 'not allowed: tests with several hosts are skipped', 'run as root, or give the container CAP_SYS_ADMIN')
 }
 
 /** Looks for the first of `programs` on the PATH. @param loss - What happens without it */
 function programCheck(name: string, programs: readonly string[], loss: string, mend: string): Check {
   const found = findProgram(...programs)
-  if (found === undefined) return { name, status: 'missing', detail: `not found: ${loss}`, mend }
-  return { name, status: 'ok', detail: found }
+  if (found === undefined) return missing(name, `not found: ${loss}`, mend)
+  return ok(name, found)
 }
 
 const listPackages = `import importlib.metadata as m
@@ -53,8 +47,8 @@ function gymnasiumCheck(packages: Packages): Check {
   const [name, mend] = ['Gymnasium', 'pip install gymnasium ale-py, or set TUTTI_PYTHON to a Python that has them']
   const found = versionsOf(packages, 'gymnasium', 'ale-py')
   if (!found?.includes('gymnasium'))
-    return { name, status: 'missing', detail: 'not found: environments such as gym:CartPole-v1 do not run', mend }
-  return { name, status: 'ok', detail: found.includes('ale-py') ? found : `${found}; Atari games also need ale-py` }
+    return missing(name, 'not found: environments such as gym:CartPole-v1 do not run', mend)
+  return ok(name, found.includes('ale-py') ? found : `${found}; Atari games also need ale-py`)
 }
 
 function peersCheck(packages: Packages): Check {
@@ -62,14 +56,9 @@ function peersCheck(packages: Packages): Check {
   const mend = 'pip install torch==2.13.0 scikit-learn==1.9.1'
   const found = versionsOf(packages, 'torch', 'scikit-learn', 'numpy')
   if (found === undefined)
-    return {
-      name,
-      status: 'missing',
-      detail: 'no python3: tutti bench measures without a baseline',
-      mend: `${installHint('python3 python3-pip', 'python')}, then ${mend}`,
-    }
+    return missing(name, 'no python3: tutti bench measures without a baseline', `${installHint('python3 python3-pip', 'python')}, then ${mend}`)
   const isComplete = found.includes('torch') && found.includes('scikit-learn')
   return isComplete
-    ? { name, status: 'ok', detail: found }
-    : { name, status: 'missing', detail: `${found || 'none installed'}: some benchmarks measure without a baseline`, mend }
+    ? ok(name, found)
+    : missing(name, `${found || 'none installed'}: some benchmarks measure without a baseline`, mend)
 }
