@@ -42,10 +42,7 @@ export const addBench: AddCommand = (program, { output }) => {
     .action(async (name: string | undefined, options: BenchOptions) => {
       const folders = benchmarkFolders()
       const names = [...new Set(folders.flatMap(benchmarksIn))]
-      if (name === undefined) {
-        output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
-        return
-      }
+      if (name === undefined) return output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
       const file = findBenchmark(name, folders, names)
       const benchmark = requireBenchmark(file, await importUserModule(file))
       const load = loadavg()[0]! / machineInfo().cores

@@ -98,12 +98,7 @@ function requireFormat(target: string): Format | 'folder' {
 }
 
 /** Writes `target`, and returns its size. */
-async function convert(
-  { model, values, table }: TrainedModel,
-  target: string,
-  format: Format,
-  names: TensorNaming,
-): Promise<{ bytes: number; parameters: number }> {
+async function convert({ model, values, table }: TrainedModel, target: string, format: Format, names: TensorNaming) {
   const { saveOnnx } = await import('../../nn/inference/save-onnx.ts')
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
   if (format === '.onnx') return { bytes: saveOnnx(target, model, values, table), parameters }

@@ -1,6 +1,7 @@
 import { extname, resolve } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
+import { shownText } from '../../base/text/fault-text.ts'
 import { findModelFile } from '../../engine/records/find-model.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatCount, formatMetric } from '../../base/text/format.ts'
@@ -38,13 +39,12 @@ export const addPlay: AddCommand = (program, { output }) => {
         throw new ConfigError(`play: an animation is written as SVG — expected a file ending in .svg, got ${target}`)
       const source = findModelFile('play', from)
       const { loadPolicy } = await import('../../run/agents/load-policy.ts')
-      const { shownText } = await import('../../base/text/fault-text.ts')
       await using policy = await loadPolicy(source, environment === undefined ? {} : { environment })
       if (target !== undefined) replaceFile(target, new TextEncoder().encode(await policy.animate({ seed })))
       const { mean, standardError, returns } = await policy.evaluate({ seed, ...(episodes !== undefined && { episodes }) })
       const { id } = policy.environment
       const sorted = returns.toSorted((a, b) => a - b)
-      const text = (value: number | undefined): string => formatMetric('return', value as number)
+      const text = (value: number | undefined): string => formatMetric('return', value)
       const result = { source, environment: id, mean, standardError, returns, ...(target !== undefined && { animation: resolve(target) }) }
       output.result(result, () =>
         formatFacts([

@@ -35,17 +35,16 @@ export const addRuns: AddCommand = (program, { output }) => {
 }
 
 function formatRuns(runs: readonly ListedRun[], names: readonly string[]): string {
-  const count = (value: number | undefined) => (value === undefined ? undefined : formatCount(value))
   const rows = runs.map((run, at) => ({ ...run, name: names[at] }))
   return formatTable(rows, [
     { title: 'run', value: ({ name }) => name },
     { title: 'status', value: ({ status }) => status },
     { title: 'system', value: ({ system }) => system },
     { title: 'data', value: ({ workload }) => workload && shownText(String(workload).replace(/.*\//, '')), isOptional: true },
-    { title: 'workers', value: ({ workers }) => count(workers), align: 'right' },
-    { title: 'steps', value: ({ steps }) => count(steps), align: 'right', isOptional: true },
+    { title: 'workers', value: ({ workers }) => formatCount(workers), align: 'right' },
+    { title: 'steps', value: ({ steps }) => formatCount(steps), align: 'right', isOptional: true },
     { title: 'score', value: ({ score }) => score && scoreText(score).replace(/^(test|prequential) /, '') },
-    { title: 'time', value: ({ trainSeconds }) => (trainSeconds === undefined ? undefined : formatSeconds(trainSeconds)), align: 'right' },
+    { title: 'time', value: ({ trainSeconds }) => formatSeconds(trainSeconds), align: 'right' },
   ])
 }
 

@@ -3,7 +3,7 @@ import { statementText } from '../../experiments/claim-text.ts'
 import type { AnySystem, OptionSpec } from '../../systems/define.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { kebabCase } from '../terminal/parse.ts'
-import { formatFacts, formatTable, wrapText } from '../terminal/table.ts'
+import { type Column, formatFacts, formatTable, wrapText } from '../terminal/table.ts'
 import { systemNamed } from '../options/user-system.ts'
 
 /** `tutti systems [id]` lists the systems, or describes one. */
@@ -117,11 +117,11 @@ const faultOutcomes: Readonly<Record<AnySystem['faultOutcome'], string>> = {
   majority: 'the others continue while a majority is left',
 }
 
-const optionColumns = [
-  { title: 'option', value: ([name]: readonly [string, OptionSpec]) => kebabCase(name) },
-  { title: 'default', value: ([, spec]: readonly [string, OptionSpec]) => String(spec.default) },
-  { title: 'takes', value: ([, spec]: readonly [string, OptionSpec]) => describeValues(spec) },
-  { title: 'what it does', value: ([, spec]: readonly [string, OptionSpec]) => spec.doc },
+const optionColumns: readonly Column<readonly [string, OptionSpec]>[] = [
+  { title: 'option', value: ([name]) => kebabCase(name) },
+  { title: 'default', value: ([, spec]) => String(spec.default) },
+  { title: 'takes', value: ([, spec]) => describeValues(spec) },
+  { title: 'what it does', value: ([, spec]) => spec.doc },
 ]
 
 /** Describes the values that an option accepts. */

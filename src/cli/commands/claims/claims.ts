@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/group-by.ts'
 import type { MeasuredClaim } from '../../../experiments/measure-claims.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { claimFacts, claimLabel, outcomeText } from '../../../experiments/claim-text.ts'
@@ -8,10 +9,6 @@ import { formatSeconds } from '../../../base/text/format.ts'
 import { measuredClaims } from './measured-claims.ts'
 import { formatFacts } from '../../terminal/table.ts'
 import { systemNamed } from '../../options/user-system.ts'
-
-interface ClaimsOptions {
-  readonly out?: string
-}
 
 /** `tutti claims [id …]` checks the claims of the papers on this machine. */
 export const addClaims: AddCommand = (program, { output, interrupts, endWith }) => {
@@ -26,7 +23,7 @@ export const addClaims: AddCommand = (program, { output, interrupts, endWith }) 
     .option('--out <file>', 'also write a Markdown table; existing rows of other systems are kept')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti claims gpipe\n  tutti claims natc detsgrad --json\n  tutti claims --out claims.md')
-    .action(async (ids: readonly string[], { out }: ClaimsOptions) => {
+    .action(async (ids: readonly string[], { out }: { readonly out?: string }) => {
       const chosen = await systemsOf(ids)
       const table = out === undefined ? undefined : new ClaimsTable(out)
       using stop = interrupts().listen('the results so far')
@@ -62,10 +59,9 @@ async function systemsOf(ids: readonly string[]): Promise<readonly AnySystem[]> 
 
 /** Counts the outcomes, and names the systems that need a look: `not reproduced  1 (hvd)`. */
 function summaryOf(claims: readonly MeasuredClaim[]): string {
-  const counts = [...new Set(claims.map(outcomeText))].map((text) => {
-    const found = claims.filter((claim) => outcomeText(claim) === text)
+  const counts = groupBy(claims, outcomeText).map((found) => {
     const names = new Set(found.filter(({ outcome }) => outcome !== 'holds').map(({ system }) => system))
-    return [text, `${found.length}${names.size > 0 ? ` (${[...names].join(', ')})` : ''}`] as const
+    return [outcomeText(found[0]), `${found.length}${names.size > 0 ? ` (${[...names].join(', ')})` : ''}`] as const
   })
   return formatFacts(counts)
 }

@@ -23,18 +23,10 @@ export function rowPictures(rows: readonly FileRow[], unit: Unit, explaining: Ex
   const charts = rows.map((row) => {
     const title = `Effects on the ${quantityText(unit, row.class)}`
     const { image } = explaining
-    const { contributions } = row
     if (image) {
-      const pixels = contributions.map(({ value }) => Number(value))
-      return [
-        headline(row, unit),
-        pixelMap(
-          image,
-          pixels,
-          contributions.map(({ contribution }) => contribution),
-          { title },
-        ),
-      ] as const
+      const pixels = row.contributions.map(({ value }) => Number(value))
+      const effects = row.contributions.map(({ contribution }) => contribution)
+      return [headline(row, unit), pixelMap(image, pixels, effects, { title })] as const
     }
     const parts = largestParts(row, explaining)
     const names = parts.map(({ name, value }) => (value ? `${name} = ${value}` : name))

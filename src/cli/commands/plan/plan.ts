@@ -9,7 +9,7 @@ import { formatLayers } from './layer-plan.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
-import { addOptions, planOptions, type PlanSettings, type RunOption, settingsOf } from '../../options/run-options.ts'
+import { addOptions, planOptions, type PlanSettings, type RunOption, type Settings, settingsOf } from '../../options/run-options.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 
@@ -28,10 +28,9 @@ const plannerOption: RunOption = {
   group: 'What to plan:',
 }
 
-/** The flags that `tutti run` does not have. */
-interface Asked {
-  readonly all: boolean
-  readonly planner: PlannerName | undefined
+interface PlanFlags extends Settings {
+  readonly all?: boolean
+  readonly planner?: PlannerName
 }
 
 /** `tutti plan` predicts the cost of training a network with each system. */
@@ -48,12 +47,10 @@ export const addPlan: AddCommand = (program, context) => {
     .option('--all', 'list all systems, and why some cannot train this network')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
-    .action(async (parsed: Readonly<Record<string, unknown>>) => {
-      await showPlan(settingsOf(parsed, planOptions), { all: parsed['all'] === true, planner: parsed['planner'] as PlannerName }, context)
-    })
+    .action((flags: PlanFlags) => showPlan(settingsOf(flags, planOptions), flags, context))
 }
 
-async function showPlan(given: PlanSettings, { all, planner }: Asked, { output }: CommandContext): Promise<void> {
+async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags, { output }: CommandContext): Promise<void> {
   if (given.workload === undefined)
     throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist (tutti workloads lists them)')
   const unread = [...(all ? ['--all'] : []), ...(given.fabric === undefined ? [] : ['--fabric'])]

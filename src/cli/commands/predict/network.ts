@@ -2,6 +2,7 @@ import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { networkAnswers, networkClasses } from '../../../nn/inference/network-answers.ts'
 import { inputType, type Model } from '../../../nn/model.ts'
+import type { PolicyJSON } from '../../../nn/onnx/metadata.ts'
 import type { Predictions } from '../../../nn/predictor.ts'
 import { type Answering, type Asked, refuseFlags } from './answering.ts'
 import { type Answer, answersOf, requireTop } from './answers.ts'
@@ -40,4 +41,20 @@ function onlyInput(model: Model): { readonly name: string; readonly width: numbe
   }
   const [name, spec] = first
   return { name, width: inputType(spec).shape.reduce((product, extent) => product * extent, 1) }
+}
+
+/** Converts the output of a policy to its best actions, or to a continuous action within its bounds. It ignores the other columns. */
+export function actionsOf({ model }: TrainedModel, { environment }: PolicyJSON, asked: Asked): (output: Predictions) => Answer[] {
+  const { actions, bounds } = environment
+  const classes = Array.from({ length: actions }, (_, action) => action)
+  if (bounds) refuseFlags(asked, ['top'], model.name, 'discrete actions', 'continuous ones')
+  else requireTop(asked.top, classes)
+  return ({ shape: [rows = 0, columns = 0], values: all }) => {
+    const values = Float32Array.from({ length: rows * actions }, (_, at) => {
+      const i = at % actions
+      const value = all[Math.floor(at / actions) * columns + i]!
+      return bounds ? Math.min(bounds.high[i]!, Math.max(bounds.low[i]!, value)) : value
+    })
+    return answersOf({ rows, values, ...(!bounds && { classes, scores: 'scores' }) }, asked)
+  }
 }

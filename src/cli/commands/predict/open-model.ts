@@ -1,3 +1,4 @@
+import { present } from '../../../base/present.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
@@ -10,7 +11,6 @@ import type { Answering, Asked, Predicting } from './answering.ts'
 const parts = {
   saved: () => import('../../../estimators/open-saved.ts'),
   network: () => import('./network.ts'),
-  policy: () => import('./policy.ts'),
   text: () => import('./text-model.ts'),
   image: () => import('./image-model.ts'),
   stream: () => import('./stream-model.ts'),
@@ -22,18 +22,17 @@ export async function openPredicting(source: string, options: Asked, output: Out
   const open = async (trained: TrainedModel): Promise<Predicting> => {
     if (trained.table.text) return (await parts.text()).openTextModel(trained, options)
     if (trained.table.image) return (await parts.image()).openImageModel(trained, options)
-    const { openNetwork } = await parts.network()
+    const { actionsOf, openNetwork } = await parts.network()
     const { policy } = trained.table
     if (policy === undefined || options.values) return openNetwork(trained, options)
     const { actions, bounds } = policy.environment
-    if (policy.answersActions || bounds) return openNetwork(trained, options, (await parts.policy()).actionsOf(trained, policy, options))
+    if (policy.answersActions || bounds) return openNetwork(trained, options, actionsOf(trained, policy, options))
     output.note(`only the first ${actions} outputs of this older policy are actions; to get only those, load it in code and save it again`)
     return openNetwork(trained, options)
   }
   if (isPretrained(source)) {
     const { maxTokens, imageSize } = options
-    const sizes = { ...(maxTokens && { maxTokens }), ...(imageSize && { imageSize }) }
-    const trained = await openPretrained(source, sizes, output).catch(async (error: unknown) => {
+    const trained = await openPretrained(source, present({ maxTokens, imageSize }), output).catch(async (error: unknown) => {
       throw (await parts.text()).withFlags(error)
     })
     return open(trained)

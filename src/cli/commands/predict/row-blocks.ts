@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { present } from '../../../base/present.ts'
 import { warn } from '../../../base/warn.ts'
 import { blocks } from '../../../data/rows/blocks.ts'
 import type { Dataset } from '../../../data/dataset.ts'
@@ -78,26 +79,19 @@ export async function* rowBlocks(
   context: ReadContext,
 ): AsyncGenerator<Rows> {
   const { dtype = 'float32' } = input
+  const given = { scale: scale ?? 1, shift: shift ?? 0 }
   if (await isSeparatedText(path)) {
     const delimiter = options.delimiter ?? (/\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? '\t' : 'auto')
-    if (dtype === 'float64' || input.acceptsMissing) {
-      yield* exactBlocks(path, input, { ...options, delimiter, scale: scale ?? 1, shift: shift ?? 0 }, context)
-      return
-    }
+    if (dtype === 'float64' || input.acceptsMissing) return yield* exactBlocks(path, input, { ...options, delimiter, ...given }, context)
     for await (const { rows, values } of csvRows(path, input.width, blockRows, { ...options, delimiter }, context)) {
       const block = values.subarray(0, rows * input.width)
-      yield { count: rows, values: scaled(block, dtype, scale ?? 1, shift ?? 0) }
+      yield { count: rows, values: scaled(block, dtype, given.scale, given.shift) }
     }
     return
   }
   const reader = await findReader(path)
   if (reader.id === 'libsvm') {
-    const normalize = { scale: scale ?? 1, shift: shift ?? 0 }
-    const dataset = await readForModel(
-      path,
-      { dims: input.width, dtype, normalize, ...(indexBase !== undefined && { indexBase }) },
-      context,
-    )
+    const dataset = await readForModel(path, { dims: input.width, dtype, normalize: given, ...present({ indexBase }) }, context)
     for (const values of blocks(dataset, { rows: blockRows })) yield { count: values.rows, values }
     return
   }

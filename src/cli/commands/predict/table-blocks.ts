@@ -172,14 +172,8 @@ async function columnOptions(
     return { ...(await columnOptions(path, like, { ...options, ignore: spare }, used, [])), ignore: spare }
   if (!isNamed && there.length === like.columns.length + 1) {
     const what = `predict: ${basename(path)} has one more column than the training data`
-    throw new ShapeError(
-      faultText(
-        what,
-        like.columns.length,
-        there.length,
-        'if one is the target, ignore it with --target: last, first, or its number from 0',
-      ),
-    )
+    const fix = 'if one is the target, ignore it with --target: last, first, or its number from 0'
+    throw new ShapeError(faultText(what, like.columns.length, there.length, fix))
   }
   const table = { name: basename(path), rows: 0, isNamed, dtype: 'float32', columns: there } as const
   matchColumns({ ...table, read: () => new Float64Array(0) }, like, used)

@@ -59,7 +59,10 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
     if ((text ?? keep) === undefined) {
       if (await hasTabs(path))
         reading.note(`${basename(path)}: each line is read as one text, with its tabs; a table needs the ending .tsv`)
-      return (context) => rowsOfLines(path, context)
+      // An empty line is a text too, so that the predictions match the lines.
+      return async function* (context) {
+        for await (const line of linesOf(path, 'predict', context)) yield { text: line }
+      }
     }
     const fix = 'leave out --text and --keep, or read it as a table with --delimiter'
     throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
@@ -83,11 +86,6 @@ async function hasTabs(path: string): Promise<boolean> {
 
 /** The number of rows of a Parquet or JSON file whose texts are in memory at once. */
 const windowRows = 2 ** 16
-
-/** An empty line is a text too, so that the predictions match the lines. */
-async function* rowsOfLines(path: string, context: ReadContext): AsyncGenerator<TextRow> {
-  for await (const text of linesOf(path, 'predict', context)) yield { text }
-}
 
 /** The names of the columns, and the options with which every pass finds the same ones. */
 export async function openTable(path: string, reading: TextReading): Promise<{ names: readonly string[]; options: RowOptions }> {

@@ -7,7 +7,7 @@ import { ConfigError, DataError } from '../../../base/errors.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
 import type { AnySystem } from '../../../systems/define.ts'
-import { nameOfData, noteAssumptions, pathOfTable, readUserFile } from '../../files/load-data.ts'
+import { nameOfData, noteAssumptions, pathOfTable, readUserFile, withTestRows } from '../../files/load-data.ts'
 import { findModelFile, hubHint, isPretrained } from '../../../engine/records/find-model.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
@@ -32,16 +32,8 @@ export function refuseFineTuning(settings: RunSettings): void {
   )
 }
 
-/**
- * Opens the model of `--model`, reads the file of `--data` for it, and makes the workload.
- * @param withTestRows - Applies `--split`
- */
-export async function loadFineTuning(
-  settings: RunSettings,
-  system: AnySystem | undefined,
-  withTestRows: (rows: Dataset) => Promise<Dataset>,
-  output: Output,
-) {
+/** Opens the model of `--model`, reads the file of `--data` for it, and makes the workload. */
+export async function loadFineTuning(settings: RunSettings, system: AnySystem | undefined, output: Output) {
   const { fineTuningWorkload } = await import('../../../experiments/workloads/fine-tuning.ts')
   const opened = await openTrained(settings, output)
   const rows = await readRows(opened, settings, output)
@@ -51,7 +43,7 @@ export async function loadFineTuning(
   const given = await withTextColumn(opened, rows, column, output)
   const { seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
   const options = { ...present({ seed, adapt, freeze, system }), until: present({ steps, epochs }), train: present({ globalBatchSize }) }
-  const made = fineTuningWorkload(await withTestRows(rows), given, ownWorkloadId(settings), options)
+  const made = fineTuningWorkload(await withTestRows(rows, settings), given, ownWorkloadId(settings), options)
   if (given.classes && made.hasNewHead)
     output.note(
       shownText(

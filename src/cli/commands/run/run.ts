@@ -149,11 +149,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
-  const { workload, data, model }: Loaded = listed
-    ? await loadListed(api, listed, settings, output, checkRoom)
-    : isFineTuning
-      ? await loadFineTuning(settings, system, (rows) => withTestRows(rows, settings), output)
-      : await loadTable(settings, system, output, checkRoom)
+  const { workload, data, model } = await (listed ? loadListed(api, listed, settings, output, checkRoom) : loadOwn(settings, system, output, checkRoom))
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)
@@ -188,12 +184,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     isUnrecorded ||= event.type === 'unsaved' && event.what === 'record'
     display.onEvent(event)
   }
-  const spread = {
-    system: known,
-    out: dir,
-    overwrite: flags.force === true,
-    ...(flags.resume === undefined ? {} : { resume: flags.resume }),
-  }
+  const spread = { system: known, out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
   // A worker measures the environment before the run starts.
   if (workload.kind === 'agent') stop.listen()
   // The total time starts at 0, with the process.
@@ -264,7 +255,8 @@ async function loadListed(api: Api, workload: Workload, { rows }: RunSettings, o
 }
 
 /** Reads the file of `--data`, and makes a workload from it and `--model`. */
-async function loadTable(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
+async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
+  if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
   const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
@@ -283,8 +275,7 @@ async function loadTable(settings: RunSettings, system: AnySystem | undefined, o
 export async function loadAgain(settings: RunSettings, system: AnySystem, output: Output): Promise<Loaded> {
   const [api, noCheck] = [await apiLayer(), () => Promise.resolve()]
   if (settings.data === undefined) return loadListed(api, api.findWorkload(settings.workload ?? homeOf(system)), settings, output, noCheck)
-  if (isTrained(settings.model)) return loadFineTuning(settings, system, (rows) => withTestRows(rows, settings), output)
-  return loadTable(settings, system, output, noCheck)
+  return loadOwn(settings, system, output, noCheck)
 }
 
 /** The system of `--system`, unless tutti chooses it. */
