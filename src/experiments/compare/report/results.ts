@@ -62,7 +62,7 @@ export interface CaseResult extends Pick<Case, 'score' | 'target' | 'group'> {
 }
 
 /** One configuration with its repeats. */
-export type CellResult = Omit<Cell, 'key' | 'index' | 'runs' | 'done'> & {
+export type CellResult = Omit<Cell, 'index' | 'runs' | 'done'> & {
   /** The ids of all runs. `finished` counts those that finished. */
   readonly runs: readonly string[]
   readonly finished: number
@@ -116,7 +116,7 @@ function caseResult(
     rows: of.rows,
     metric: { name: first.metricName, better: first.better },
     ...present({ score: of.score, target: of.target, group: of.group }),
-    cells: of.cells.map(({ key: _key, index: _index, runs, done, ...cell }) => ({
+    cells: of.cells.map(({ index: _, runs, done, ...cell }) => ({
       ...cell,
       runs: runs.map((run) => run.id),
       finished: done.length,

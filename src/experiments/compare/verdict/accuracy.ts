@@ -34,10 +34,8 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
   if (kinds.length > 1) return notMeasured('accuracy', `the systems report different metrics: ${joinWords(kinds)}`, values)
   const solved = isOfAgents(of) ? solvedSentences(of, chosen) : undefined
   if (solved) return { dimension: 'accuracy', outcome: 'tie', leaders: contenders.map(({ name }) => name), sentences: solved, values }
-  const band = accuracyBand(
-    of.metricName,
-    contenders.map((entry) => entry.value),
-  )
+  const scores = contenders.map((entry) => entry.value)
+  const band = accuracyBand(of.metricName, scores)
   const ranking = rankByDifference(contenders, of.better, band)
   const name = (entry: Contender) => `${entry.name} ${formatMetric(of.metricName, entry.value)}`
   const behind = ranking.order.filter((entry) => !ranking.leaders.includes(entry.name))
@@ -56,13 +54,8 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
     sentences.push('Some configurations ran only once, so their variation across seeds is unknown.')
   if (level.every(({ samples, cell }) => samples.length <= cell.runs.length / 2)) {
     const doubt = 'The best is unclear, because the best score comes from at most half of the runs of its configuration.'
-    return {
-      dimension: 'accuracy',
-      outcome: 'unclear',
-      leaders: ranking.order.map((entry) => entry.name),
-      sentences: [doubt, ...sentences],
-      values,
-    }
+    const leaders = ranking.order.map((entry) => entry.name)
+    return { dimension: 'accuracy', outcome: 'unclear', leaders, sentences: [doubt, ...sentences], values }
   }
   return { dimension: 'accuracy', outcome: ranking.outcome, leaders: ranking.leaders, sentences, values }
 }

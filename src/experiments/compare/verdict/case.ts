@@ -19,22 +19,12 @@ export const comparedParadigms = ['solo', 'parallel', 'distributed', 'hybrid'] a
 export type ComparedParadigm = (typeof comparedParadigms)[number]
 
 /** Repeats of one configuration. */
-export interface Cell {
-  readonly key: string
+export interface Cell
+  extends Pick<RunRow, 'system' | 'variant' | 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess' | 'slowed'> {
   /** Position in the report, from 0. It selects the colour and the toggle. */
   readonly index: number
   /** `bsp · threads × 2`, plus any options that distinguish it from the other cells of the case. */
   readonly label: string
-  readonly system: string
-  /** The system with its own settings, if it has some. */
-  readonly variant?: string
-  readonly paradigm: Paradigm
-  readonly fabric: RunRow['fabric']
-  readonly workers: number
-  readonly processes: number
-  readonly threadsPerProcess: number
-  /** Describes the workers that were slowed on purpose. */
-  readonly slowed?: string
   readonly runs: readonly RunRow[]
   /** The runs that finished without losing a worker on purpose. Only these are compared. */
   readonly done: readonly RunRow[]
@@ -60,7 +50,6 @@ export interface Cell {
 
 /** One workload at one size, within a group of runs. */
 export interface Case {
-  readonly key: string
   /** Position in the report, from 1. Titles may differ only in characters that file names lack. */
   readonly index: number
   readonly group?: string
@@ -140,7 +129,7 @@ function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: numbe
   const first = rows[0] as RunRow
   const ordered = groupBy(rows, cellKey).sort(([a], [b]) => byPlace(a, b))
   const labels = cellLabels(ordered.map(([run]) => run))
-  const plain = ordered.map((runs, i) => buildCell(cellKey(runs[0]), runs, labels[i] as string, firstIndex + i))
+  const plain = ordered.map((runs, i) => buildCell(runs, labels[i] as string, firstIndex + i))
   const baseline = fastest(plain.filter((cell) => cell.paradigm === 'solo'))
   const simulated = fastest(plain.filter((cell) => cell.paradigm === 'virtual' && cell.workers === 1))
   const score = scoringOf(rows)
@@ -148,9 +137,8 @@ function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: numbe
   const targets = rows.flatMap((row) => row.reach ?? row.target ?? [])
   const target = targets.length === 0 ? undefined : Math[better === 'higher' ? 'min' : 'max'](...targets)
   const cells = plain.map((cell) => withTarget(withBaseline(cell, cell.paradigm === 'virtual' ? simulated : baseline), target))
-  const withSpeedup = baseline && cells.find((cell) => cell.key === baseline.key)
+  const withSpeedup = baseline && cells.find((cell) => cell.index === baseline.index)
   return {
-    key: [first.workload, first.rows, first.group].filter((part) => part !== undefined).join('#'),
     title: [first.workload, showSize && `${formatRows(first.rows)} rows`, first.group].filter(Boolean).join(' · '),
     workload: first.workload,
     rows: first.rows,
@@ -195,35 +183,27 @@ function byPlace(a: RunRow, b: RunRow): number {
   )
 }
 
-function buildCell(key: string, runs: readonly RunRow[], label: string, index: number): Cell {
+function buildCell(runs: readonly RunRow[], label: string, index: number): Cell {
   const first = runs[0] as RunRow
   const done = runs.filter((run) => run.status === 'done' && !losesOnPurpose(run))
-  const spread = (name: keyof Cell & keyof RunRow, pick: (run: RunRow) => number | undefined) => {
-    const found = spreadOf(done.flatMap((run) => pick(run) ?? []))
-    return found ? { [name]: found } : {}
-  }
+  const { system, paradigm, fabric, workers, processes, threadsPerProcess, slowed, variant } = first
+  const spread = (pick: (run: RunRow) => number | undefined) => spreadOf(done.flatMap((run) => pick(run) ?? []))
   return {
-    key,
-    index,
-    label,
-    system: first.system,
-    paradigm: first.paradigm,
-    fabric: first.fabric,
-    workers: first.workers,
-    processes: first.processes,
-    threadsPerProcess: first.threadsPerProcess,
-    ...present({ slowed: first.slowed, variant: first.variant }),
+    ...{ index, label, system, paradigm, fabric, workers, processes, threadsPerProcess },
+    ...present({ slowed, variant }),
     runs,
     done,
-    oversubscribed: first.paradigm !== 'virtual' && runs.some((run) => run.ranksPerHost > run.cores),
-    ...spread('trainSeconds', (run) => run.trainSeconds),
-    ...spread('totalSeconds', (run) => run.totalSeconds),
-    ...spread('samplesPerSecond', (run) => run.samplesPerSecond),
-    ...spread('finalMetric', (run) => run.finalMetric),
-    ...spread('score', (run) => run.score?.value),
-    ...spread('cpuSeconds', (run) => run.cpuSeconds),
-    ...spread('peakBytesPerHost', (run) => run.peakBytesPerHost),
-    ...spread('bytesPerStep', (run) => run.bytesPerStep),
+    oversubscribed: paradigm !== 'virtual' && runs.some((run) => run.ranksPerHost > run.cores),
+    ...present({
+      trainSeconds: spread((run) => run.trainSeconds),
+      totalSeconds: spread((run) => run.totalSeconds),
+      samplesPerSecond: spread((run) => run.samplesPerSecond),
+      finalMetric: spread((run) => run.finalMetric),
+      score: spread((run) => run.score?.value),
+      cpuSeconds: spread((run) => run.cpuSeconds),
+      peakBytesPerHost: spread((run) => run.peakBytesPerHost),
+      bytesPerStep: spread((run) => run.bytesPerStep),
+    }),
   }
 }
 

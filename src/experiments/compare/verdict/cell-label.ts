@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/group-by.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { LinkShape } from '../../../fabric/launch.ts'
 import { linkText } from '../../../fabric/link-costs.ts'
@@ -7,7 +8,7 @@ export function cellLabels(rows: readonly RunRow[]): string[] {
   const varying = varyingFacts(rows)
   return rows.map((row) => {
     const facts = factsOf(row)
-    const extra = varying.flatMap((name) => (facts.has(name) ? [facts.get(name) as string] : []))
+    const extra = varying.flatMap((name) => facts.get(name) ?? [])
     const conditions = [row.network && networkText(row.network), row.emulated, row.slowed].filter(Boolean)
     return [...base(row), ...extra, ...conditions].join(' · ')
   })
@@ -34,26 +35,15 @@ function factsOf(row: RunRow): Map<string, string> {
   if (row.globalBatchSize !== undefined) facts.set('batch', `batch ${row.globalBatchSize}`)
   if (row.isForecast) facts.set('forecast', 'forecast')
   if (row.hosts > 1 && !row.emulated) facts.set('hosts', `${row.hosts} hosts`)
-  if (row.faulty && row.slowed === undefined) facts.set('faulty', faultWords(row))
+  if (row.faulty && row.slowed === undefined) facts.set('faulty', row.loss?.injected ? 'worker lost on purpose' : 'fault injected')
   return facts
-}
-
-function faultWords(row: RunRow): string {
-  return row.loss?.injected ? 'worker lost on purpose' : 'fault injected'
 }
 
 /** Names of the facts in which rows with the same base label differ. */
 function varyingFacts(rows: readonly RunRow[]): string[] {
-  const byBase = new Map<string, Map<string, string>[]>()
-  for (const row of rows) {
-    const key = base(row).join()
-    byBase.set(key, [...(byBase.get(key) ?? []), factsOf(row)])
-  }
-  const varying = new Set<string>()
-  for (const group of byBase.values()) {
-    for (const name of new Set(group.flatMap((facts) => [...facts.keys()]))) {
-      if (new Set(group.map((facts) => facts.get(name))).size > 1) varying.add(name)
-    }
-  }
-  return [...varying]
+  const varying = groupBy(rows, (row) => base(row).join()).flatMap((alike) => {
+    const all = alike.map(factsOf)
+    return all.flatMap((facts) => [...facts.keys()]).filter((name) => all.some((facts) => facts.get(name) !== all[0]!.get(name)))
+  })
+  return [...new Set(varying)]
 }

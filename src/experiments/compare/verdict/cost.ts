@@ -26,10 +26,7 @@ interface Basis {
 export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
   const present = Object.entries(chosen).map(([name, cell]) => ({ name, cell }))
   const fitting = present.filter(({ cell }) => !cell.oversubscribed)
-  const basis = basisOf(
-    of,
-    fitting.map(({ cell }) => cell),
-  )
+  const basis = basisOf(of, fitting)
   const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, basis.seconds))
   const successOf = ({ cell }: Present[number]): number => samples(cell, basis.seconds).length / cell.runs.length
   const bestSuccess = Math.max(0, ...fitting.map(successOf))
@@ -59,19 +56,16 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
     ...present.filter(({ cell }) => cell.oversubscribed).map(({ name, cell }) => oversubscribed(name, cell)),
     ...partlyFailed(present),
   ].filter((sentence) => sentence !== '')
-  const values = Object.fromEntries(
-    present.map(({ name, cell }) => [
-      name,
-      {
-        ...pick('seconds', contenders.find((entry) => entry.name === name)?.value),
-        ...(basis.target !== undefined && { reached: samples(cell, basis.seconds).length, runs: cell.runs.length }),
-        ...pick('trainSeconds', cell.trainSeconds?.median),
-        ...pick('totalSeconds', cell.totalSeconds?.median),
-        ...pick('cpuSeconds', cell.cpuSeconds?.median),
-        ...pick('speedup', cell.speedup),
-      },
-    ]),
-  )
+  const figuresOf = ({ name, cell }: Present[number]) =>
+    onlyFinite({
+      seconds: contenders.find((entry) => entry.name === name)?.value,
+      ...(basis.target !== undefined && { reached: samples(cell, basis.seconds).length, runs: cell.runs.length }),
+      trainSeconds: cell.trainSeconds?.median,
+      totalSeconds: cell.totalSeconds?.median,
+      cpuSeconds: cell.cpuSeconds?.median,
+      speedup: cell.speedup,
+    })
+  const values = Object.fromEntries(present.map((entry) => [entry.name, figuresOf(entry)]))
   const ahead = { ...winnerOf('train', { outcome, leaders }), ...(hasTotals ? winnerOf('total', totalRanking(reliable)) : {}) }
   return { dimension: 'cost', outcome, leaders, ahead, sentences, values }
 }
@@ -95,13 +89,11 @@ function bySuccess(
     const sentence = `The fastest is unclear, because none ${succeeded} in more than half of its runs.`
     return { outcome: 'unclear', leaders: all.map(({ name }) => name), sentence }
   }
-  if (reliable.length > 1 && reliable.some((entry) => entry.samples.some(({ value }) => value === 0)))
-    return {
-      outcome: 'unclear',
-      leaders: reliable.map(({ name }) => name),
-      sentence: 'The fastest is unclear, because a run took no measurable time.',
-    }
-  if (reliable.length > 1) return undefined
+  if (reliable.length > 1) {
+    const isInstant = reliable.some((entry) => entry.samples.some(({ value }) => value === 0))
+    const sentence = 'The fastest is unclear, because a run took no measurable time.'
+    return isInstant ? { outcome: 'unclear', leaders: reliable.map(({ name }) => name), sentence } : undefined
+  }
   const often = `${best.samples.length} of ${counted(best.cell.runs.length, 'run')}`
   const sentence = `${capital(best.name)} ${succeeded} most often, in ${often}: ${formatSeconds(best.value)} ${basis.words}.`
   return { outcome: 'wins', leaders: [best.name], sentence }
@@ -126,8 +118,8 @@ function winnerOf(clock: 'train' | 'total', { outcome, leaders }: Decision): Non
   return outcome === 'wins' && leaders[0] ? { [clock]: leaders[0] } : {}
 }
 
-function pick(name: string, value: number | undefined): Record<string, number> {
-  return value === undefined || !Number.isFinite(value) ? {} : { [name]: value }
+function onlyFinite(figures: Readonly<Record<string, number | undefined>>): Record<string, number> {
+  return Object.fromEntries(Object.entries(figures).filter((entry): entry is [string, number] => Number.isFinite(entry[1])))
 }
 
 function uncontested(only: Contender | undefined, basis: Basis): string {
@@ -135,7 +127,8 @@ function uncontested(only: Contender | undefined, basis: Basis): string {
   return `Only ${only.name} has a time that can be compared: ${formatSeconds(only.value)} of the train clock ${basis.words}.`
 }
 
-function basisOf(of: Case, cells: readonly Cell[]): Basis {
+function basisOf(of: Case, fitting: Present): Basis {
+  const cells = fitting.map(({ cell }) => cell)
   if (of.target !== undefined) return targetBasis(of, of.target, ' This is the target of the runs.')
   const finals = cells.flatMap((cell) => (cell.score ? [cell.score.median] : []))
   const entries = cells.flatMap((cell) => contender('solo', cell, (run) => run.score?.value))
@@ -150,13 +143,8 @@ function basisOf(of: Case, cells: readonly Cell[]): Basis {
   if (stepsDiffer(cells)) return { words: 'for the whole run', why: caveat, wholeRun: true, seconds: (run) => run.trainSeconds }
   const epochs = cells.flatMap((cell) => cell.done.map((run) => run.epochs))
   const same = epochs.every((value) => Math.abs(value - (epochs[0] as number)) <= 0.01 * (epochs[0] as number))
-  if (!same)
-    return {
-      words: 'per epoch',
-      why: ' Their budgets differ, so the time of one epoch is compared.',
-      wholeRun: false,
-      seconds: secondsPerEpoch,
-    }
+  const why = ' Their budgets differ, so the time of one epoch is compared.'
+  if (!same) return { words: 'per epoch', why, wholeRun: false, seconds: secondsPerEpoch }
   const budget = epochs[0] === undefined || epochs[0] === 0 ? 'for the whole run' : `for ${epochWords(epochs[0])}`
   return { words: budget, why: caveat, wholeRun: true, seconds: (run) => run.trainSeconds }
 }

@@ -76,12 +76,8 @@ interface Group {
 
 /** Decided cases by their winner, the most frequent one first. */
 function byWinner(found: readonly Entry[]): Group[] {
-  const groups = new Map<string, Entry[]>()
-  for (const entry of found) {
-    const winner = winnerOf(entry)
-    if (winner) groups.set(winner, [...(groups.get(winner) ?? []), entry])
-  }
-  return [...groups].map(([winner, entries]) => ({ winner, entries })).sort((a, b) => b.entries.length - a.entries.length)
+  const groups = groupBy(found.filter(winnerOf), winnerOf).map((entries) => ({ winner: winnerOf(entries[0])!, entries }))
+  return groups.sort((a, b) => b.entries.length - a.entries.length)
 }
 
 function winnerOf({ verdict }: Entry): string | undefined {

@@ -44,13 +44,8 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
   if (reaches.every((reach) => reach.workers === 0)) {
     const leaders = 'solo' in chosen ? ['solo'] : []
     const main = 'No tested number of workers reaches an efficiency of 50 %, so one worker makes better use of the cores.'
-    return {
-      dimension: 'scalability',
-      outcome: leaders.length > 0 ? 'wins' : 'tie',
-      leaders,
-      sentences: [main, `Efficiency: ${joinWords(facts)}.`],
-      values,
-    }
+    const sentences = [main, `Efficiency: ${joinWords(facts)}.`]
+    return { dimension: 'scalability', outcome: leaders.length > 0 ? 'wins' : 'tie', leaders, sentences, values }
   }
   if (reaches.length === 1)
     return noContest('scalability', only.name, `its efficiency is ${joinWords(facts).replace(`${only.name} `, '')}`, values)
@@ -96,23 +91,10 @@ function reachOf(of: Case, name: string, chosen: Cell): Reach[] {
       return efficiency === undefined ? [] : [{ cell, efficiency }]
     })
     .sort((a, b) => b.cell.workers - a.cell.workers || b.efficiency - a.efficiency)
+  if (points.length === 0) return []
   const useful = points.find((point) => point.efficiency >= usefulEfficiency)
-  const shown =
-    useful ??
-    points.reduce<(typeof points)[number] | undefined>(
-      (best, point) => (best && best.efficiency >= point.efficiency ? best : point),
-      undefined,
-    )
-  if (!shown) return []
-  return [
-    {
-      name,
-      cell: shown.cell,
-      efficiency: shown.efficiency,
-      workers: useful ? useful.cell.workers : 0,
-      most: points[0]?.cell.workers ?? 0,
-    },
-  ]
+  const shown = useful ?? points.reduce((best, point) => (best.efficiency >= point.efficiency ? best : point))
+  return [{ name, ...shown, workers: useful?.cell.workers ?? 0, most: points[0]!.cell.workers }]
 }
 
 function tried(reaches: readonly Reach[]): string {

@@ -77,33 +77,21 @@ export interface RankOptions {
 
 /** Ranks positive quantities by their ratio. */
 export function rankByRatio(contenders: readonly Contender[], options: RankOptions): Ranking {
-  const sign = options.better === 'lower' ? 1 : -1
-  const order = [...contenders].sort((a, b) => sign * (a.value - b.value))
-  const leader = order[0]
-  if (!leader || order.length < 2) return { ...uncontested(order), order, tests: [] }
+  const order = bestFirst(contenders, options.better)
   const wins = options.better === 'lower' ? 'larger' : 'smaller'
   const tests = order.slice(1).map((other): RatioTest => {
-    const test = compareRatio(other.samples, leader.samples, options.singleBand)
-    return Math.abs(other.value - leader.value) <= (options.tieWithin ?? 0) ? { ...test, outcome: 'tie' } : test
+    const test = compareRatio(other.samples, order[0]!.samples, options.singleBand)
+    return Math.abs(other.value - order[0]!.value) <= (options.tieWithin ?? 0) ? { ...test, outcome: 'tie' } : test
   })
-  return {
-    ...decide(
-      order,
-      tests.map((test) => (test.outcome === wins ? 'worse' : test.outcome === 'tie' ? 'tie' : 'unclear')),
-    ),
-    order,
-    tests,
-  }
+  const against = tests.map((test) => (test.outcome === wins ? 'worse' : test.outcome === 'tie' ? 'tie' : 'unclear'))
+  return { ...decide(order, against), order, tests }
 }
 
 /** Ranks by absolute difference. A difference within `band`, or within the range of either contender's repeats, is a tie. */
 export function rankByDifference(contenders: readonly Contender[], better: 'higher' | 'lower', band: number): Omit<Ranking, 'tests'> {
-  const sign = better === 'lower' ? 1 : -1
-  const order = [...contenders].sort((a, b) => sign * (a.value - b.value))
-  const leader = order[0]
-  if (!leader || order.length < 2) return { ...uncontested(order), order }
+  const order = bestFirst(contenders, better)
   const against = order.slice(1).map((other) => {
-    const tie = Math.abs(other.value - leader.value) <= Math.max(band, range(leader), range(other))
+    const tie = Math.abs(other.value - order[0]!.value) <= Math.max(band, range(order[0]!), range(other))
     return tie ? ('tie' as const) : ('worse' as const)
   })
   return { ...decide(order, against), order }
@@ -115,14 +103,15 @@ export function range(entry: Contender): number {
   return Math.max(...values) - Math.min(...values)
 }
 
-function uncontested(order: readonly Contender[]): Pick<Ranking, 'outcome' | 'leaders'> {
-  return { outcome: order.length === 0 ? 'not measured' : 'no contest', leaders: order.map((entry) => entry.name) }
+function bestFirst(contenders: readonly Contender[], better: 'higher' | 'lower'): Contender[] {
+  return contenders.toSorted((a, b) => (better === 'lower' ? a.value - b.value : b.value - a.value))
 }
 
 function decide(order: readonly Contender[], against: readonly ('worse' | 'tie' | 'unclear')[]): Pick<Ranking, 'outcome' | 'leaders'> {
   const level = order.filter((_, i) => i === 0 || against[i - 1] !== 'worse').map((entry) => entry.name)
+  if (order.length < 2) return { outcome: order.length === 0 ? 'not measured' : 'no contest', leaders: level }
   if (against.includes('unclear')) return { outcome: 'unclear', leaders: level }
-  return level.length > 1 ? { outcome: 'tie', leaders: level } : { outcome: 'wins', leaders: level }
+  return { outcome: level.length > 1 ? 'tie' : 'wins', leaders: level }
 }
 
 /** Values of a ranking for the verdict's table. */
