@@ -16,6 +16,7 @@ import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import { scoreFigures } from '../compare/answers/first-to-target.ts'
 import { bytesUntilTarget, race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
+import { middle } from '../compare/verdict/case.ts'
 import { isNoisy, shortSeconds } from '../compare/verdict/warnings.ts'
 import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from '../publish/section.ts'
 import { baselineOf, tableGroup } from './entries.ts'
@@ -68,22 +69,17 @@ function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
 }
 
 const { reached, time, low, high, total, bytes } = standingColumns('measured')
-const middle = ({ cell }: Standing, pick: (run: Standing['cell']['runs'][number]) => number | undefined): number =>
-  median(cell.done.flatMap((run) => pick(run) ?? []))
 
-function countedColumn(
-  title: string,
-  unit: string,
-  pick: Parameters<typeof middle>[1],
-  format: (value: number) => string,
-): ColumnOf<SystemRow> {
-  return { title, unit, basis: 'counted', read: (row) => entry(middle(row, pick), format) }
+type Quantity = Parameters<typeof middle>[1]
+
+function countedColumn(title: string, unit: string, pick: Quantity, format: (value: number) => string): ColumnOf<SystemRow> {
+  return { title, unit, basis: 'counted', read: (row) => entry(middle(row.cell, pick), format) }
 }
 
-const shareColumn = (title: string, pick: Parameters<typeof middle>[1]): ColumnOf<SystemRow> =>
+const shareColumn = (title: string, pick: Quantity): ColumnOf<SystemRow> =>
   ifTimed({
     ...{ title, unit: 'fraction', basis: 'measured' },
-    read: (row) => entry(row.cell.workers > 1 ? middle(row, pick) : undefined, formatShare),
+    read: (row) => entry(row.cell.workers > 1 ? middle(row.cell, pick) : undefined, formatShare),
   })
 
 /** The columns that the tables of the surveys share with the main one. */

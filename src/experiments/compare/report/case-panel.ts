@@ -1,12 +1,12 @@
-import { plottedOf } from './view.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
+import { chart } from './frames.ts'
+import { plottedOf, shownRun } from './view.ts'
 import type { MachineInfo } from '../../../engine/records/record.ts'
 import { type Case, isOfAgents, losesOnPurpose } from '../verdict/case.ts'
 import { counted, formatRows, formatShort } from '../../../base/text/format.ts'
 import type { Skipped } from '../verdict/missing.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
 import { type Verdict, dimensionTitles } from '../verdict/verdict.ts'
-import { type AnimationOf, animations } from './animations.ts'
-import { chart } from './chart-slot.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { missingOf } from './results.ts'
 import { sideBySide } from './side-by-side.ts'
@@ -90,4 +90,18 @@ function facts(of: Case): string {
     of.score ? `judged by ${of.metricTitle} (${of.better} is better)` : 'no score',
   ]
   return parts.join(' · ')
+}
+
+/** The animation of a run, if it has one. */
+export type AnimationOf = (run: RunRow) => string | undefined
+
+/** The trained agent of each configuration. The files are embedded as images, in which browsers run no script. */
+function animations(of: Case, animationOf: AnimationOf): Markup | undefined {
+  const figures = of.cells.flatMap((cell) => {
+    const svg = animationOf(shownRun(cell))
+    if (svg === undefined) return []
+    const source = `data:image/svg+xml;base64,${Buffer.from(svg).toString('base64')}`
+    return [html`<figure><img src="${source}" alt="One episode of ${cell.label}"><figcaption>${cell.label}</figcaption></figure>`]
+  })
+  return figures.length === 0 ? undefined : html`<h4>The trained agents, each in one episode</h4><div class="agents">${figures}</div>`
 }

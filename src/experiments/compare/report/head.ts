@@ -39,15 +39,9 @@ function fact(name: string, value: string | Markup, full = false): Markup {
   return html`<div class="${full ? 'full' : 'half'}"><dt>${name}</dt><dd>${value}</dd></div>`
 }
 
-function machineWords(machine: MachineInfo): string {
-  const simd = machine.simd.join(' ')
-  return [
-    machine.cpu,
-    counted(machine.cores, 'core'),
-    ...(simd ? [simd] : []),
-    `${formatBytes(machine.memoryBytes)} memory`,
-    machine.platform,
-  ].join(', ')
+function machineWords({ cpu, cores, simd, memoryBytes, platform }: MachineInfo): string {
+  const instructions = simd.length > 0 ? `, ${simd.join(' ')}` : ''
+  return `${cpu}, ${counted(cores, 'core')}${instructions}, ${formatBytes(memoryBytes)} memory, ${platform}`
 }
 
 function versionWords(own: string | undefined, machines: readonly MachineInfo[]): string {

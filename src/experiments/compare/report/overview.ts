@@ -3,9 +3,8 @@ import { comparedParadigms } from '../verdict/case.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
 import type { OverallVerdict } from '../verdict/overall.ts'
 import { type Verdict, dimensionTitles, dimensions } from '../verdict/verdict.ts'
-import { chart } from './chart-slot.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
-import { scrollFrame } from './scroll-frame.ts'
+import { chart, scrollFrame } from './frames.ts'
 import { sideName, verdictChip } from './verdict-chip.ts'
 
 /** The overview: the verdicts of all cases, their summary, and the speed-ups. */

@@ -2,8 +2,7 @@ import type { RunRecord } from '../../../engine/records/record.ts'
 import type { Skipped } from '../verdict/missing.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
 import type { OverallVerdict } from '../verdict/overall.ts'
-import type { AnimationOf } from './animations.ts'
-import { casePanel } from './case-panel.ts'
+import { type AnimationOf, casePanel } from './case-panel.ts'
 import { definitions } from './definitions.ts'
 import { head } from './head.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
@@ -25,7 +24,7 @@ export interface PageParts {
   readonly view: ReportView
   readonly animationOf: AnimationOf
   readonly title: string
-  readonly command?: string
+  readonly command: string | undefined
   readonly skipped: readonly Skipped[]
   /** The page's bundled script. */
   readonly script: string

@@ -1,6 +1,5 @@
 import { worstLoss } from '../verdict/faults.ts'
 import { costText } from '../../../engine/records/run-outcome.ts'
-import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, isOfAgents, middle } from '../verdict/case.ts'
 import {
   formatBytes,
@@ -14,10 +13,9 @@ import {
 } from '../../../base/text/format.ts'
 import type { JudgedContest } from '../verdict/judge.ts'
 import { efficiencyOf } from '../verdict/scalability.ts'
-import { median } from '../../../base/statistics.ts'
 import type { Dimension } from '../verdict/verdict.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
-import { scrollFrame } from './scroll-frame.ts'
+import { scrollFrame } from './frames.ts'
 import { sideName } from './verdict-chip.ts'
 
 interface Line {
@@ -32,12 +30,6 @@ interface Line {
   /** The row exists only if the case has a target. */
   readonly needsTarget?: boolean
   readonly text: (cell: Cell, of: Case, lost: string) => string
-}
-
-/** Shows a dash if the system does not report a value. */
-function ifKnown(cell: Cell, pick: (run: RunRow) => number | undefined, format: (value: number) => string): string {
-  const values = cell.done.flatMap((run) => pick(run) ?? [])
-  return values.length === 0 ? '–' : format(median(values))
 }
 
 /** Shows a dash for a single worker, which does not communicate. */
@@ -59,12 +51,8 @@ const lines: readonly Line[] = [
   { title: 'Efficiency', dimension: 'scalability', text: (cell, of) => formatShare(efficiencyOf(cell, of)) },
   { title: 'Score', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.score?.median) },
   { title: 'Environment steps', isForAgents: true, text: (cell) => formatShort(middle(cell, (run) => run.steps)) },
-  { title: 'Policy lag, in updates', isForAgents: true, text: (cell) => ifKnown(cell, (run) => run.policyLag, formatNumber) },
-  {
-    title: 'Evaluation, on the train clock',
-    isForAgents: true,
-    text: (cell) => ifKnown(cell, (run) => run.evaluationSeconds, formatSeconds),
-  },
+  { title: 'Policy lag, in updates', isForAgents: true, text: (cell) => formatNumber(middle(cell, (run) => run.policyLag)) },
+  { title: 'Evaluation, on the train clock', isForAgents: true, text: (cell) => formatSeconds(middle(cell, (run) => run.evaluationSeconds)) },
   {
     title: 'Bytes per step, all workers',
     dimension: 'communication',

@@ -1,7 +1,7 @@
 import type { Case, Cell } from '../verdict/case.ts'
 import { formatSeconds, formatShare } from '../../../base/text/format.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
-import { scrollFrame } from './scroll-frame.ts'
+import { scrollFrame } from './frames.ts'
 import { sideName } from './verdict-chip.ts'
 import { shownRun } from './view.ts'
 

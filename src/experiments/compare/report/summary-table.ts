@@ -14,7 +14,7 @@ import {
 } from '../../../base/text/format.ts'
 import type { Spread } from '../../../base/statistics.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
-import { scrollFrame } from './scroll-frame.ts'
+import { scrollFrame } from './frames.ts'
 import { sideName } from './verdict-chip.ts'
 
 const columns = [

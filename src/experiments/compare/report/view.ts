@@ -24,12 +24,7 @@ export interface CellView extends Pick<Cell, 'index' | 'label' | 'paradigm' | 'w
   readonly phases: readonly { readonly phase: string; readonly bytes: number; readonly rounds: number }[]
   /** The duration of a step. `ranks` has how each worker spent it. */
   readonly stepSeconds?: number
-  readonly ranks: readonly {
-    readonly rank: number
-    readonly compute: number
-    readonly communicate: number
-    readonly wait: number
-  }[]
+  readonly ranks: readonly Readonly<Record<'rank' | 'compute' | 'communicate' | 'wait', number>>[]
   readonly timeline?: Timeline
 }
 

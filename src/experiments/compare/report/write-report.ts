@@ -69,18 +69,9 @@ export function buildReport(
   const answers = answersOf(cases)
   const results = resultsDocument(records, rows, judged, overall, { title, skipped, answers })
   const recordOf = new Map(rows.map((row, i) => [row, records[i] as RunRecord]))
-  const html = renderPage({
-    records,
-    judged,
-    overall,
-    answers,
-    view: buildView(cases, recordOf),
-    animationOf: (run) => recordOf.get(run)?.animation,
-    title,
-    skipped,
-    script,
-    ...(options.command === undefined ? {} : { command: options.command }),
-  })
+  const view = buildView(cases, recordOf)
+  const animationOf = (run: RunRow) => recordOf.get(run)?.animation
+  const html = renderPage({ records, judged, overall, answers, view, animationOf, title, skipped, script, command: options.command })
   const source = { version: results.tutti, machines: results.machines }
   return { html, results, answers, publication: { title, source, rows, sections: [...answers, overviewOf(cases)] } }
 }

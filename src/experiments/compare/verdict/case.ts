@@ -243,9 +243,9 @@ export function fastest(cells: readonly Cell[]): Cell | undefined {
     .reduce<Cell | undefined>((best, cell) => (best && time(best) <= time(cell) ? best : cell), undefined)
 }
 
-/** The median of a quantity over a cell's finished runs. */
-export function middle(cell: Cell, pick: (run: RunRow) => number): number {
-  return median(cell.done.map(pick))
+/** The median of a quantity over a cell's finished runs. It is NaN if none reports it. */
+export function middle(cell: Cell, pick: (run: RunRow) => number | undefined): number {
+  return median(cell.done.flatMap((run) => pick(run) ?? []))
 }
 
 /** The values of a cell's finished runs, by seed. */

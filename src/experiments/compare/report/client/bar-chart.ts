@@ -1,6 +1,6 @@
 import * as Plot from '@observablehq/plot'
 import type { CellView } from '../view.ts'
-import { draw, empty, quiet, rowLabels, tag, tipLook } from './draw.ts'
+import { boxTips, corners, draw, empty, quiet, rowLabels, tag } from './draw.ts'
 import { shorten } from './look.ts'
 import { axisNumber } from './scale-unit.ts'
 
@@ -91,13 +91,13 @@ export function barChart(groups: readonly BarGroup[], width: number, options: Ba
     y: { type: 'linear', domain: [0, y], range: [0, y], axis: null },
     marks: [
       Plot.gridX({ ...quiet, ticks }),
-      Plot.rect(pieces, { x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', fill: 'color', className: 'm-bars' }),
+      Plot.rect(pieces, { ...corners, fill: 'color', className: 'm-bars' }),
       Plot.ruleX(marks, { x: 'x', y1: 'y1', y2: 'y2', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-marks' }),
       Plot.ruleX(rules, { x: 'x', y1: 'y1', y2: 'y2', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-rules' }),
       Plot.ruleY(whiskers, { x1: 'x1', x2: 'x2', y: 'y', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-whiskers' }),
       ...rowLabels(labels, names, marginLeft),
       Plot.text(ends, { x: 'x', y: 'y', text: 'text', dx: 6, textAnchor: 'start', fill: 'var(--soft)', fontSize: 11, className: 'm-ends' }),
-      Plot.tip(pieces, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
+      boxTips(pieces),
     ],
   })
   for (const [name, data] of Object.entries({ bars: pieces, labels, names, ends, marks, rules, whiskers }))

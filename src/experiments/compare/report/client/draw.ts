@@ -49,9 +49,9 @@ export function keys(entries: readonly { readonly name: string; readonly color: 
 }
 
 /** Stacks elements vertically. */
-export function stack(...parts: (Element | undefined)[]): HTMLElement {
+export function stack(...parts: Element[]): HTMLElement {
   const box = make('div')
-  for (const part of parts) if (part) box.append(part)
+  box.append(...parts)
   return box
 }
 
@@ -60,6 +60,12 @@ export const quiet = { stroke: 'var(--line)', strokeOpacity: 1 } as const
 
 /** The style of tooltips. */
 export const tipLook = { lineHeight: 1.35, textPadding: 8, stroke: 'var(--faint)', fontSize: 12, lineWidth: 40 } as const
+
+/** The channels of a rectangle. */
+export const corners = { x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2' } as const
+
+/** Shows the `tip` of the rectangle below the pointer. */
+export const boxTips = (boxes: Plot.Data) => Plot.tip(boxes, Plot.pointer({ ...tipLook, ...corners, title: 'tip', maxRadius: 30 }))
 
 /** The text at the left of a horizontal chart: a label above each configuration, and a name beside each of its rows. */
 export function rowLabels(labels: Plot.Data, names: Plot.Data, marginLeft: number): Plot.Markish[] {

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../../base/group-by.ts'
 import { paradigms } from '../../verdict/case.ts'
 import type { CellView } from '../view.ts'
 import { color, dashOf } from './look.ts'
@@ -13,19 +14,9 @@ export function legend(root: HTMLElement, panel: HTMLElement, state: PanelState)
     const row = make('div', { className: 'row' })
     const all = cells.map((cell) => cell.index)
     row.append(toggle(paradigm, 'way', all, state, panel))
-    const series = [...new Set(cells.map((cell) => cell.series))]
-    if (cells.length > manyCells && series.length < cells.length) {
-      for (const name of series)
-        row.append(
-          seriesGroup(
-            cells.filter((cell) => cell.series === name),
-            state,
-            panel,
-          ),
-        )
-    } else {
-      for (const cell of cells) row.append(cellToggle(cell, state, panel))
-    }
+    const series = groupBy(cells, (cell) => cell.series)
+    if (cells.length > manyCells && series.length < cells.length) row.append(...series.map((alike) => seriesGroup(alike, state, panel)))
+    else row.append(...cells.map((cell) => cellToggle(cell, state, panel)))
     scroller.append(row)
   }
   root.append(scroller)
@@ -44,13 +35,8 @@ const manyCells = 6
 function seriesGroup(cells: readonly CellView[], state: PanelState, panel: HTMLElement): HTMLElement {
   const first = cells[0] as CellView
   const group = make('span', { className: 'group' })
-  const whole = toggle(
-    first.series,
-    'series',
-    cells.map((cell) => cell.index),
-    state,
-    panel,
-  )
+  const all = cells.map((cell) => cell.index)
+  const whole = toggle(first.series, 'series', all, state, panel)
   whole.prepend(swatch(first, state))
   group.append(whole)
   for (const cell of cells) {
@@ -106,20 +92,18 @@ const shapes = {
 } as const
 
 /** The line and symbol of a configuration, as charts draw them. */
-function swatch(cell: CellView, state: PanelState): SVGSVGElement {
-  const space = 'http://www.w3.org/2000/svg'
-  const svg = document.createElementNS(space, 'svg')
-  svg.setAttribute('width', '24')
-  svg.setAttribute('height', '12')
-  svg.setAttribute('aria-hidden', 'true')
-  const line = document.createElementNS(space, 'path')
-  line.setAttribute('d', 'M0 6h24')
-  line.setAttribute('stroke', color(cell.index))
-  line.setAttribute('stroke-width', '1.8')
-  line.setAttribute('stroke-dasharray', dashOf(cell, state.view.cells))
-  const shape = document.createElementNS(space, 'path')
-  shape.setAttribute('d', shapes[cell.paradigm] ?? shapes.virtual)
-  shape.setAttribute('fill', color(cell.index))
-  svg.append(line, shape)
+function swatch(cell: CellView, state: PanelState): SVGElement {
+  const hue = color(cell.index)
+  const svg = makeSvg('svg', { width: '24', height: '12', 'aria-hidden': 'true' })
+  svg.append(
+    makeSvg('path', { d: 'M0 6h24', stroke: hue, 'stroke-width': '1.8', 'stroke-dasharray': dashOf(cell, state.view.cells) }),
+    makeSvg('path', { d: shapes[cell.paradigm] ?? shapes.virtual, fill: hue }),
+  )
   return svg
+}
+
+function makeSvg(name: string, attributes: Readonly<Record<string, string>>): SVGElement {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', name)
+  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value)
+  return element
 }

@@ -69,8 +69,6 @@ function scrollCues(): () => void {
   }
 }
 
-const redraws: (() => void)[] = []
-
 function drawGlance(): void {
   const figure = document.querySelector('[data-chart="speedup"]')
   if (figure) place(figure, (width) => speedupChart(view.cases, width), figure.clientWidth)
@@ -79,7 +77,7 @@ function drawGlance(): void {
 const showCues = scrollCues()
 theme()
 tabs(showCues)
-redraws.push(drawGlance, showCues)
+const redraws = [drawGlance, showCues]
 for (const panel of document.querySelectorAll<HTMLElement>('[data-case]')) {
   const of = view.cases[Number(panel.dataset.case)]
   if (!of) continue

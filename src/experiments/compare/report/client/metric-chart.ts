@@ -30,24 +30,14 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
       : { name: `${counted}s`, factor: 1 }
   const scale = metric.share ? 100 : 1
   const points = shown.flatMap(({ points: list, run, cell, name }) =>
-    list.map(
-      ([time, progress, value]): Point => ({
-        run,
-        cell,
-        name,
-        x: (against === 'time' ? time : progress) * unit.factor,
-        metric: value * scale,
-        time,
-        progress,
-      }),
-    ),
+    list.map(([time, progress, value]): Point => {
+      const x = (against === 'time' ? time : progress) * unit.factor
+      return { run, cell, name, x, metric: value * scale, time, progress }
+    }),
   )
   if (cells.size === 0 && panel.cells.length > 0) return empty('All of these runs are simulated.')
   if (points.length === 0) return empty(panel.cells.length === 0 ? 'All runs are hidden.' : `No run recorded its ${metric.title}.`)
-  const { low, high, logarithmic } = metricDomain(
-    points.map((point) => point.metric),
-    metric.share,
-  )
+  const { low, high, logarithmic } = metricDomain(points, metric.share)
   const lines = shown.some((curve) => curve.points.length > 1)
   const dots = lines ? points.filter((_, i) => points.length <= 240 || points[i + 1]?.run !== points[i]?.run) : points
   const svg = draw({
@@ -111,7 +101,8 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
  * The range of the y axis. It spans at least one percentage point for fractions and 4 % otherwise, so that noise does not look like a
  * difference.
  */
-function metricDomain(values: readonly number[], share: boolean): { low: number; high: number; logarithmic: boolean } {
+function metricDomain(points: readonly Point[], share: boolean): { low: number; high: number; logarithmic: boolean } {
+  const values = points.map((point) => point.metric)
   const [low, high] = [Math.min(...values), Math.max(...values)]
   if (low > 0 && high / low > 50) return { low, high, logarithmic: true }
   const missing = (share ? 1 : 0.04 * Math.max(Math.abs(low), Math.abs(high)) || 1) - (high - low)

@@ -22,13 +22,8 @@ export function scalingChart(panel: PanelState, width: number, what: 'rate' | 'e
   const lines = seriesLines(dots)
   const counts = [...new Set(dots.map((dot) => dot.workers))].sort((a, b) => a - b)
   const most = Math.max(...counts)
-  const { oneRate } = panel.view
-  const ideal =
-    what === 'rate'
-      ? oneRate === undefined
-        ? []
-        : [1, most].map((workers) => ({ workers, value: oneRate * workers }))
-      : [1, most].map((workers) => ({ workers, value: 1 }))
+  const ofOne = what === 'rate' ? panel.view.oneRate : 1
+  const ideal = ofOne === undefined ? [] : [1, most].map((workers) => ({ workers, value: what === 'rate' ? ofOne * workers : 1 }))
   const top = Math.max(...dots.map((dot) => dot.value), ...(what === 'rate' ? [] : [1]))
   const svg = draw({
     width,

@@ -1,7 +1,7 @@
 import * as Plot from '@observablehq/plot'
 import { formatSeconds } from '../../../../base/text/format.ts'
 import type { CellView } from '../view.ts'
-import { draw, empty, keys, quiet, rowLabels, stack, tag, tipLook } from './draw.ts'
+import { boxTips, corners, draw, empty, keys, quiet, rowLabels, stack, tag } from './draw.ts'
 import { shorten } from './look.ts'
 import type { PanelState } from './panel-state.ts'
 import { axisNumber, timeUnit } from './scale-unit.ts'
@@ -27,15 +27,8 @@ export function timelineChart(panel: PanelState, width: number): Element {
     for (const event of timeline.events) {
       const top = y + event.rank * pitch
       const tip = `${cell.label}, rank ${event.rank}\n${event.name}: ${formatSeconds(event.seconds)}\nfrom ${formatSeconds(event.start)}`
-      events.push({
-        cell,
-        x1: event.start * unit.factor,
-        x2: (event.start + event.seconds) * unit.factor,
-        y1: top,
-        y2: top + 14,
-        fill: `var(--${event.category})`,
-        tip,
-      })
+      const [x1, x2] = [event.start * unit.factor, (event.start + event.seconds) * unit.factor]
+      events.push({ cell, x1, x2, y1: top, y2: top + 14, fill: `var(--${event.category})`, tip })
     }
     y += timeline.ranks * pitch + 8
   }
@@ -56,19 +49,9 @@ export function timelineChart(panel: PanelState, width: number): Element {
     y: { type: 'linear', domain: [0, y], range: [0, y], axis: null },
     marks: [
       Plot.gridX({ ...quiet, ticks }),
-      Plot.rect(events, {
-        x1: 'x1',
-        x2: 'x2',
-        y1: 'y1',
-        y2: 'y2',
-        fill: 'fill',
-        stroke: 'var(--bg)',
-        strokeWidth: 0.6,
-        clip: true,
-        className: 'm-events',
-      }),
+      Plot.rect(events, { ...corners, fill: 'fill', stroke: 'var(--bg)', strokeWidth: 0.6, clip: true, className: 'm-events' }),
       ...rowLabels(labels, names, marginLeft),
-      Plot.tip(events, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
+      boxTips(events),
     ],
   })
   tag(svg, 'events', events)
