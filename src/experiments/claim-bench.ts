@@ -2,6 +2,10 @@
  * Runs the trials of claims: workloads on real workers, with a simulated network, or a simulated Program on more workers than the machine
  * has. The bench records what each claim used, so a claim cannot misreport it.
  */
+import { present } from '../base/present.ts'
+import { registry } from '../data/registry/registry.ts'
+import { epochOrder } from '../data/rows/order.ts'
+import { take } from '../data/rows/take.ts'
 import { linkText } from '../fabric/link-costs.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { changeDataset } from '../data/make-dataset.ts'
@@ -19,7 +23,6 @@ import { planTraining } from '../run/prepare/train-plan.ts'
 import { runWhole, trainSpec, workloadData, type WorkloadOptions } from './workloads/run.ts'
 import { findWorkload } from './workloads/index.ts'
 import { testRowsOf } from './workloads/score-run.ts'
-import { seededWorkload } from './workloads/seeded-workload.ts'
 import type { Workload } from './workloads/workload.ts'
 
 export interface BenchOptions {
@@ -56,11 +59,8 @@ export function benchFor(system: AnySystem, { signal = new AbortController().sig
     async run(trial) {
       const { fabric = 'threads', workers = 2, network } = trial
       const setup = `${counted(workers, 'worker')} on ${fabric}`
-      const workload = begin(
-        trial,
-        network ? `${setup}, links of ${linkText(network)}` : setup,
-        fabric === 'virtual' || network !== undefined,
-      )
+      const on = network ? `${setup}, links of ${linkText(network)}` : setup
+      const workload = begin(trial, on, fabric === 'virtual' || network !== undefined)
       const data = withWrongLabels(await dataOf(workload, trial), trial)
       const testRows = async (rows?: number): Promise<Dataset> => {
         if (workload.kind === 'agent') throw new ConfigError(`${system.id}: ${workload.id} has no test rows — expected a dataset`)
@@ -93,16 +93,8 @@ function withWrongLabels(data: Dataset, { wrongLabels }: Trial): Dataset {
 function optionsOf(system: AnySystem, { wrongLabels, ...trial }: Trial): WorkloadOptions {
   const { system: id, workload: _, rows, steps, epochs, options = {}, fabric = 'threads', workers = 2, ...rest } = trial
   const isNetwork = findWorkload(trial.workload ?? (system.workloads[0] as string)).kind === 'deep'
-  const until = { ...(steps === undefined ? {} : { steps }), ...(epochs === undefined ? {} : { epochs }) }
-  return {
-    ...rest,
-    fabric,
-    workers,
-    system: id ?? system,
-    ...(rows === undefined ? {} : { rows }),
-    ...(Object.keys(until).length === 0 ? {} : { until }),
-    ...(isNetwork ? { train: options } : options),
-  }
+  const until = (steps ?? epochs) === undefined ? undefined : present({ steps, epochs })
+  return { ...rest, fabric, workers, system: id ?? system, ...present({ rows, until }), ...(isNetwork ? { train: options } : options) }
 }
 
 async function simulated(
@@ -119,4 +111,17 @@ async function simulated(
   const { seconds, busy, traffic } = await simulate(job, trial.workers, costsOfLinks(network))
   const bytes = traffic.flatMap(({ links }) => links).reduce((sum, link) => sum + link.bytes, 0)
   return { seconds, busy, bytes }
+}
+
+/**
+ * The workload with the rows of a seed. Generated rows are drawn again, and those of a file are shuffled, so the workers get other parts.
+ * Networks shuffle their rows anyway. Seed 1 keeps the rows of `tutti run`.
+ */
+function seededWorkload(workload: Workload, seed: number): Workload {
+  if (workload.kind === 'agent' || seed === 1) return workload
+  const { dataOptions, convert = (data: Dataset) => data } = workload
+  if (registry[workload.data].kind === 'generated')
+    return { ...workload, dataOptions: { ...dataOptions, seed: (dataOptions.seed ?? 1) + seed - 1 } }
+  const shuffled = (data: Dataset): Dataset => take(data, epochOrder(seed, 0, data.rows))
+  return workload.kind === 'deep' ? workload : { ...workload, convert: (data) => shuffled(convert(data)) }
 }

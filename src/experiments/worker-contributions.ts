@@ -128,12 +128,8 @@ export async function ownersOfRun(run: Repeatable): Promise<Owners> {
         await scoreRun(workload, { system, options: systemOptions, state, data, finalMetric: undefined, hasOtherData: false }),
       )
     }
-    const {
-      until: { metric },
-      globalBatchSize = 1,
-      evaluateEvery,
-      earlyStopping,
-    } = spec!
+    const { globalBatchSize = 1, evaluateEvery, earlyStopping } = spec!
+    const { metric } = spec!.until
     const until = { steps: preflight.steps, ...(metric !== undefined && { metric }) }
     const onlyAtEnd = evaluateEvery !== undefined && (metric ?? earlyStopping) === undefined && { evaluateEvery: until.steps }
     const own = { data: rows, partition, until, globalBatchSize: Math.min(globalBatchSize, rows.rows) }

@@ -15,7 +15,8 @@ export interface CaseOptions {
   readonly signal?: AbortSignal | undefined
   /** Wraps the command of the process, so that it runs on an emulated host. */
   readonly onHost?: ((...words: string[]) => [string, string[]]) | undefined
-  onStart(pid: number | undefined): void
+  /** Called with the id of the child process, or without an id if the case runs in this process. */
+  onStart(pid?: number): void
   onEvent(event: RunEvent): void
 }
 

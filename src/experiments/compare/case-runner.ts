@@ -1,4 +1,7 @@
-import { rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { createRequire } from 'node:module'
+import { spawnSync } from 'node:child_process'
+import { existsSync, rmSync } from 'node:fs'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
@@ -7,7 +10,6 @@ import { rankLoss } from '../../engine/records/run-outcome.ts'
 import { rewritten } from '../workloads/run.ts'
 import { dueFaults } from './case-faults.ts'
 import type { CompareProgress } from './compare.ts'
-import { packageCommit } from './package-commit.ts'
 import type { PlannedCase } from './plan-cases.ts'
 import { MachineWatch } from './quiet-machine.ts'
 import { runCase } from './run-case.ts'
@@ -55,8 +57,7 @@ export class CaseRunner {
     const all = cases.map((planned) => ({ planned, kept: this.#kept(planned) }))
     for (const { planned, kept } of all.toSorted((a, b) => Number(!a.kept) - Number(!b.kept))) {
       if (!kept) throwIfAborted(this.#signal)
-      const outcome = kept ?? (await this.#start(planned, (event) => tell(planned.case, event)))
-      yield [planned, outcome]
+      yield [planned, kept ?? (await this.#start(planned, (event) => tell(planned.case, event)))]
     }
   }
 
@@ -66,11 +67,8 @@ export class CaseRunner {
     if (this.#spec.retryFailed && record.summary.status === 'failed' && !rankLoss(record)?.injected) return undefined
     // The target stops no run, so a resumed comparison may have another one.
     const { reach: _, ...options } = record.config.options
-    return {
-      type: 'end',
-      record: { ...record, config: { ...record.config, options: { ...options, ...present({ reach }) } } },
-      isKept: true,
-    }
+    const config = { ...record.config, options: { ...options, ...present({ reach }) } }
+    return { type: 'end', record: { ...record, config }, isKept: true }
   }
 
   async #start(planned: PlannedCase, tell: (event: Event) => void): Promise<Outcome> {
@@ -104,3 +102,12 @@ export class CaseRunner {
 }
 
 const skipped = (reason: string): Outcome => ({ type: 'skipped', reason })
+
+/** The Git commit of this package, with a plus if its sources were changed since. Undefined unless it runs from a clone. */
+function packageCommit(): string | undefined {
+  const cwd = dirname(createRequire(import.meta.url).resolve('tutti/package.json'))
+  if (!existsSync(join(cwd, '.git'))) return undefined
+  const git = (...args: string[]): string => spawnSync('git', args, { cwd, encoding: 'utf8' }).stdout?.trim() ?? ''
+  const commit = git('rev-parse', '--short=8', 'HEAD')
+  return commit === '' ? undefined : `${commit}${git('--no-optional-locks', 'status', '--porcelain', '--', 'src') === '' ? '' : '+'}`
+}

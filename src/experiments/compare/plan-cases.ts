@@ -15,7 +15,7 @@ import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { isModelName } from '../workloads/own-defaults.ts'
-import { type AnyWorkload, ownTraining } from '../workloads/workload.ts'
+import { type AnyWorkload, optionsTakenBy, ownTraining } from '../workloads/workload.ts'
 import { faultsOf } from './case-faults.ts'
 import { emulationText, placement } from './case-hosts.ts'
 import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
@@ -109,12 +109,8 @@ class CasePlanner {
     const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, isOnMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
-    const facts = present({
-      group: one.group,
-      variant,
-      emulated: one.emulate && emulationText(one.emulate),
-      isForecast: one.forecast || undefined,
-    })
+    const emulated = one.emulate && emulationText(one.emulate)
+    const facts = present({ group: one.group, variant, emulated, isForecast: one.forecast || undefined })
     const [warmsUp, timings] = [this.#warmsUp, this.#spec.out && join(this.#spec.out, `timings-${one.seed ?? 1}.json`)]
     const named = { case: one, name: nameOf(one, system), system, own, warmsUp, timings }
     const common = { ...named, options: given, facts: { key: '', ...facts }, reach: undefined }
@@ -145,10 +141,8 @@ class CasePlanner {
       const isUnfit = error instanceof ConfigError && error.details['unfitWorkers'] !== undefined
       if (!(error instanceof TuttiError) || error instanceof AbortError || !(isUnfit || isLenient)) throw error
       this.refusal ??= error
-      return {
-        ...common,
-        plan: { reason: !isUnfit || error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}` },
-      }
+      const reason = !isUnfit || error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}`
+      return { ...common, plan: { reason } }
     }
   }
 
@@ -164,7 +158,7 @@ class CasePlanner {
   async #requireMachine({ workers, fabric, emulate, forecast, faults }: CompareCase): Promise<void> {
     if (forecast && (fabric !== 'virtual' || faults))
       throw new ConfigError('compare: a forecast starts no workers — expected no faults, and no fabric other than virtual')
-    if (workers > 1 && isOnMpi(fabric)) await requireMpi()
+    if (workers > 1 && isOnMpi(fabric) && !(await isInMpiJob())) await mpirunVersion()
     if (!emulate) return
     this.#namespacesProblem ??= fabricRequirements().then(({ namespacesProblem }) => namespacesProblem)
     const problem = await this.#namespacesProblem
@@ -172,14 +166,10 @@ class CasePlanner {
   }
 }
 
-function isOnMpi(fabric: FabricName): boolean {
-  return fabric === 'mpi' || fabric === 'hybrid'
-}
+export const isOnMpi = (fabric: FabricName): boolean => fabric === 'mpi' || fabric === 'hybrid'
 
-async function requireMpi(): Promise<void> {
-  const { residentWorld } = await import('../../fabric/mpi/resident.ts')
-  if (residentWorld() === undefined) await mpirunVersion()
-}
+/** Whether this process belongs to an MPI job, whose processes are then the workers. */
+export const isInMpiJob = async (): Promise<boolean> => (await import('../../fabric/mpi/resident.ts')).residentWorld() !== undefined
 
 function nameOf({ workload, fabric, workers, rows, faults, seed }: CompareCase, { id }: AnySystem): string {
   const parts = [slugOf(workload), id, fabric, workers, rows, faults ? 'lost' : undefined, `s${seed ?? 1}`]
@@ -195,7 +185,7 @@ function networkOn({ fabric, workers, threadsPerProcess }: CompareCase, network:
 function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
   const { workload: _, group: __, reach: ___, forecast: ____, emulate, network = spec.network, ...spread } = one
   const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, workerBatchSize } = spec
-  const common = spec.systemOptions && ownOptions(system, spec.systemOptions)
+  const common = spec.systemOptions && optionsTakenBy(system, spec.systemOptions)
   const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }
   return present({
     ...{ hosts, mpirunArgs, timeoutMs, reproducible, restarts, ...spread, system },
@@ -203,11 +193,6 @@ function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): Work
     systemOptions: (common ?? one.systemOptions) && { ...common, ...one.systemOptions },
     train: (spec.train ?? batch ?? one.train) ? { ...spec.train, ...batch, ...one.train } : undefined,
   })
-}
-
-/** The given options that a system accepts. */
-function ownOptions({ options }: AnySystem, given: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(given).filter(([name]) => name in options))
 }
 
 /** Records identify systems by id. @throws {ConfigError} if two systems have the same id, or no system accepts a given option */

@@ -8,8 +8,7 @@ import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder
 import { referenceTo } from '../../engine/rows/data-reference.ts'
 import type { CaseSpec } from './case-messages.ts'
 import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
-import type { RunEvent } from '../../run/options/events.ts'
-import type { PlannedCase } from './plan-cases.ts'
+import { isInMpiJob, isOnMpi, type PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import { withTimingsIn } from '../../run/plan/measured-costs.ts'
 import { CaseHosts } from './case-hosts.ts'
@@ -18,13 +17,9 @@ import { forecastCase } from './forecast-case.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The output folder and the listeners for a case. */
-export interface RunCaseOptions extends Pick<CaseOptions, 'onHost'> {
+export interface RunCaseOptions extends CaseOptions {
   /** The folder for the record. If it is undefined, the record is not saved. */
   readonly dir: string | undefined
-  readonly signal: AbortSignal | undefined
-  /** Called with the id of the child process, or without an id if the case runs in this process. */
-  onStart(pid?: number): void
-  onEvent(event: RunEvent): void
 }
 
 /**
@@ -37,7 +32,7 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const { case: one, own, reach, warmsUp, timings } = planned
   const system = referenceToSystem(planned.system)
   if (one.forecast) return withTimingsIn(timings, () => forecastCase(planned, options))
-  if (system === undefined || (own && typeof own.model !== 'string') || (await ranksAreHere(planned))) return runHere(planned, options)
+  if (system === undefined || (own && typeof own.model !== 'string') || (isOnMpi(one.fabric) && (await isInMpiJob()))) return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
@@ -48,13 +43,6 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   } finally {
     if (temporary) rmSync(dir, { recursive: true, force: true })
   }
-}
-
-/** Whether the case uses the MPI job to which this process belongs. */
-async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean> {
-  if (fabric !== 'mpi' && fabric !== 'hybrid') return false
-  const { residentWorld } = await import('../../fabric/mpi/resident.ts')
-  return residentWorld() !== undefined
 }
 
 function runHere({ case: one, options, ...others }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {

@@ -1,8 +1,9 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { readText } from '../../base/memory/machine.ts'
 
 export interface HostOptions {
   /** Limits each link in each direction, such as `100mbit` (default: no limit). */
@@ -144,10 +145,4 @@ export class EmulatedHosts implements Disposable {
 }
 
 /** It is empty if the process has ended. */
-function commandOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
-  } catch {
-    return ''
-  }
-}
+const commandOf = (pid: number): string => readText(`/proc/${pid}/cmdline`)?.replaceAll('\0', ' ') ?? ''

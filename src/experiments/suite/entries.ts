@@ -4,6 +4,7 @@ import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import type { CompareCase } from '../compare/spec.ts'
 import { findWorkload, workloads } from '../workloads/index.ts'
+import { optionsTakenBy } from '../workloads/workload.ts'
 
 /** The group of the runs in the table. */
 export const tableGroup = 'systems'
@@ -91,11 +92,11 @@ export const workersOf = ({ isSerial, exampleWorkers = 2 }: AnySystem): number =
 export function quickCase(system: AnySystem, run: AnySystem = system): CompareCase {
   const workload = system.workloads.map(findWorkload).find(({ quickTest }) => quickTest) ?? findWorkload(system.workloads[0]!)
   const { rows = workload.quickTest ? undefined : 200, steps = 8, systemOptions = {} } = workload.quickTest ?? {}
-  const own = Object.entries(systemOptions).filter(([name]) => name in run.options)
+  const own = optionsTakenBy(run, systemOptions)
   return {
     ...{ workload: workload.id, system: run.id, fabric: 'threads', workers: workersOf(run), until: { steps } },
     ...(rows !== undefined && { rows }),
-    ...(own.length > 0 && { systemOptions: Object.fromEntries(own) }),
+    ...(Object.keys(own).length > 0 && { systemOptions: own }),
   }
 }
 

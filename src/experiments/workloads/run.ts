@@ -26,7 +26,7 @@ import { type AgentSpec, planAgent, trainAgent } from '../../run/agents/train-ag
 import { describeTrainingByRoles, roleSystemOf } from '../../run/train-by-roles.ts'
 import { targetOf } from './environment-workload.ts'
 import { findWorkload, workloads } from './index.ts'
-import type { AgentWorkload, AnyWorkload, DeepWorkload, OwnWorkload, StatisticWorkload, Workload } from './workload.ts'
+import { type AgentWorkload, type AnyWorkload, type DeepWorkload, optionsTakenBy, type OwnWorkload, type StatisticWorkload, type Workload } from './workload.ts'
 import { requireTaken, type WorkloadOptions } from './workload.ts'
 
 export type { WorkloadOptions }
@@ -124,11 +124,8 @@ export async function runWhole(
   const whole = { learned: state, ofRows }
   const isGenerated = workload.data === 'linear' && Object.hasOwn(workloads, workload.id)
   if (!isGenerated || state['coef']?.values.length !== widthOf(dataset)) return { ...record, ...whole }
-  const complete = withRelativeError(
-    record,
-    stateArray({ ...record, state, ofRows: {} }, 'coef') as Float64Array,
-    workload.dataOptions.seed,
-  )
+  const coefficients = stateArray({ ...record, state, ofRows: {} }, 'coef') as Float64Array
+  const complete = withRelativeError(record, coefficients, workload.dataOptions.seed)
   return { ...rewritten(complete, options.out), ...whole }
 }
 
@@ -193,7 +190,7 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
     ...overrides,
     system,
     ...(workload.systemOptions &&
-      system !== automatic && { systemOptions: { ...recipeOptions(workload, system), ...spread.systemOptions } }),
+      system !== automatic && { systemOptions: systemOptionsOf(workload, options) }),
     model: known === undefined ? model(data) : new TrainedModel(model(data) as Model, known(data)),
     data,
     until: budget,
@@ -206,7 +203,7 @@ function fitSpec(workload: StatisticWorkload, options: WorkloadOptions, data: Da
   requireTaken(workload, options)
   const { rows: _, until, train, ...spread } = options
   const system = systemOf(workload, options)
-  const systemOptions = { ...recipeOptions(workload, system), ...spread.systemOptions }
+  const systemOptions = systemOptionsOf(workload, options)
   const maxSteps = until?.steps ?? workload.stepsOf?.(data, resolveOptions(findSystem(system), systemOptions)) ?? workload.maxSteps
   return { ...spread, ...train, system, systemOptions, data, maxSteps }
 }
@@ -223,17 +220,16 @@ async function agentSpec(workload: AgentWorkload, options: WorkloadOptions): Pro
     ...spread,
     ...train,
     system,
-    systemOptions: { ...recipeOptions(workload, system), ...spread.systemOptions },
+    systemOptions: systemOptionsOf(workload, options),
     environment: workload.data,
     ...(workload.model && { model: workload.model }),
     until: { steps: until?.steps ?? workload.maxSteps, ...(enough === undefined ? {} : { return: enough }) },
   }
 }
 
-/** The workload's system options, without those that the system does not have. */
-function recipeOptions({ systemOptions = {} }: AnyWorkload, system: string | AnySystem): Record<string, unknown> {
-  const { options } = findSystem(system)
-  return Object.fromEntries(Object.entries(systemOptions).filter(([name]) => name in options))
+/** The system options of a run: those of the workload that the system has, and then the caller's. */
+function systemOptionsOf(workload: AnyWorkload, options: WorkloadOptions): Record<string, unknown> {
+  return { ...optionsTakenBy(findSystem(systemOf(workload, options)), workload.systemOptions), ...options.systemOptions }
 }
 
 /** Adds the relative error ‖w − b‖ / ‖b‖ to the record. The true coefficients b are known, because the dataset is generated. */

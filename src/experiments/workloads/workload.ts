@@ -10,6 +10,7 @@ import type { RunConfig, RunSummary } from '../../engine/records/record.ts'
 import type { RunOptions, SpreadOptions, TrainSpec } from '../../run/options/spec.ts'
 import type { AgentSpec } from '../../run/agents/plan-agent.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { AnySystem } from '../../systems/define.ts'
 
 interface WorkloadBase {
   readonly id: string
@@ -189,4 +190,9 @@ export function requireTaken(workload: Workload, { until = {}, train = {} }: Tra
   throw new ConfigError(
     `${workload.id}: is not a network, so it does not accept ${foreign.join(', ')} — expected only ${taken[workload.kind].join(', ')}`,
   )
+}
+
+/** Those of the given options that a system has. */
+export function optionsTakenBy({ options }: AnySystem, given: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(given).filter(([name]) => name in options))
 }
