@@ -28,14 +28,10 @@ function factsOf({ cases }: Results): Fact[] {
     of.cells.flatMap(({ label, score, bytesPerStep, done }): Fact[] => {
       const run = `${of.title}: ${label}`
       const [scores, bytes] = [done.flatMap((each) => each.score?.value ?? []), done.map((each) => each.bytesPerStep)]
-      return [
-        ...(score
-          ? [{ run, what: 'score', text: formatMetric(of.metricName, score.median), range: widened(scores, least.score) } as const]
-          : []),
-        ...(bytesPerStep
-          ? [{ run, what: 'bytes per step', text: formatBytes(bytesPerStep.median), range: widened(bytes, least.bytes) } as const]
-          : []),
-      ]
+      const facts: Fact[] = []
+      if (score) facts.push({ run, what: 'score', text: formatMetric(of.metricName, score.median), range: widened(scores, least.score) })
+      if (bytesPerStep) facts.push({ run, what: 'bytes per step', text: formatBytes(bytesPerStep.median), range: widened(bytes, least.bytes) })
+      return facts
     }),
   )
   return [

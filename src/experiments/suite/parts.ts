@@ -29,9 +29,10 @@ export const partGroups: Readonly<Record<string, readonly string[]>> = {
 
 const agentSeeds = 10
 
+const seedsUpTo = (count: number): number[] => upTo(count).map((at) => at + 1)
 export function partsOf(preset: Preset): Part[] {
   if (preset === 'smoke') return [{ name: 'smoke', cases: distinct(smokeCases()), secondsPerRun: 2, isUntimed: true }]
-  const seeds = upTo(preset === 'long' ? 5 : 3).map((at) => at + 1)
+  const seeds = seedsUpTo(preset === 'long' ? 5 : 3)
   const moreWorkers = preset === 'long' ? [4, 8, 16, 32, 64].filter((count) => count <= availableCores()) : []
   const entries = preset === 'long' ? longEntries() : standardEntries()
   const table = (name: string, secondsPerRun: number, own = seeds, of = name): Part => {
@@ -40,13 +41,11 @@ export function partsOf(preset: Preset): Part[] {
   }
   const ofExperiments = groupBy([...experiments, surveyRuns, simulator], ({ part }) => part).flatMap((some): Part[] => {
     const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length, isUntimed = false }] = some
-    const own = upTo(numSeeds).map((at) => at + 1)
-    return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases: seeded(some.flatMap(casesOf), own) }]
+    return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases: seeded(some.flatMap(casesOf), seedsUpTo(numSeeds)) }]
   })
-  const ofAgents = upTo(agentSeeds).map((at) => at + 1)
   return [
     ...seeds.map((seed) => table(`lenet-${seed}`, 50, [seed], 'lenet')),
-    ...[table('networks', 35), table('classical', 3.5), table('search', 30), table('agents', 6, ofAgents)],
+    ...[table('networks', 35), table('classical', 3.5), table('search', 30), table('agents', 6, seedsUpTo(agentSeeds))],
     ...ofExperiments,
   ]
 }

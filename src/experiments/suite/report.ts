@@ -104,16 +104,13 @@ function missingSection(missing: readonly Missing[], parts: readonly string[]): 
     const names = [...new Set(some.map(pick))]
     return names.length > 12 ? `${names.slice(0, 12).join(', ')} and ${names.length - 12} more` : names.join(', ')
   }
-  const table = tableOf(
-    about,
-    groupBy(missing, ({ reason, group }) => `${group?.split(':')[0]} ${reason}`),
-    [
-      { title: 'Runs', read: (alike) => `${alike[0].group?.split(':')[0]}: ${counted(alike.length, 'run')}` },
-      { title: 'Systems', read: (alike) => listed(alike, ({ system }) => system) },
-      { title: 'Workloads', read: (alike) => listed(alike, ({ workload }) => workload) },
-      { title: 'Reason', read: ([{ reason }]) => reason },
-    ],
-  )
+  const groups = groupBy(missing, ({ reason, group }) => `${group?.split(':')[0]} ${reason}`)
+  const table = tableOf(about, groups, [
+    { title: 'Runs', read: (alike) => `${alike[0].group?.split(':')[0]}: ${counted(alike.length, 'run')}` },
+    { title: 'Systems', read: (alike) => listed(alike, ({ system }) => system) },
+    { title: 'Workloads', read: (alike) => listed(alike, ({ workload }) => workload) },
+    { title: 'Reason', read: ([{ reason }]) => reason },
+  ])
   const sentences = parts.length === 0 ? [] : [`These parts have not run yet: ${parts.join(', ')}.`]
   return [{ name: 'missing', title: 'Missing results', sentences, tables: [table], figures: [] }]
 }

@@ -15,7 +15,7 @@ import { learnsAsOne } from '../../run/plan/plan.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import { scoreFigures } from '../compare/answers/first-to-target.ts'
-import { bytesUntilTarget, race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
+import { bytesUntilTarget, race, raceEntry, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
 import { middle } from '../compare/verdict/case.ts'
 import { isNoisy, shortSeconds } from '../compare/verdict/warnings.ts'
 import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from '../publish/section.ts'
@@ -54,8 +54,7 @@ const speedup = (title: string, clock: 'train' | 'total'): ColumnOf<SystemRow> =
     ...{ title, unit: '', basis: 'measured' },
     read(row) {
       const isTimed = row.baseline && [row, row.baseline].every((each) => Number.isFinite(timeOf(each).value))
-      const found = isTimed && race(row, row.baseline, { clock })
-      return found ? entry(found.speedup, () => raceText(found)) : undefined
+      return isTimed ? raceEntry(race(row, row.baseline, { clock })) : undefined
     },
   })
 

@@ -6,6 +6,7 @@ import { html } from '../../base/text/html.ts'
 import { htmlPage } from '../../base/text/page.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
 import { style } from '../compare/report/style.ts'
+import type { ReportPaths } from '../compare/report/write-report.ts'
 import { conditionsOf } from '../publish/conditions.ts'
 import { figuresHtml, sectionHtml, sectionStyle } from '../publish/section-html.ts'
 import type { Figure, Table } from '../publish/section.ts'
@@ -57,11 +58,7 @@ ${sections.map((section) => sectionHtml(section, { conditions }))}
 }
 
 /** Writes `report.html`, `results.json` and the other formats. @returns the paths of the first two */
-export function writeSuiteReport(
-  report: SuiteReport,
-  out: string,
-  formats: readonly Format[],
-): { reportPath: string; resultsPath: string } {
+export function writeSuiteReport(report: SuiteReport, out: string, formats: readonly Format[]): ReportPaths {
   const folder = new RunFolder(out)
   const [reportPath, resultsPath] = [join(out, 'report.html'), join(out, 'results.json')]
   if (!existsSync(resultsPath) || objectIn(readFileSync(resultsPath, 'utf8'))?.['form'] !== 'tutti-suite-results')

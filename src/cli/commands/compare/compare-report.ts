@@ -1,5 +1,6 @@
 import { relative } from 'node:path'
 import { costText } from '../../../engine/records/run-outcome.ts'
+import type { ReportPaths } from '../../../experiments/compare/report/write-report.ts'
 import { networkText } from '../../../experiments/compare/verdict/cell-label.ts'
 import { reportedText, scoreText } from '../../../engine/records/run-score.ts'
 import type { ResultsDocument } from '../../../experiments/compare/report/results.ts'
@@ -20,12 +21,6 @@ interface TableRow {
   readonly cell: ResultsDocument['cases'][number]['cells'][number]
   /** Text that replaces the figures of a run with an injected fault, because such a run is not compared. */
   readonly loss?: string
-}
-
-/** The files of the report. */
-export interface ReportPaths {
-  readonly reportPath: string
-  readonly resultsPath: string
 }
 
 /** Formats the table of results, the overall verdicts, the skipped runs and the paths of the report. */

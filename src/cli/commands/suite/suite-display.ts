@@ -1,10 +1,11 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { counted, formatCount, formatSeconds } from '../../../base/text/format.ts'
+import type { ReportPaths } from '../../../experiments/compare/report/write-report.ts'
 import type { Change } from '../../../experiments/suite/changes.ts'
 import type { Missing } from '../../../experiments/suite/part-file.ts'
 import type { SuiteReport } from '../../../experiments/suite/report.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
-import { type ReportPaths, shortPath } from '../compare/compare-report.ts'
+import { shortPath } from '../compare/compare-report.ts'
 
 interface Waiting {
   readonly part: string

@@ -4,7 +4,7 @@ import { formatCount, formatRows, formatSeconds } from '../../../base/text/forma
 import { clockOf, entry, type Figure, nameOf, type Section, type Table, tableOf } from '../../publish/section.ts'
 import type { Case } from '../verdict/case.ts'
 import { shortSeconds } from '../verdict/warnings.ts'
-import { type Clock, race, raceText, runsOf, type Standing, standingsOf, timeOf } from './standing.ts'
+import { type Clock, race, raceEntry, runsOf, type Standing, standingsOf, timeOf } from './standing.ts'
 
 /** A configuration and its baseline, at ascending numbers of rows. */
 export interface Duel {
@@ -79,10 +79,7 @@ function crossoverText(duel: Duel): string {
 
 export function duelTable(duels: readonly Duel[], name: string, title: string): Table {
   const items = duels.flatMap((duel) => duel.pairs.map(([own, baseline]) => ({ duel, own, baseline })))
-  const speedup = ({ own, baseline }: (typeof items)[number], clock: Clock) => {
-    const found = race(own, baseline, { clock })
-    return entry(found.speedup, () => raceText(found))
-  }
+  const speedup = ({ own, baseline }: (typeof items)[number], clock: Clock) => raceEntry(race(own, baseline, { clock }))
   const caption = 'Medians of whole runs. A question mark means that the runs are too short or too noisy to decide.'
   return tableOf({ name, title, caption, runs: runsOf(duels.flatMap(({ pairs }) => pairs.flat())) }, items, [
     { title: 'Configuration', read: ({ duel }) => duel.name },

@@ -2,7 +2,7 @@
 import { compareRatio, type Estimate, median, medianAndRange, robustMean, type Sample } from '../../../base/statistics.ts'
 import { formatBytes, formatFactor, formatMetric, formatSeconds } from '../../../base/text/format.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
-import { type Basis, clockOf, type ColumnOf, entry } from '../../publish/section.ts'
+import { type Basis, clockOf, type ColumnOf, entry, type Entry } from '../../publish/section.ts'
 import { type Case, type Cell, isOfAgents, losesOnPurpose, scoreCurve, timeToScore } from '../verdict/case.ts'
 import { isNoisy, shortSeconds } from '../verdict/warnings.ts'
 
@@ -90,10 +90,10 @@ export function race(a: Standing, b: Standing, { clock = 'train', error = 0 }: {
 }
 
 /** `1.84 ×`, with a question mark if the runs do not show a difference or a tie. */
-export function raceText({ speedup, outcome }: Race): string {
+export function raceEntry({ speedup, outcome }: Race): Entry | undefined {
   // A configuration can win by reaching the target more often, although it is slower.
   const isShown = outcome === 'tie' || outcome === (speedup > 1 ? 'faster' : 'slower')
-  return Number.isNaN(speedup) ? '' : `${formatFactor(speedup)}${isShown ? '' : ' ?'}`
+  return entry(speedup, () => `${formatFactor(speedup)}${isShown ? '' : ' ?'}`)
 }
 
 const timeText = (seconds: number): string => (Number.isFinite(seconds) ? formatSeconds(seconds) : 'never')

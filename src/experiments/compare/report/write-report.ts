@@ -43,6 +43,9 @@ export interface WriteReportOptions extends Omit<ReportOptions, 'folder'> {
   readonly clientScript?: URL
 }
 
+/** The files of a report. */
+export type ReportPaths = Pick<WrittenReport, 'reportPath' | 'resultsPath'>
+
 /** The paths and the content of a written report. */
 export interface WrittenReport {
   readonly reportPath: string

@@ -2,10 +2,10 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { formatFactor, formatMetric, formatPercent, isShareMetric, joinWords } from '../../../base/text/format.ts'
 import type { PartitionSpec } from '../../../engine/job/job.ts'
-import { race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
+import { race, raceEntry, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { tableGroup } from '../entries.ts'
-import { type Experiment, needed, pointOf, type Results, scoreRange, wholeRuns } from './experiment.ts'
+import { type Experiment, needed, pointOf, type Results, scoreRange, systemLines, wholeRuns } from './experiment.ts'
 
 const trees = { 'rf-dist': 'forest/covtype', 'gbt-hist': 'gbt/friedman' }
 const scoreOf = ({ cell }: Standing): number => needed(cell.score).median
@@ -33,12 +33,7 @@ export const ensembles: Experiment = {
     const about = { name: 'ensembles', title: 'Forests and boosting', caption: 'The times are those of whole runs.', runs: runsOf(all) }
     const table = tableOf(about, all, [
       ...[label, time, low, high],
-      {
-        title: 'Speed-up',
-        unit: '',
-        basis: 'measured',
-        read: (each) => entry(race(each, each.one).speedup, () => raceText(race(each, each.one))),
-      },
+      { title: 'Speed-up', unit: '', basis: 'measured', read: (each) => raceEntry(race(each, each.one)) },
       score,
     ])
     const lines = groupBy(all, ({ cell }) => cell.system).map((alike) => ({
@@ -111,10 +106,7 @@ export const partition: Experiment = {
       standingColumns(undefined).score,
       { title: 'Range', unit: '', basis: 'counted', read: (each) => entry(each.cell.score && scoreRange(each), formatPercent) },
     ])
-    const lines = groupBy(all, ({ cell }) => cell.system).map((alike) => ({
-      ...{ name: alike[0].cell.system, basis: 'counted' as const },
-      points: alike.map(({ of, cell }) => [order.indexOf(pointOf(of)), cell.score?.median ?? Number.NaN] as const),
-    }))
+    const lines = systemLines(all, 'counted', ({ of, cell }) => [order.indexOf(pointOf(of)), cell.score?.median ?? Number.NaN])
     return { tables: [table], figures: [{ ...about, x: { label: 'partition', names: order }, y: { label: 'accuracy' }, lines }] }
   },
   judge(results) {

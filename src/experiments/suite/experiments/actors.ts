@@ -1,8 +1,8 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { formatCount, formatFactor, formatShare, joinWords } from '../../../base/text/format.ts'
-import { race, raceText, runsOf, type Standing, standingColumns, successOf, timeOf } from '../../compare/answers/standing.ts'
+import { race, raceEntry, runsOf, type Standing, standingColumns, successOf, timeOf } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
-import { type Experiment, needed, type Results, unanimous } from './experiment.ts'
+import { type Experiment, needed, type Results, systemLines, unanimous } from './experiment.ts'
 
 /** The workers of each system that do not act. */
 const learners: Readonly<Record<string, number>> = { 'rl-a3c': 0, 'rl-impala': 1, 'rl-apex': 1 }
@@ -45,17 +45,9 @@ export const actors: Experiment = {
       { title: 'System', read: ({ cell }) => cell.system },
       { title: 'Actors', unit: '', read: (each) => entry(actorsOf(each), formatCount) },
       ...[reached, time, low, high],
-      {
-        title: 'Speed-up',
-        unit: '',
-        basis: 'simulated',
-        read: (each) => entry(actorsOf(each) > 1 ? each.found.speedup : undefined, () => raceText(each.found)),
-      },
+      { title: 'Speed-up', unit: '', basis: 'simulated', read: (each) => (actorsOf(each) > 1 ? raceEntry(each.found) : undefined) },
     ])
-    const lines = groupBy(all, ({ cell }) => cell.system).map((alike) => ({
-      ...{ name: alike[0].cell.system, basis: 'simulated' as const },
-      points: alike.map((each) => [actorsOf(each), timeOf(each).value] as const),
-    }))
+    const lines = systemLines(all, 'simulated', (each) => [actorsOf(each), timeOf(each).value])
     return {
       tables: [table],
       figures: [{ ...about, x: { label: 'actors', isLog: true }, y: { label: 'train time (s)', isLog: true }, lines }],

@@ -1,8 +1,9 @@
 /** An experiment tests one statement of the surveys. A refuted statement is a result, so never change an experiment to make it pass. */
+import { groupBy } from '../../../base/group-by.ts'
 import { type Clock, race, type Standing, standingsOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import type { Case, Cell } from '../../compare/verdict/case.ts'
-import type { Section } from '../../publish/section.ts'
+import type { Basis, Line, Section } from '../../publish/section.ts'
 import type { Missing } from '../part-file.ts'
 
 /** Undefined if the runs do not decide. */
@@ -94,3 +95,8 @@ export function scoreRange({ cell }: Standing): number {
 export const unanimous = (truths: readonly Truth[]): Truth => (truths.every((truth) => truth === truths[0]) ? truths[0] : undefined)
 
 export const some = (truths: readonly Truth[]): Truth => (truths.includes(true) ? true : truths.includes(undefined) ? undefined : false)
+
+/** The lines of a figure: one for each system, with a point for each of its configurations. */
+export function systemLines<T extends Standing>(all: readonly T[], basis: Basis, pointFor: (each: T) => Line['points'][number]): Line[] {
+  return groupBy(all, ({ cell }) => cell.system).map((alike) => ({ name: alike[0].cell.system, basis, points: alike.map(pointFor) }))
+}

@@ -71,11 +71,7 @@ export const faults: Experiment = {
     }
   },
   judge(results) {
-    const [one, three, workers] = ['one host', 'three hosts', 'worker'].map((point) => reached(results, point)) as [
-      Trial[],
-      Trial[],
-      Trial[],
-    ]
+    const [one, three, workers] = [reached(results, 'one host'), reached(results, 'three hosts'), reached(results, 'worker')]
     needed(one[0] && three[0])
     const count = (trials: readonly Trial[]): string => `${trials.filter(survives).length} of ${trials.length}`
     const sentence = `After a lost machine, ${count(three)} runs on three hosts finish, and ${count(one)} on one host; after a lost worker, ${count(workers)} runs finish`

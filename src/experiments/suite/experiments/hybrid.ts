@@ -1,9 +1,8 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { formatBytes, formatCount, formatFactor, formatSeconds } from '../../../base/text/format.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import { race, runsOf, type Standing } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
-import type { Experiment } from './experiment.ts'
+import { type Experiment, systemLines } from './experiment.ts'
 
 const workers = 16
 
@@ -43,10 +42,7 @@ export const hybrid: Experiment = {
       { title: 'Step', unit: 's', basis: 'simulated', read: (each) => entry(stepSeconds(each), formatSeconds) },
       { title: 'Between hosts in a step', unit: 'bytes', basis: 'counted', read: (each) => entry(crossing(each), formatBytes) },
     ])
-    const lines = groupBy(all, ({ cell }) => cell.system).map((alike) => ({
-      ...{ name: alike[0].cell.system, basis: 'simulated' as const },
-      points: alike.map((each) => [crossing(each), stepSeconds(each), `${hostsOf(each)} hosts`] as const),
-    }))
+    const lines = systemLines(all, 'simulated', (each) => [crossing(each), stepSeconds(each), `${hostsOf(each)} hosts`])
     const axes = { x: { label: 'bytes between hosts in a step', isLog: true }, y: { label: 'time of a step (s)', isLog: true } }
     return { tables: [table], figures: [{ ...about, ...axes, lines, isScatter: true }] }
   },

@@ -1,7 +1,6 @@
 import { joinWords } from '../../../base/text/format.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import { type Duel, duelFigure, duelTable, rangeText } from '../../compare/answers/crossover.ts'
-import { standingsOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import { nameOf } from '../../publish/section.ts'
 import { type Experiment, needed, type Results, unanimous } from './experiment.ts'
@@ -27,8 +26,7 @@ type Place = keyof typeof places
 function duelOf(results: Results, workload: string, name: Place, against: Place): Duel {
   const baselines = results.standings(`rows: ${against}`, workload)
   const pairs = results
-    .casesOf(`rows: ${name}`, workload)
-    .flatMap(standingsOf)
+    .standings(`rows: ${name}`, workload)
     .flatMap((own) => baselines.filter(({ of }) => of.rows === own.of.rows).map((baseline) => [own, baseline] as const))
   return { name, against, pairs }
 }

@@ -1,6 +1,6 @@
 import { formatCount, formatFactor } from '../../../base/text/format.ts'
 import { optim } from '../../../nn/optim.ts'
-import { race, raceText, runsOf, standingColumns, standingsOf } from '../../compare/answers/standing.ts'
+import { race, raceEntry, runsOf, standingColumns, standingsOf } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { type Experiment, needed, type Results, some } from './experiment.ts'
 
@@ -58,7 +58,7 @@ export const sync: Experiment = {
       { title: 'Rows per worker', unit: '', read: ({ batch }) => entry(batch, formatCount) },
       { ...time, title: 'One worker', read: ({ one }) => time.read(one) },
       { ...time, title: 'Two threads' },
-      { title: 'Speed-up', unit: '', basis: 'measured', read: ({ found }) => entry(found.speedup, () => raceText(found)) },
+      { title: 'Speed-up', unit: '', basis: 'measured', read: ({ found }) => raceEntry(found) },
     ])
     const lines = workloads
       .map((name) => ({
