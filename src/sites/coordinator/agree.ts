@@ -40,16 +40,8 @@ export function agreeOn(sites: ReadonlyMap<string, Description>, { target, task,
     const bounds = found.flatMap(({ range = [] }) => range)
     if (bounds.length > 0) ranges.set(name, [Math.min(...bounds), Math.max(...bounds)])
     const { words, date } = found[0] ?? {}
-    return {
-      name,
-      ...(words && {
-        words: commonWords(
-          found.map((each) => each.words ?? []),
-          most.categories,
-        ),
-      }),
-      ...(date && { date }),
-    }
+    const lists = found.map((each) => each.words ?? [])
+    return { name, ...(words && { words: commonWords(lists, most.categories) }), ...(date && { date }) }
   }
 
   const columns = names.filter((name) => name !== target && !ignore.includes(name)).map(agreed)

@@ -98,7 +98,10 @@ async function runAttempt(hub: Hub, request: Request, options: GatherOptions): P
   let [hasProgress, isFinished] = [false, false]
 
   /** @returns the results, after the last turn */
-  function takeTurn(all: readonly Turn[], bytes: readonly number[]): Done[] | undefined {
+  function takeTurn(): Done[] | undefined {
+    const all = names.map((name) => turns.get(name)!.message)
+    const bytes = names.map((name) => turns.get(name)!.bytes)
+    turns.clear()
     if (all.every((each) => each.type === 'done')) return all as Done[]
     if (all.every((each) => each.type === 'keys'))
       for (const [rank, name] of names.entries())
@@ -126,13 +129,7 @@ async function runAttempt(hub: Hub, request: Request, options: GatherOptions): P
       hub.send(names, { type: 'commit', attempt, step: message.step })
     } else {
       if (turns.has(name)) throw new ProtocolError(`sites: ${name} has sent a message out of turn`)
-      if (turns.set(name, { message, bytes }).size < names.length) return undefined
-      const all = names.map((each) => turns.get(each)!)
-      turns.clear()
-      return takeTurn(
-        all.map((each) => each.message),
-        all.map((each) => each.bytes),
-      )
+      if (turns.set(name, { message, bytes }).size === names.length) return takeTurn()
     }
     return undefined
   }

@@ -53,89 +53,87 @@ export async function runAtSites(
     throw new CheckpointError(
       `resume: ${spec.resume} was written for other options, sites or rows — expected the same (or start a new run)`,
     )
-  const launcher = new Launcher(hub, request, { run: String(saved?.state['run'] ?? newToken()), hash, steps: plan.described.steps })
+  const run = String(saved?.state['run'] ?? newToken())
   const waiting: Patience = {
     signal: options.signal ?? patience.signal,
     timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
     onNote: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onNote(message)),
   }
-  const launch = (attempt: LaunchOptions<Job>) => launcher.launch(attempt, waiting)
+  const launch = (attempt: LaunchOptions<Job>) => launchAttempt(attempt, { hub, request, patience: waiting, run, hash, steps: plan.described.steps })
   const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))
   const { record, results } = await runJob(spec, { ...options, launch }, async () => plan, models)
   return { record, state: results[0]?.state ?? {} }
 }
 
-/** The checkpoint of the coordinator has no arrays. It names the step that all sites have saved. */
-class Launcher {
-  readonly #hub: Hub
-  readonly #request: RequestFor<'train'>
-  readonly #facts: { readonly run: string; readonly hash: string; readonly steps: number }
+/** What all attempts of a training share. */
+interface SiteRun {
+  readonly hub: Hub
+  readonly request: RequestFor<'train'>
+  readonly patience: Patience
+  readonly run: string
+  readonly hash: string
+  readonly steps: number
+}
 
-  constructor(hub: Hub, request: RequestFor<'train'>, facts: { readonly run: string; readonly hash: string; readonly steps: number }) {
-    this.#hub = hub
-    this.#request = request
-    this.#facts = facts
-  }
-
-  async launch({ job: { checkpoint }, onEvent, signal }: LaunchOptions<Job>, patience: Patience): Promise<Launched> {
-    const { run, hash, steps } = this.#facts
-    const names = siteNames(this.#hub)
-    const emit = (event: RunEvent): void => onEvent?.(event, 0)
-    const manifestPath = checkpoint?.resume && join(checkpoint.resume, 'latest.json')
-    let step = manifestPath && existsSync(manifestPath) ? readManifest(checkpoint.resume!).step : 0
-    const sent = { bytes: names.map(() => 0), sums: 0 }
-    const launched = (done: readonly Done[]): Launched => ({
-      results: names.map((_, rank) => done[rank] && resultOf(done, rank)),
-      usage: names.map((host, rank) => ({ host, pid: 0, ...usageOf(done[rank]) })),
-      // The coordinator is not a worker, so both ends of a link name the site.
-      traffic: sent.bytes.map((bytes, rank) => ({
-        links: [{ from: rank, to: rank, phase: 'sum', bytes, messages: sent.sums }],
-        phases: { sum: { rounds: sent.sums, operations: sent.sums, waitSeconds: done[rank]?.usage?.exchangeSeconds ?? 0 } },
-      })),
-      ...{ lost: [], rankErrors: [] },
-    })
-    try {
-      const done = await gather(this.#hub, this.#request, {
-        ...{ ...patience, signal, run, step },
-        onProgress({ type, value, ...moment }) {
-          step = moment.step
-          emit(type === 'step' ? { type, ...moment, steps, loss: value } : { type, ...moment, split: 'train', metric: value })
-        },
-        onSaved(savedStep) {
-          if (!checkpoint) return
-          const error = writeFailure(() => {
-            writeTensors(checkpoint.dir, savedStep, undefined, {})
-            publishCheckpoint(checkpoint.dir, {
-              step: savedStep,
-              worldSize: names.length,
-              programHash: hash,
-              perRank: false,
-              state: { run },
-            })
+/** Carries out one attempt. The checkpoint of the coordinator has no arrays. It names the step that all sites have saved. */
+async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOptions<Job>, shared: SiteRun): Promise<Launched> {
+  const { hub, request, patience, run, hash, steps } = shared
+  const names = siteNames(hub)
+  const emit = (event: RunEvent): void => onEvent?.(event, 0)
+  const manifestPath = checkpoint?.resume && join(checkpoint.resume, 'latest.json')
+  let step = manifestPath && existsSync(manifestPath) ? readManifest(checkpoint.resume!).step : 0
+  const sent = { bytes: names.map(() => 0), sums: 0 }
+  const launched = (done: readonly Done[]): Launched => ({
+    results: names.map((_, rank) => done[rank] && resultOf(done, rank)),
+    usage: names.map((host, rank) => ({ host, pid: 0, ...usageOf(done[rank]) })),
+    // The coordinator is not a worker, so both ends of a link name the site.
+    traffic: sent.bytes.map((bytes, rank) => ({
+      links: [{ from: rank, to: rank, phase: 'sum', bytes, messages: sent.sums }],
+      phases: { sum: { rounds: sent.sums, operations: sent.sums, waitSeconds: done[rank]?.usage?.exchangeSeconds ?? 0 } },
+    })),
+    ...{ lost: [], rankErrors: [] },
+  })
+  try {
+    const done = await gather(hub, request, {
+      ...{ ...patience, signal, run, step },
+      onProgress({ type, value, ...moment }) {
+        step = moment.step
+        emit(type === 'step' ? { type, ...moment, steps, loss: value } : { type, ...moment, split: 'train', metric: value })
+      },
+      onSaved(savedStep) {
+        if (!checkpoint) return
+        const error = writeFailure(() => {
+          writeTensors(checkpoint.dir, savedStep, undefined, {})
+          publishCheckpoint(checkpoint.dir, {
+            step: savedStep,
+            worldSize: names.length,
+            programHash: hash,
+            perRank: false,
+            state: { run },
           })
-          emit(
-            error
-              ? { type: 'unsaved', what: 'checkpoint', step: savedStep, error: error.toJSON() }
-              : { type: 'checkpoint', step: savedStep, dir: checkpoint.dir },
-          )
-        },
-        onTotal(_, bytes) {
-          sent.sums++
-          for (const [rank, size] of bytes.entries()) sent.bytes[rank]! += size
-        },
-      })
-      if (!done[0]?.state || done.some(({ usage }) => !usage)) throw new ProtocolError('sites: a site has ended without its result')
-      // The sites have removed their checkpoints.
-      if (checkpoint && !done[0].usage?.interrupted) rmSync(checkpoint.dir, { recursive: true, force: true })
-      return launched(done)
-    } catch (error) {
-      const details = error instanceof TuttiError ? error.details : {}
-      const lacksStep = error instanceof CheckpointError && manifestPath !== undefined && existsSync(manifestPath)
-      if (lacksStep) rmSync(manifestPath)
-      const hosts = (lacksStep ? [details['site']] : error instanceof PeerLostError && details['lostSites']) as string[] | undefined
-      const loss = hosts && { ranks: hosts.map((name) => names.indexOf(name)), hosts, silentHosts: [], step, at: performance.now() }
-      return { ...launched([]), error: errorToJSON(error), ...(loss && { loss }) }
-    }
+        })
+        emit(
+          error
+            ? { type: 'unsaved', what: 'checkpoint', step: savedStep, error: error.toJSON() }
+            : { type: 'checkpoint', step: savedStep, dir: checkpoint.dir },
+        )
+      },
+      onTotal(_, bytes) {
+        sent.sums++
+        for (const [rank, size] of bytes.entries()) sent.bytes[rank]! += size
+      },
+    })
+    if (!done[0]?.state || done.some(({ usage }) => !usage)) throw new ProtocolError('sites: a site has ended without its result')
+    // The sites have removed their checkpoints.
+    if (checkpoint && !done[0].usage?.interrupted) rmSync(checkpoint.dir, { recursive: true, force: true })
+    return launched(done)
+  } catch (error) {
+    const details = error instanceof TuttiError ? error.details : {}
+    const lacksStep = error instanceof CheckpointError && manifestPath !== undefined && existsSync(manifestPath)
+    if (lacksStep) rmSync(manifestPath)
+    const hosts = (lacksStep ? [details['site']] : error instanceof PeerLostError && details['lostSites']) as string[] | undefined
+    const loss = hosts && { ranks: hosts.map((name) => names.indexOf(name)), hosts, silentHosts: [], step, at: performance.now() }
+    return { ...launched([]), error: errorToJSON(error), ...(loss && { loss }) }
   }
 }
 

@@ -26,8 +26,8 @@ export const readSite = (dir: string): SiteState => readChecked(state, pathOf(di
 export const writeSite = (dir: string, content: SiteState): void => writePrivate(pathOf(dir), content)
 
 /** The folder of this user's site in a group. @param group - May be left out if there is only one @throws {ConfigError} if there is none */
-export function findSite(group: string | undefined, home?: string): string {
-  const parent = join(homeFolder(home), 'sites')
+export function findSite(group: string | undefined): string {
+  const parent = join(homeFolder(), 'sites')
   const groups = (existsSync(parent) ? readdirSync(parent) : []).filter((each) => hasSite(join(parent, each)))
   if (groups.length === 0) throw new ConfigError(`site: ${parent} has no site (start with tutti site join INVITATION)`)
   const chosen = group ?? (groups.length === 1 ? groups[0] : undefined)
