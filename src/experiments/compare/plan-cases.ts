@@ -1,26 +1,27 @@
 import { join } from 'node:path'
+import { requireOptions, shown } from '../../base/option-checks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { denseBytes } from '../../data/disk/lazy-tensor.ts'
 import { AbortError, ConfigError, TransportError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import type { FabricName } from '../../fabric/launch.ts'
 import { fabricRequirements, mpirunVersion } from '../../fabric/requirements.ts'
-import { formatBytes } from '../../base/text/format.ts'
+import { capital, formatBytes, isShareMetric, joinWords } from '../../base/text/format.ts'
 import type { ComparisonFacts, RunConfig } from '../../engine/records/record.ts'
 import { slugOf } from '../../run/launch/run-config.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, isOwnSystem } from '../../systems/index.ts'
+import { streamMetrics } from '../../systems/streams/parts/stream-code.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { isModelName } from '../workloads/own-defaults.ts'
-import { type AnyWorkload, optionsTakenBy, ownTraining } from '../workloads/workload.ts'
+import { type AnyWorkload, metricOfWorkload, optionsTakenBy, ownTraining } from '../workloads/workload.ts'
 import { faultsOf } from './case-faults.ts'
 import { emulationText, placement } from './case-hosts.ts'
 import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
 import { planForecast } from './forecast-case.ts'
-import { checkReach, reachOf } from './reach.ts'
 import { keyOf } from './stored-runs.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
@@ -228,4 +229,36 @@ function whyNot(
     return `its rows take ${formatBytes(bytes)} in ${processes} process${processes > 1 ? 'es' : ''}, but the limit is ${formatBytes(memoryLimitBytes)}`
   }
   return undefined
+}
+
+/** The target of the option `reach` for a workload, which stops no run. Undefined if it has another metric. */
+function reachOf(workload: AnyWorkload, spec: CompareSpec): number | undefined {
+  const name = metricOfCase(workload, spec)
+  return name && spec.reach && [name, `test${capital(name)}`].includes(spec.reach.metric) ? spec.reach.value : undefined
+}
+
+/** @throws {ConfigError} if no workload has the metric of `reach`, or its value is impossible */
+function checkReach(workloads: readonly AnyWorkload[], spec: CompareSpec): void {
+  if (spec.reach === undefined) return
+  requireOptions('reach', spec.reach, { metric: true, value: true })
+  const { metric, value } = spec.reach
+  if (workloads.every((one) => reachOf(one, spec) === undefined)) {
+    const names = [...new Set(workloads.flatMap((one) => metricOfCase(one, spec) ?? []))]
+    throw new ConfigError(
+      `reach: no workload has the metric ${shown(metric)} — expected ${joinWords(names, 'or') || 'a workload with a score'}`,
+    )
+  }
+  const isFraction = isShareMetric(metric) || /explainedVariance/i.test(metric)
+  if (Number.isFinite(value) && (!isFraction || (value >= 0 && value <= 1))) return
+  throw new ConfigError(
+    `reach: ${metric} cannot have this value — expected a number${isFraction ? ' from 0 to 1' : ''}, got ${shown(value)}`,
+  )
+}
+
+function metricOfCase(workload: AnyWorkload, { train }: CompareSpec): string | undefined {
+  if (workload.kind === 'agent') return 'return'
+  if (workload.kind === 'deep') return metricOfWorkload({ recipe: { ...workload.recipe, ...train } })
+  const { scoring } = workload
+  if (scoring === undefined || 'none' in scoring) return undefined
+  return 'metric' in scoring ? scoring.metric : streamMetrics[scoring.prequential].name
 }

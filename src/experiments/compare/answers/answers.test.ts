@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { syntheticRecord, type SyntheticOptions } from '../../../../tests/compare/synthetic-record.ts'
 import { type RunRow, summarizeRun } from '../../../engine/records/summary.ts'
+import { textOf } from '../../publish/section.ts'
 import { cellColors } from '../report/style.ts'
 import { groupCases } from '../verdict/case.ts'
 import { answersOf } from './answers.ts'
-import { race, raceText, standingsOf, timeOf } from './standing.ts'
+import { race, raceEntry, standingsOf, timeOf } from './standing.ts'
 
 /** Three seeds of a run that takes `seconds`, and whose accuracy rises evenly from 0.9 to `score`. */
 function runs(
@@ -49,7 +50,7 @@ describe('a race', () => {
     expect(timeOf(steady).value).toBeCloseTo(5.01)
     expect(timeOf(lucky).value).toBe(Number.POSITIVE_INFINITY)
     expect(race(steady, lucky).outcome).toBe('faster')
-    expect(raceText(race(steady, lucky))).toMatch(/^0\..* \?$/)
+    expect(textOf(raceEntry(race(steady, lucky))!)).toMatch(/^0\..* \?$/)
   })
 
   it.each([
