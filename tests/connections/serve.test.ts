@@ -57,6 +57,11 @@ describe('a served pipeline', () => {
   })
   afterAll(() => void server.child.kill('SIGKILL'))
 
+  it('begins its errors with its own name', async () => {
+    expect((await tutti('serve', model, '--port', '0', '--top', '9')).stderr).toContain('tutti: serve: --top is larger')
+    expect((await tutti('serve', model, '--port', '0', '--tokens', '9')).stderr).toContain('tutti: serve: --tokens does not apply')
+  })
+
   it('answers as tutti predict does, for many rows and for each one alone', async () => {
     const expected = await predicted(model, file)
     expect(server.url).toContain('//127.0.0.1:')
