@@ -4,7 +4,6 @@ import type { Dataset } from '../../data/dataset.ts'
 import { denseBytes } from '../../data/disk/lazy-tensor.ts'
 import { AbortError, ConfigError, TransportError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import type { FabricName } from '../../fabric/launch.ts'
 import { fabricRequirements, mpirunVersion } from '../../fabric/requirements.ts'
 import { capital, formatBytes, isShareMetric, joinWords } from '../../base/text/format.ts'
 import type { ComparisonFacts, RunConfig } from '../../engine/records/record.ts'
@@ -22,6 +21,7 @@ import { faultsOf } from './case-faults.ts'
 import { emulationText, placement } from './case-hosts.ts'
 import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
 import { planForecast } from './forecast-case.ts'
+import { isInMpiJob, isOnMpi } from './run-case.ts'
 import { keyOf } from './stored-runs.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
@@ -166,11 +166,6 @@ class CasePlanner {
     if (problem !== undefined) throw new TransportError(`namespaces: hosts cannot be emulated — ${problem}`)
   }
 }
-
-export const isOnMpi = (fabric: FabricName): boolean => fabric === 'mpi' || fabric === 'hybrid'
-
-/** Whether this process belongs to an MPI job, whose processes are then the workers. */
-export const isInMpiJob = async (): Promise<boolean> => (await import('../../fabric/mpi/resident.ts')).residentWorld() !== undefined
 
 function nameOf({ workload, fabric, workers, rows, faults, seed }: CompareCase, { id }: AnySystem): string {
   const parts = [slugOf(workload), id, fabric, workers, rows, faults ? 'lost' : undefined, `s${seed ?? 1}`]

@@ -6,9 +6,10 @@ import type { ErrorJSON } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder.ts'
 import { referenceTo } from '../../engine/rows/data-reference.ts'
+import type { FabricName } from '../../fabric/launch.ts'
 import type { CaseSpec } from './case-messages.ts'
 import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
-import { isInMpiJob, isOnMpi, type PlannedCase } from './plan-cases.ts'
+import type { PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import { withTimingsIn } from '../../run/plan/measured-costs.ts'
 import { CaseHosts } from './case-hosts.ts'
@@ -32,7 +33,8 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const { case: one, own, reach, warmsUp, timings } = planned
   const system = referenceToSystem(planned.system)
   if (one.forecast) return withTimingsIn(timings, () => forecastCase(planned, options))
-  if (system === undefined || (own && typeof own.model !== 'string') || (isOnMpi(one.fabric) && (await isInMpiJob()))) return runHere(planned, options)
+  if (system === undefined || (own && typeof own.model !== 'string') || (isOnMpi(one.fabric) && (await isInMpiJob())))
+    return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
@@ -44,6 +46,11 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
     if (temporary) rmSync(dir, { recursive: true, force: true })
   }
 }
+
+export const isOnMpi = (fabric: FabricName): boolean => fabric === 'mpi' || fabric === 'hybrid'
+
+/** Whether this process belongs to an MPI job, whose processes are then the workers. */
+export const isInMpiJob = async (): Promise<boolean> => (await import('../../fabric/mpi/resident.ts')).residentWorld() !== undefined
 
 function runHere({ case: one, options, ...others }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()
