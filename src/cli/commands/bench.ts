@@ -31,18 +31,15 @@ export const addBench: AddCommand = (program, { output }) => {
         'measures only the missing rows.',
     )
     .argument('[name]', 'a folder of benchmarks/, or the path of a benchmark file')
-    .option(
-      '--rounds <n>',
-      'rounds per case, at least 3 (default: set by the benchmark)',
-      integerIn({ min: 3 }),
-    )
+    .option('--rounds <n>', 'rounds per case, at least 3 (default: set by the benchmark)', integerIn({ min: 3 }))
     .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti bench models --quick\n  tutti bench allreduce --rounds 21 --json > allreduce.json')
     .action(async (name: string | undefined, options: BenchOptions) => {
       const folders = benchmarkFolders()
       const names = [...new Set(folders.flatMap(benchmarksIn))]
-      if (name === undefined) return output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
+      if (name === undefined)
+        return output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
       const file = findBenchmark(name, folders, names)
       const benchmark = requireBenchmark(file, await importUserModule(file))
       const load = loadavg()[0]! / machineInfo().cores

@@ -16,10 +16,7 @@ export const resumeOrStartFlag = (): Option =>
  * Collects what the workers of a lost driver have saved, and turns `--resume-or-start` into `--resume` if the folder allows it.
  * @param marks - Files that let the command resume even without a checkpoint
  */
-export async function withResumeFlag<Flags extends Settings & FolderFlags>(
-  flags: Flags,
-  marks?: readonly string[],
-): Promise<Flags> {
+export async function withResumeFlag<Flags extends Settings & FolderFlags>(flags: Flags, marks?: readonly string[]): Promise<Flags> {
   const { resume, ...others } = flags
   const mayStart = flags.resumeOrStart === true || (resume === 'auto' && !existsSync(resume))
   const dir = mayStart ? flags.out : resume

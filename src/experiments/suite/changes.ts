@@ -30,7 +30,8 @@ function factsOf({ cases }: Results): Fact[] {
       const [scores, bytes] = [done.flatMap((each) => each.score?.value ?? []), done.map((each) => each.bytesPerStep)]
       const facts: Fact[] = []
       if (score) facts.push({ run, what: 'score', text: formatMetric(of.metricName, score.median), range: widened(scores, least.score) })
-      if (bytesPerStep) facts.push({ run, what: 'bytes per step', text: formatBytes(bytesPerStep.median), range: widened(bytes, least.bytes) })
+      if (bytesPerStep)
+        facts.push({ run, what: 'bytes per step', text: formatBytes(bytesPerStep.median), range: widened(bytes, least.bytes) })
       return facts
     }),
   )

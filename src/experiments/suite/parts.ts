@@ -30,6 +30,7 @@ export const partGroups: Readonly<Record<string, readonly string[]>> = {
 const agentSeeds = 10
 
 const seedsUpTo = (count: number): number[] => upTo(count).map((at) => at + 1)
+
 export function partsOf(preset: Preset): Part[] {
   if (preset === 'smoke') return [{ name: 'smoke', cases: distinct(smokeCases()), secondsPerRun: 2, isUntimed: true }]
   const seeds = seedsUpTo(preset === 'long' ? 5 : 3)

@@ -1,6 +1,5 @@
 /** The table of all systems, one part for each family, and its figures. */
 import { groupBy } from '../../base/group-by.ts'
-import { median } from '../../base/statistics.ts'
 import {
   capital,
   counted,

@@ -296,4 +296,3 @@ export const classicalWorkloads = statisticWorkloads([
     source: 'Breiman et al. 1984',
   },
 ])
-

@@ -26,7 +26,15 @@ import { type AgentSpec, planAgent, trainAgent } from '../../run/agents/train-ag
 import { describeTrainingByRoles, roleSystemOf } from '../../run/train-by-roles.ts'
 import { targetOf } from './environment-workload.ts'
 import { findWorkload, workloads } from './index.ts'
-import { type AgentWorkload, type AnyWorkload, type DeepWorkload, optionsTakenBy, type OwnWorkload, type StatisticWorkload, type Workload } from './workload.ts'
+import {
+  type AgentWorkload,
+  type AnyWorkload,
+  type DeepWorkload,
+  optionsTakenBy,
+  type OwnWorkload,
+  type StatisticWorkload,
+  type Workload,
+} from './workload.ts'
 import { requireTaken, type WorkloadOptions } from './workload.ts'
 
 export type { WorkloadOptions }
@@ -189,8 +197,7 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
     ...recipe,
     ...overrides,
     system,
-    ...(workload.systemOptions &&
-      system !== automatic && { systemOptions: systemOptionsOf(workload, options) }),
+    ...(workload.systemOptions && system !== automatic && { systemOptions: systemOptionsOf(workload, options) }),
     model: known === undefined ? model(data) : new TrainedModel(model(data) as Model, known(data)),
     data,
     until: budget,

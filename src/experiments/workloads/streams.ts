@@ -77,4 +77,3 @@ const rows = [
 ] as const
 
 export const streamWorkloads = statisticWorkloads(rows.map((row) => ({ maxSteps: 50, ...row })))
-

@@ -9,7 +9,8 @@ const bits = 18
 const columnOf = (key: number): number => Math.imul(key, 0x9e3779b1) >>> (32 - bits)
 
 const kernel = { defaultSystems: ['svm-smo', 'svm-dks'], maxSteps: 10_000, scoring: { metric: 'accuracy' } } as const
-const linearSvm = {   defaultSystems: ['lin-dual', 'svm-ke'],
+const linearSvm = {
+  defaultSystems: ['lin-dual', 'svm-ke'],
   maxSteps: 1000,
   systemOptions: { l2: 100 },
   scoring: { metric: 'accuracy' },

@@ -59,7 +59,8 @@ export async function runAtSites(
     timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
     onNote: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onNote(message)),
   }
-  const launch = (attempt: LaunchOptions<Job>) => launchAttempt(attempt, { hub, request, patience: waiting, run, hash, steps: plan.described.steps })
+  const launch = (attempt: LaunchOptions<Job>) =>
+    launchAttempt(attempt, { hub, request, patience: waiting, run, hash, steps: plan.described.steps })
   const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))
   const { record, results } = await runJob(spec, { ...options, launch }, async () => plan, models)
   return { record, state: results[0]?.state ?? {} }

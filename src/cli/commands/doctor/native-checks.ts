@@ -8,7 +8,7 @@ import { koffiCheck } from './package-checks.ts'
 export async function nativeChecks(): Promise<Check[]> {
   const koffi = await koffiCheck()
   if (koffi.status === 'ok') return [onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck(), koffi]
-  const unchecked = (name: string): Check => (missing(name, 'cannot be checked without koffi', 'install koffi'))
+  const unchecked = (name: string): Check => missing(name, 'cannot be checked without koffi', 'install koffi')
   return [unchecked('ONNX Runtime'), kernelsCheck(), unchecked('oneDNN'), unchecked('MPI'), koffi]
 }
 
@@ -43,7 +43,11 @@ async function onednnCheck(): Promise<Check> {
     const rounds = library.instructions.bfloat16 ? 'in float32 or bfloat16' : 'in float32 (this processor has no bfloat16)'
     return ok(name, `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it, ${rounds}`)
   }
-  return missing(name, `everything runs on ONNX Runtime: ${library.problem}`, installHint('libdnnl3.6 (or libdnnl3 or libdnnl2, depending on the release)', 'onednn'))
+  return missing(
+    name,
+    `everything runs on ONNX Runtime: ${library.problem}`,
+    installHint('libdnnl3.6 (or libdnnl3 or libdnnl2, depending on the release)', 'onednn'),
+  )
 }
 
 async function mpiCheck(): Promise<Check> {

@@ -16,8 +16,7 @@ export function toolChecks(): Check[] {
 
 function namespaceCheck(): Check {
   const name = 'network namespaces'
-  if (process.platform !== 'linux')
-    return missing(name, 'only on Linux: slow networks are simulated instead', 'nothing to do')
+  if (process.platform !== 'linux') return missing(name, 'only on Linux: slow networks are simulated instead', 'nothing to do')
   if (findProgram('ip') === undefined) return missing(name, 'no ip command', installHint('iproute2'))
   if (findProgram('unshare') !== undefined && outputOf('unshare', ['--net', 'true']) !== undefined)
     return ok(name, 'allowed: this machine can emulate several hosts with slow links')
@@ -46,8 +45,7 @@ function versionsOf(packages: Packages, ...names: readonly string[]): string | u
 function gymnasiumCheck(packages: Packages): Check {
   const [name, mend] = ['Gymnasium', 'pip install gymnasium ale-py, or set TUTTI_PYTHON to a Python that has them']
   const found = versionsOf(packages, 'gymnasium', 'ale-py')
-  if (!found?.includes('gymnasium'))
-    return missing(name, 'not found: environments such as gym:CartPole-v1 do not run', mend)
+  if (!found?.includes('gymnasium')) return missing(name, 'not found: environments such as gym:CartPole-v1 do not run', mend)
   return ok(name, found.includes('ale-py') ? found : `${found}; Atari games also need ale-py`)
 }
 
@@ -56,9 +54,11 @@ function peersCheck(packages: Packages): Check {
   const mend = 'pip install torch==2.13.0 scikit-learn==1.9.1'
   const found = versionsOf(packages, 'torch', 'scikit-learn', 'numpy')
   if (found === undefined)
-    return missing(name, 'no python3: tutti bench measures without a baseline', `${installHint('python3 python3-pip', 'python')}, then ${mend}`)
+    return missing(
+      name,
+      'no python3: tutti bench measures without a baseline',
+      `${installHint('python3 python3-pip', 'python')}, then ${mend}`,
+    )
   const isComplete = found.includes('torch') && found.includes('scikit-learn')
-  return isComplete
-    ? ok(name, found)
-    : missing(name, `${found || 'none installed'}: some benchmarks measure without a baseline`, mend)
+  return isComplete ? ok(name, found) : missing(name, `${found || 'none installed'}: some benchmarks measure without a baseline`, mend)
 }

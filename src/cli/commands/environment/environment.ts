@@ -34,12 +34,7 @@ export const addEnvironment: AddCommand = (program, context) => {
     .command('check')
     .description('test an environment, and print a fix for each problem; the exit code is 1 if there is a problem')
     .argument('<id|file>', 'an environment such as cart-pole or gym:CartPole-v1, or a file such as ./my-environment.ts')
-    .option(
-      '--timeout <seconds>',
-      'maximum time for one call of the environment',
-      numberIn({ min: 1, max: 86_400 }),
-      30,
-    )
+    .option('--timeout <seconds>', 'maximum time for one call of the environment', numberIn({ min: 1, max: 86_400 }), 30)
     .option('--json', 'print one JSON document')
     .action((name: string, { timeout }: { timeout: number }) => check(name, timeout, context))
 }

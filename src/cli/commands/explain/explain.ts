@@ -80,6 +80,8 @@ export const addExplain: AddCommand = (program, context) => {
       if (flags.trainings && !flags.by) throw new ConfigError('explain: --trainings has no effect (add --by worker)')
       // This module is imported late, so that `--help` is fast.
       const { runExplain } = await import('./run-explain.ts')
-      await runExplain(from, file, flags, context).catch((error: unknown) => Promise.reject(asErrorOf('explain', error, 'partialDependence')))
+      await runExplain(from, file, flags, context).catch((error: unknown) =>
+        Promise.reject(asErrorOf('explain', error, 'partialDependence')),
+      )
     })
 }

@@ -149,7 +149,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
-  const { workload, data, model } = await (listed ? loadListed(api, listed, settings, output, checkRoom) : loadOwn(settings, system, output, checkRoom))
+  const { workload, data, model } = await (listed
+    ? loadListed(api, listed, settings, output, checkRoom)
+    : loadOwn(settings, system, output, checkRoom))
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)

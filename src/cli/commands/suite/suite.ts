@@ -61,11 +61,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .addOption(new Option('--redo <a,b>', 'measure these systems and their baselines again').argParser(list).conflicts('systems'))
     .option('--retry-failed', 'also repeat the runs that failed')
     .option('--retry-noisy', 'also repeat the runs during which the machine was busy or slow')
-    .option(
-      '--minutes <n>',
-      'start no further run after this time',
-      numberIn({ above: 0 }),
-    )
+    .option('--minutes <n>', 'start no further run after this time', numberIn({ above: 0 }))
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
     .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')

@@ -52,7 +52,11 @@ const lines: readonly Line[] = [
   { title: 'Score', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.score?.median) },
   { title: 'Environment steps', isForAgents: true, text: (cell) => formatShort(middle(cell, (run) => run.steps)) },
   { title: 'Policy lag, in updates', isForAgents: true, text: (cell) => formatNumber(middle(cell, (run) => run.policyLag)) },
-  { title: 'Evaluation, on the train clock', isForAgents: true, text: (cell) => formatSeconds(middle(cell, (run) => run.evaluationSeconds)) },
+  {
+    title: 'Evaluation, on the train clock',
+    isForAgents: true,
+    text: (cell) => formatSeconds(middle(cell, (run) => run.evaluationSeconds)),
+  },
   {
     title: 'Bytes per step, all workers',
     dimension: 'communication',
