@@ -1,10 +1,11 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { isPretrained } from '../../engine/records/find-model.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
 import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
 import { requireUnlocked } from '../../engine/records/folder-lock.ts'
+import { withoutLogin } from '../../fabric/broker/broker-url.ts'
 
 /** The file in a run folder with the settings of `tutti run`. `--resume` needs it. */
 export const settingsFile = 'command.json'
@@ -29,11 +30,19 @@ export function requireFreeRunFolder(dir: string, startsAgain = false): void {
   throw taken(`run: ${dir} contains ${what}`, `${goOn}choose another --out, or overwrite it with --force`)
 }
 
+/** The flags that say where a command writes its record. */
+export interface FolderFlags {
+  readonly out?: string
+  readonly resume?: string
+  readonly resumeOrStart?: boolean
+  readonly force?: boolean
+}
+
 /**
  * Frees the folder of a run that is about to start, or refuses it.
  * @returns Whether the run continues the one in this folder
  */
-export function claimRunFolder(dir: string, flags: { resume?: string; force?: boolean; resumeOrStart?: boolean }): boolean {
+export function claimRunFolder(dir: string, flags: FolderFlags): boolean {
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
   if (flags.force !== true && !goesOn) requireFreeRunFolder(dir, flags.resumeOrStart)
@@ -72,4 +81,15 @@ export function forgetUnbegunRun(dir: string): void {
   const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
   const learned = ['summary.json', 'model.onnx', 'model.safetensors']
   if (!hasStepped && !hasCheckpoint(dir) && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })
+}
+
+/** The error for a folder whose `file` with the settings cannot be read. @param expected - What the folder should belong to */
+export function notResumable(dir: string, file: string, expected: string): CheckpointError {
+  const got = existsSync(join(dir, file)) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'
+  return new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of ${expected}, got ${got}`, { dir })
+}
+
+/** Settings as the content of their file, without the logins in their addresses. */
+export function settingsText(settings: object): string {
+  return `${JSON.stringify(settings, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)}\n`
 }

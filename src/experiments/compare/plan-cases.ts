@@ -1,26 +1,27 @@
 import { join } from 'node:path'
+import { requireOptions, shown } from '../../base/option-checks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { denseBytes } from '../../data/disk/lazy-tensor.ts'
 import { AbortError, ConfigError, TransportError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import type { FabricName } from '../../fabric/launch.ts'
 import { fabricRequirements, mpirunVersion } from '../../fabric/requirements.ts'
-import { formatBytes } from '../../base/text/format.ts'
+import { capital, formatBytes, isShareMetric, joinWords } from '../../base/text/format.ts'
 import type { ComparisonFacts, RunConfig } from '../../engine/records/record.ts'
 import { slugOf } from '../../run/launch/run-config.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, isOwnSystem } from '../../systems/index.ts'
+import { streamMetrics } from '../../systems/streams/parts/stream-code.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { isModelName } from '../workloads/own-defaults.ts'
-import { type AnyWorkload, ownTraining } from '../workloads/workload.ts'
+import { type AnyWorkload, metricOfWorkload, optionsTakenBy, ownTraining } from '../workloads/workload.ts'
 import { faultsOf } from './case-faults.ts'
 import { emulationText, placement } from './case-hosts.ts'
 import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
 import { planForecast } from './forecast-case.ts'
-import { checkReach, reachOf } from './reach.ts'
+import { isInMpiJob, isOnMpi } from './run-case.ts'
 import { keyOf } from './stored-runs.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
@@ -109,12 +110,8 @@ class CasePlanner {
     const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, isOnMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
-    const facts = present({
-      group: one.group,
-      variant,
-      emulated: one.emulate && emulationText(one.emulate),
-      isForecast: one.forecast || undefined,
-    })
+    const emulated = one.emulate && emulationText(one.emulate)
+    const facts = present({ group: one.group, variant, emulated, isForecast: one.forecast || undefined })
     const [warmsUp, timings] = [this.#warmsUp, this.#spec.out && join(this.#spec.out, `timings-${one.seed ?? 1}.json`)]
     const named = { case: one, name: nameOf(one, system), system, own, warmsUp, timings }
     const common = { ...named, options: given, facts: { key: '', ...facts }, reach: undefined }
@@ -145,10 +142,8 @@ class CasePlanner {
       const isUnfit = error instanceof ConfigError && error.details['unfitWorkers'] !== undefined
       if (!(error instanceof TuttiError) || error instanceof AbortError || !(isUnfit || isLenient)) throw error
       this.refusal ??= error
-      return {
-        ...common,
-        plan: { reason: !isUnfit || error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}` },
-      }
+      const reason = !isUnfit || error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}`
+      return { ...common, plan: { reason } }
     }
   }
 
@@ -164,21 +159,12 @@ class CasePlanner {
   async #requireMachine({ workers, fabric, emulate, forecast, faults }: CompareCase): Promise<void> {
     if (forecast && (fabric !== 'virtual' || faults))
       throw new ConfigError('compare: a forecast starts no workers — expected no faults, and no fabric other than virtual')
-    if (workers > 1 && isOnMpi(fabric)) await requireMpi()
+    if (workers > 1 && isOnMpi(fabric) && !(await isInMpiJob())) await mpirunVersion()
     if (!emulate) return
     this.#namespacesProblem ??= fabricRequirements().then(({ namespacesProblem }) => namespacesProblem)
     const problem = await this.#namespacesProblem
     if (problem !== undefined) throw new TransportError(`namespaces: hosts cannot be emulated — ${problem}`)
   }
-}
-
-function isOnMpi(fabric: FabricName): boolean {
-  return fabric === 'mpi' || fabric === 'hybrid'
-}
-
-async function requireMpi(): Promise<void> {
-  const { residentWorld } = await import('../../fabric/mpi/resident.ts')
-  if (residentWorld() === undefined) await mpirunVersion()
 }
 
 function nameOf({ workload, fabric, workers, rows, faults, seed }: CompareCase, { id }: AnySystem): string {
@@ -195,7 +181,7 @@ function networkOn({ fabric, workers, threadsPerProcess }: CompareCase, network:
 function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
   const { workload: _, group: __, reach: ___, forecast: ____, emulate, network = spec.network, ...spread } = one
   const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, workerBatchSize } = spec
-  const common = spec.systemOptions && ownOptions(system, spec.systemOptions)
+  const common = spec.systemOptions && optionsTakenBy(system, spec.systemOptions)
   const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }
   return present({
     ...{ hosts, mpirunArgs, timeoutMs, reproducible, restarts, ...spread, system },
@@ -203,11 +189,6 @@ function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): Work
     systemOptions: (common ?? one.systemOptions) && { ...common, ...one.systemOptions },
     train: (spec.train ?? batch ?? one.train) ? { ...spec.train, ...batch, ...one.train } : undefined,
   })
-}
-
-/** The given options that a system accepts. */
-function ownOptions({ options }: AnySystem, given: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(given).filter(([name]) => name in options))
 }
 
 /** Records identify systems by id. @throws {ConfigError} if two systems have the same id, or no system accepts a given option */
@@ -243,4 +224,36 @@ function whyNot(
     return `its rows take ${formatBytes(bytes)} in ${processes} process${processes > 1 ? 'es' : ''}, but the limit is ${formatBytes(memoryLimitBytes)}`
   }
   return undefined
+}
+
+/** The target of the option `reach` for a workload, which stops no run. Undefined if it has another metric. */
+function reachOf(workload: AnyWorkload, spec: CompareSpec): number | undefined {
+  const name = metricOfCase(workload, spec)
+  return name && spec.reach && [name, `test${capital(name)}`].includes(spec.reach.metric) ? spec.reach.value : undefined
+}
+
+/** @throws {ConfigError} if no workload has the metric of `reach`, or its value is impossible */
+function checkReach(workloads: readonly AnyWorkload[], spec: CompareSpec): void {
+  if (spec.reach === undefined) return
+  requireOptions('reach', spec.reach, { metric: true, value: true })
+  const { metric, value } = spec.reach
+  if (workloads.every((one) => reachOf(one, spec) === undefined)) {
+    const names = [...new Set(workloads.flatMap((one) => metricOfCase(one, spec) ?? []))]
+    throw new ConfigError(
+      `reach: no workload has the metric ${shown(metric)} — expected ${joinWords(names, 'or') || 'a workload with a score'}`,
+    )
+  }
+  const isFraction = isShareMetric(metric) || /explainedVariance/i.test(metric)
+  if (Number.isFinite(value) && (!isFraction || (value >= 0 && value <= 1))) return
+  throw new ConfigError(
+    `reach: ${metric} cannot have this value — expected a number${isFraction ? ' from 0 to 1' : ''}, got ${shown(value)}`,
+  )
+}
+
+function metricOfCase(workload: AnyWorkload, { train }: CompareSpec): string | undefined {
+  if (workload.kind === 'agent') return 'return'
+  if (workload.kind === 'deep') return metricOfWorkload({ recipe: { ...workload.recipe, ...train } })
+  const { scoring } = workload
+  if (scoring === undefined || 'none' in scoring) return undefined
+  return 'metric' in scoring ? scoring.metric : streamMetrics[scoring.prequential].name
 }

@@ -6,9 +6,9 @@ import type { ErrorJSON } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder.ts'
 import { referenceTo } from '../../engine/rows/data-reference.ts'
+import type { FabricName } from '../../fabric/launch.ts'
 import type { CaseSpec } from './case-messages.ts'
 import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
-import type { RunEvent } from '../../run/options/events.ts'
 import type { PlannedCase } from './plan-cases.ts'
 import { referenceToSystem } from '../../run/user-code/system-reference.ts'
 import { withTimingsIn } from '../../run/plan/measured-costs.ts'
@@ -18,13 +18,9 @@ import { forecastCase } from './forecast-case.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The output folder and the listeners for a case. */
-export interface RunCaseOptions extends Pick<CaseOptions, 'onHost'> {
+export interface RunCaseOptions extends CaseOptions {
   /** The folder for the record. If it is undefined, the record is not saved. */
   readonly dir: string | undefined
-  readonly signal: AbortSignal | undefined
-  /** Called with the id of the child process, or without an id if the case runs in this process. */
-  onStart(pid?: number): void
-  onEvent(event: RunEvent): void
 }
 
 /**
@@ -37,7 +33,8 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const { case: one, own, reach, warmsUp, timings } = planned
   const system = referenceToSystem(planned.system)
   if (one.forecast) return withTimingsIn(timings, () => forecastCase(planned, options))
-  if (system === undefined || (own && typeof own.model !== 'string') || (await ranksAreHere(planned))) return runHere(planned, options)
+  if (system === undefined || (own && typeof own.model !== 'string') || (isOnMpi(one.fabric) && (await isInMpiJob())))
+    return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
@@ -50,12 +47,10 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   }
 }
 
-/** Whether the case uses the MPI job to which this process belongs. */
-async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean> {
-  if (fabric !== 'mpi' && fabric !== 'hybrid') return false
-  const { residentWorld } = await import('../../fabric/mpi/resident.ts')
-  return residentWorld() !== undefined
-}
+export const isOnMpi = (fabric: FabricName): boolean => fabric === 'mpi' || fabric === 'hybrid'
+
+/** Whether this process belongs to an MPI job, whose processes are then the workers. */
+export const isInMpiJob = async (): Promise<boolean> => (await import('../../fabric/mpi/resident.ts')).residentWorld() !== undefined
 
 function runHere({ case: one, options, ...others }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()

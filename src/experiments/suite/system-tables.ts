@@ -1,6 +1,5 @@
 /** The table of all systems, one part for each family, and its figures. */
 import { groupBy } from '../../base/group-by.ts'
-import { median } from '../../base/statistics.ts'
 import {
   capital,
   counted,
@@ -15,7 +14,8 @@ import { learnsAsOne } from '../../run/plan/plan.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import { scoreFigures } from '../compare/answers/first-to-target.ts'
-import { bytesUntilTarget, race, raceText, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
+import { bytesUntilTarget, race, raceEntry, runsOf, type Standing, standingColumns, timeOf } from '../compare/answers/standing.ts'
+import { middle } from '../compare/verdict/case.ts'
 import { isNoisy, shortSeconds } from '../compare/verdict/warnings.ts'
 import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from '../publish/section.ts'
 import { baselineOf, tableGroup } from './entries.ts'
@@ -53,8 +53,7 @@ const speedup = (title: string, clock: 'train' | 'total'): ColumnOf<SystemRow> =
     ...{ title, unit: '', basis: 'measured' },
     read(row) {
       const isTimed = row.baseline && [row, row.baseline].every((each) => Number.isFinite(timeOf(each).value))
-      const found = isTimed && race(row, row.baseline, { clock })
-      return found ? entry(found.speedup, () => raceText(found)) : undefined
+      return isTimed ? raceEntry(race(row, row.baseline, { clock })) : undefined
     },
   })
 
@@ -68,22 +67,17 @@ function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
 }
 
 const { reached, time, low, high, total, bytes } = standingColumns('measured')
-const middle = ({ cell }: Standing, pick: (run: Standing['cell']['runs'][number]) => number | undefined): number =>
-  median(cell.done.flatMap((run) => pick(run) ?? []))
 
-function countedColumn(
-  title: string,
-  unit: string,
-  pick: Parameters<typeof middle>[1],
-  format: (value: number) => string,
-): ColumnOf<SystemRow> {
-  return { title, unit, basis: 'counted', read: (row) => entry(middle(row, pick), format) }
+type Quantity = Parameters<typeof middle>[1]
+
+function countedColumn(title: string, unit: string, pick: Quantity, format: (value: number) => string): ColumnOf<SystemRow> {
+  return { title, unit, basis: 'counted', read: (row) => entry(middle(row.cell, pick), format) }
 }
 
-const shareColumn = (title: string, pick: Parameters<typeof middle>[1]): ColumnOf<SystemRow> =>
+const shareColumn = (title: string, pick: Quantity): ColumnOf<SystemRow> =>
   ifTimed({
     ...{ title, unit: 'fraction', basis: 'measured' },
-    read: (row) => entry(row.cell.workers > 1 ? middle(row, pick) : undefined, formatShare),
+    read: (row) => entry(row.cell.workers > 1 ? middle(row.cell, pick) : undefined, formatShare),
   })
 
 /** The columns that the tables of the surveys share with the main one. */

@@ -7,7 +7,7 @@ import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../exp
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
@@ -23,12 +23,12 @@ import { readSettings } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
-import { exitCodes } from '../../terminal/failure.ts'
+import { exitCodes, reworded } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
-import { claimRunFolder } from '../../files/record-folder.ts'
+import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
@@ -106,13 +106,9 @@ export const addRun: AddCommand = (program, context) => {
     })
 }
 
-interface RunFlags extends GroupFlags, Readonly<Record<string, unknown>> {
+interface RunFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unknown>> {
   readonly config?: string
-  readonly resume?: string
-  readonly resumeOrStart?: boolean
   readonly standby?: string
-  readonly out?: string
-  readonly force?: boolean
 }
 
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
@@ -153,11 +149,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
-  const { workload, data, model }: Loaded = listed
-    ? await loadListed(api, listed, settings, output, checkRoom)
-    : isFineTuning
-      ? await loadFineTuning(settings, system, (rows) => withTestRows(rows, settings), output)
-      : await loadTable(settings, system, output, checkRoom)
+  const { workload, data, model } = await (listed
+    ? loadListed(api, listed, settings, output, checkRoom)
+    : loadOwn(settings, system, output, checkRoom))
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)
@@ -192,12 +186,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     isUnrecorded ||= event.type === 'unsaved' && event.what === 'record'
     display.onEvent(event)
   }
-  const spread = {
-    system: known,
-    out: dir,
-    overwrite: flags.force === true,
-    ...(flags.resume === undefined ? {} : { resume: flags.resume }),
-  }
+  const spread = { system: known, out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
   // A worker measures the environment before the run starts.
   if (workload.kind === 'agent') stop.listen()
   // The total time starts at 0, with the process.
@@ -268,7 +257,8 @@ async function loadListed(api: Api, workload: Workload, { rows }: RunSettings, o
 }
 
 /** Reads the file of `--data`, and makes a workload from it and `--model`. */
-async function loadTable(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
+async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
+  if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
   const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
@@ -287,8 +277,7 @@ async function loadTable(settings: RunSettings, system: AnySystem | undefined, o
 export async function loadAgain(settings: RunSettings, system: AnySystem, output: Output): Promise<Loaded> {
   const [api, noCheck] = [await apiLayer(), () => Promise.resolve()]
   if (settings.data === undefined) return loadListed(api, api.findWorkload(settings.workload ?? homeOf(system)), settings, output, noCheck)
-  if (isTrained(settings.model)) return loadFineTuning(settings, system, (rows) => withTestRows(rows, settings), output)
-  return loadTable(settings, system, output, noCheck)
+  return loadOwn(settings, system, output, noCheck)
 }
 
 /** The system of `--system`, unless tutti chooses it. */
@@ -369,7 +358,5 @@ function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: FailedRun
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
     notes.push(`resume with: tutti run --resume ${dir}`)
   else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
-  const hinted = errorFromJSON({ code, message: notes.join('; '), details })
-  hinted.cause = error
-  return hinted
+  return reworded(error, notes.join('; '))
 }

@@ -1,17 +1,17 @@
 import { Writable } from 'node:stream'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
-import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { readBookmark } from '../../../run/stream/bookmark.ts'
 import { stream } from '../../../run/stream/stream.ts'
 import type { StreamSpec } from '../../../run/stream/stream-spec.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
-import { requireFreeRunFolder } from '../../files/record-folder.ts'
+import { type FolderFlags, requireFreeRunFolder } from '../../files/record-folder.ts'
 import { type ReadingSettings, spreadOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import { exitCodes } from '../../terminal/failure.ts'
+import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { shownLines, type TextSink } from '../../terminal/output.ts'
 import { StreamDisplay, withStreamFlags } from './stream-display.ts'
 import { autoFolder } from '../../../run/options/auto-resume.ts'
@@ -39,15 +39,13 @@ const sameNames = [
 /** The parsed flags of `tutti stream`. */
 export type StreamFlags = Readonly<Record<string, unknown>> &
   Pick<StreamSpec, (typeof sameNames)[number]> &
+  FolderFlags &
   ReadingSettings & {
     readonly system?: string
     readonly set?: readonly (readonly [string, unknown])[]
     readonly keep?: readonly (readonly string[])[]
     readonly header: boolean
     readonly output?: string
-    readonly out?: string
-    readonly resumeOrStart?: boolean
-    readonly force?: boolean
   }
 
 export async function runStream(named: string | undefined, flags: StreamFlags, context: CommandContext): Promise<void> {
@@ -82,7 +80,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
     if (!(error instanceof TuttiError)) throw error
     const text = withStreamFlags(error.message).replace(' (resume from the last checkpoint)', '')
     const canResume = display.hasStarted && error.code !== 'CHECKPOINT' && hasCheckpoint(out)
-    throw Object.assign(errorFromJSON({ ...error.toJSON(), message: canResume ? `${text}; ${hint}` : text }), { cause: error })
+    throw reworded(error, canResume ? `${text}; ${hint}` : text)
   })
   if (run.endedBy !== 'output') display.showEnd(run)
   if (run.endedBy !== 'signal') return

@@ -1,10 +1,14 @@
 import { type Command, Option } from 'commander'
+import { AbortError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
+import { counted } from '../../../base/text/format.ts'
 import { type Format, formats } from '../../../experiments/publish/formats.ts'
-import { type Preset, presets } from '../../../experiments/suite/presets.ts'
+import { presets } from '../../../experiments/suite/presets.ts'
+import type { SuiteSpec } from '../../../experiments/suite/run-suite.ts'
 import { parseHosts } from '../../options/parse-experiment.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { argument, parseList, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { argument, numberIn, parseList, parseOneOf } from '../../terminal/parse.ts'
+import { CompareDisplay } from '../compare/compare-display.ts'
 import { formatFlag } from '../compare/format-flag.ts'
 
 const examples = `
@@ -14,17 +18,8 @@ Examples:
   tutti suite run --preset standard --out runs/standard --part classical --minutes 30
   tutti suite report runs/suite`
 
-interface RunFlags {
-  readonly preset?: Preset
-  readonly out: string
+interface RunFlags extends Omit<SuiteSpec, 'parts' | 'isDryRun'> {
   readonly part?: string[]
-  readonly systems?: string[]
-  readonly workloads?: string[]
-  readonly redo?: string[]
-  readonly retryFailed?: boolean
-  readonly retryNoisy?: boolean
-  readonly minutes?: number
-  readonly hosts?: string[]
   readonly dryRun?: boolean
 }
 
@@ -66,11 +61,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .addOption(new Option('--redo <a,b>', 'measure these systems and their baselines again').argParser(list).conflicts('systems'))
     .option('--retry-failed', 'also repeat the runs that failed')
     .option('--retry-noisy', 'also repeat the runs during which the machine was busy or slow')
-    .option(
-      '--minutes <n>',
-      'start no further run after this time',
-      argument((text) => parseNumber(text, { above: 0 })),
-    )
+    .option('--minutes <n>', 'start no further run after this time', numberIn({ above: 0 }))
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
     .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')
@@ -80,17 +71,20 @@ function addRun(suite: Command, context: CommandContext): void {
 async function run({ part: parts, dryRun, ...flags }: RunFlags, context: CommandContext): Promise<void> {
   const { output, interrupts } = context
   const { runSuite } = await import('../../../experiments/suite/run-suite.ts')
-  const { formatWaiting, SuiteDisplay, withResumeHint } = await import('./suite-display.ts')
+  const { formatWaiting } = await import('./suite-display.ts')
   using stop = interrupts()
-  using display = new SuiteDisplay(output)
+  using display = new CompareDisplay(output)
   const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
-  const { onPart, onProgress } = display
-  const listeners = dryRun ? { onPart } : { onPart, onProgress, signal: stop.listen('the results so far').signal }
+  const onPart = (name: string, runs: number): void => {
+    if (!output.json) output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
+  }
+  const listeners = dryRun ? { onPart } : { onPart, onProgress: display.onProgress, signal: stop.listen('the results so far').signal }
   const states = []
   try {
     for await (const state of runSuite(spec, listeners)) states.push(state)
   } catch (error) {
-    throw withResumeHint(error, flags.out)
+    if (!(error instanceof AbortError)) throw error
+    throw new AbortError(`suite: stopped; ${flags.out} keeps the finished runs (to continue, repeat the command)`)
   }
   display.close()
   const waiting = states.map(({ part, waiting: runs, missing, seconds }) => ({

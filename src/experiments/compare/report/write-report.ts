@@ -43,6 +43,9 @@ export interface WriteReportOptions extends Omit<ReportOptions, 'folder'> {
   readonly clientScript?: URL
 }
 
+/** The files of a report. */
+export type ReportPaths = Pick<WrittenReport, 'reportPath' | 'resultsPath'>
+
 /** The paths and the content of a written report. */
 export interface WrittenReport {
   readonly reportPath: string
@@ -69,18 +72,9 @@ export function buildReport(
   const answers = answersOf(cases)
   const results = resultsDocument(records, rows, judged, overall, { title, skipped, answers })
   const recordOf = new Map(rows.map((row, i) => [row, records[i] as RunRecord]))
-  const html = renderPage({
-    records,
-    judged,
-    overall,
-    answers,
-    view: buildView(cases, recordOf),
-    animationOf: (run) => recordOf.get(run)?.animation,
-    title,
-    skipped,
-    script,
-    ...(options.command === undefined ? {} : { command: options.command }),
-  })
+  const view = buildView(cases, recordOf)
+  const animationOf = (run: RunRow) => recordOf.get(run)?.animation
+  const html = renderPage({ records, judged, overall, answers, view, animationOf, title, skipped, script, command: options.command })
   const source = { version: results.tutti, machines: results.machines }
   return { html, results, answers, publication: { title, source, rows, sections: [...answers, overviewOf(cases)] } }
 }
