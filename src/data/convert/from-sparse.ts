@@ -42,6 +42,8 @@ export function fromSparse(options: SparseOptions): Dataset {
   }
   const labelled = fromArrays({ features: new Uint8Array(rows), shape: [rows, 1], name: 'sparse rows', ...rest })
   if (names && names.length !== width) throw refuse('wrong number of feature names', `${width}`, names.length)
-  const features = sparseFeatures({ starts, columns, values }, width, labelled.name)
+  const integers = (given: ArrayLike<number>) => (given instanceof Int32Array ? given : Int32Array.from(given))
+  const floats = values instanceof Float32Array || values instanceof Float64Array ? values : Float64Array.from(values)
+  const features = sparseFeatures({ starts: integers(starts), columns: integers(columns), values: floats }, width, labelled.name)
   return changeDataset(labelled, { features, featureNames: names })
 }

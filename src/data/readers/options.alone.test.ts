@@ -45,7 +45,11 @@ const fileResult = (name: string, content: string | Uint8Array, base: Options = 
 const unused = 'has no effect'
 const naming: Cases = {
   name: { value: 'other' },
-  normalize: [{ value: { scale: 2, shift: 1 } }, { value: { mean: 1, std: 2 }, rejected: 'scale and shift' }],
+  normalize: [
+    { value: { scale: 2, shift: 1 } },
+    { value: { mean: 1, std: 2 }, rejected: 'scale and shift' },
+    { value: { scale: 2 }, rejected: 'scale and shift' },
+  ],
 }
 const common: Cases = {
   ...naming,

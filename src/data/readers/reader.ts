@@ -31,7 +31,8 @@ export const textList: Kind = {
 /** The check of the option `normalize`. */
 export const scaleAndShift: Kind = {
   expected: 'an object with the numbers scale and shift',
-  fits: (value) => kinds.object.fits(value) && kinds.number.fits((value as { scale?: unknown }).scale),
+  fits: (value) =>
+    kinds.object.fits(value) && ['scale', 'shift'].every((key) => kinds.number.fits((value as Record<string, unknown>)[key])),
 }
 
 /** {@link ReadOptions}, for {@link Reader.options}. */
