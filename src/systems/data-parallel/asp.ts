@@ -1,5 +1,5 @@
 import { defineSystem, option } from '../define.ts'
-import { serverProgram } from './parts/server-program.ts'
+import { serverProgram, withServer } from './parts/server-program.ts'
 
 /**
  * Use this system if workers differ much in speed, and throughput matters more than reproducible results.
@@ -7,9 +7,9 @@ import { serverProgram } from './parts/server-program.ts'
  *   worker:  w~ = pull();  g = ∇l(w~);  push(g)          server, on each push:  w = w − η·g
  */
 export const asp = defineSystem({
+  ...withServer,
   id: 'asp',
   title: 'Asynchronous SGD',
-  family: 'data-parallel',
   summary: 'A parameter server applies each gradient as soon as it arrives. Workers never wait for each other.',
   reference: {
     authors: 'Recht, Ré, Wright, Niu',
@@ -17,15 +17,11 @@ export const asp = defineSystem({
     venue: 'NIPS',
     year: 2011,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'no, because gradients arrive in any order',
   maxStaleness: 'unbounded (about p − 1 with equal speeds)',
   evaluates: 'the parameters that rank 0 last read from the server',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: ['Each shard is locked while it is updated or read. A read is consistent within a shard, but not across shards.'],
   tuning: 'If the loss oscillates, lower the learning rate or the momentum, because stale gradients act like additional momentum.',
   options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }) },

@@ -1,7 +1,8 @@
-import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../engine/program/parts.ts'
+import { applyUpdate, averageParameters, computeGradients } from '../../engine/program/parts.ts'
 import { every } from '../../engine/program/program.ts'
 import { defineSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
+import { localProgram, ownReplicas } from './parts/local-program.ts'
 
 /**
  * Use this system if communication is very expensive and the model is convex, or needs only short training.
@@ -9,9 +10,9 @@ import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
  * All workers start from the same parameters.
  */
 export const avg1 = defineSystem({
+  ...ownReplicas,
   id: 'avg1',
   title: 'One-shot parameter averaging',
-  family: 'data-parallel',
   summary: 'Workers train separately on their rows, and average their parameters once, at the end.',
   reference: {
     authors: 'Zinkevich, Weimer, Smola, Li',
@@ -20,14 +21,9 @@ export const avg1 = defineSystem({
     year: 2010,
     place: 'Algorithm 3',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
   maxStaleness: 'the whole run',
-  evaluates: 'the average of the replicas',
   bytesPerStep: '2n(p−1)/p once',
   formulas: { bytesPerStep: () => 0 },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   recovery: { state: 'survivors' },
   deviations: [
     'The learning curve shows the score of the current average. The communication for it is counted under “evaluate”.',
@@ -36,14 +32,9 @@ export const avg1 = defineSystem({
   tuning: 'If the average scores worse than the replicas, they have drifted apart. Use `local` in that case.',
   options: { allReduce: allReduceOption },
   build: (context, { allReduce }) =>
-    trainingProgram(
+    localProgram(
       context,
-      {
-        evaluates: 'average',
-        replicasDiffer: true,
-        divisor: 'local',
-        finish: averageParameters(chooseAllReduce(allReduce, context.reproducible)),
-      },
+      { finish: averageParameters(chooseAllReduce(allReduce, context.reproducible)) },
       ...computeGradients(),
       ...applyUpdate(),
       // Workers must stop at the same step, so they check for a stop request at every evaluation.

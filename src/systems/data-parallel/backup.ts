@@ -1,5 +1,5 @@
 import { defineSystem, option } from '../define.ts'
-import { serverProgram } from './parts/server-program.ts'
+import { serverProgram, withServer } from './parts/server-program.ts'
 
 /**
  * Use this system if a few workers are sometimes slow, and you want to avoid stale gradients.
@@ -9,9 +9,9 @@ import { serverProgram } from './parts/server-program.ts'
  *            gradients for earlier steps are discarded
  */
 export const backup = defineSystem({
+  ...withServer,
   id: 'backup',
   title: 'Synchronous SGD with backup workers',
-  family: 'data-parallel',
   summary: 'Each step uses the first N gradients and discards those of the b slowest workers.',
   reference: {
     authors: 'Chen, Pan, Monga, Bengio, Jozefowicz',
@@ -21,15 +21,11 @@ export const backup = defineSystem({
     place: 'algorithms 3 and 4',
     url: 'https://arxiv.org/abs/1604.00981',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'no, because timing decides which gradients are dropped',
   maxStaleness: '0',
   evaluates: 'the model, which is the same on all workers at each evaluation',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: () => 0 },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'One server stores all parameters, so a step uses the same N workers for every parameter. In the paper, each server takes its own first N.',
     'The global batch is split across all N + b workers. A step learns from the rows of N workers, and the other rows are skipped in that epoch.',

@@ -1,7 +1,7 @@
 import { applyUpdate, computeGradients, sumGradients, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 import { serverProgram } from './parts/server-program.ts'
 
 /**
@@ -18,11 +18,9 @@ export const bsp = defineSystem({
   title: 'Bulk synchronous parallel SGD',
   summary: 'All workers sum their gradients before every update. The result equals serial SGD with the same global batch.',
   reference: { authors: 'Valiant', title: 'A bridging model for parallel computation', venue: 'Communications of the ACM', year: 1990 },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',
   rung: '1e-5',
   bytesPerStep: '2n(p−1)/p with a ring; 2n to and from a parameter server; less with large embedding tables',
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
   tuning:
     'If “communicate” takes more than a fifth of a step, raise `globalBatchSize` and the learning rate. Set `allReduce` to `tree` for small models on many hosts, and to `ring` for large models.',

@@ -2,7 +2,7 @@ import { applyUpdate, sumGradients, trainingProgram } from '../../engine/program
 import { every, type Instruction } from '../../engine/program/program.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 
 /**
  * Use this system if some workers are always slower than others, for example on different machines.
@@ -26,11 +26,9 @@ export const dbs = defineSystem({
     url: 'https://arxiv.org/abs/2007.11831',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   repeats: 'no, the last bits differ, because measured times decide the assignment of rows',
   bytesPerStep: '2n(p−1)/p with a ring, plus 8 bytes per worker whenever speeds are exchanged',
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Compiled graphs have a fixed number of rows, so a worker gets whole micro-batches and accumulates their gradients. The paper changes the batch size itself.',
     'Workers exchange their speeds every few steps instead of after every epoch. This costs 8 bytes per worker.',

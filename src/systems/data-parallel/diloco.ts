@@ -1,7 +1,8 @@
-import { applyUpdate, combine, computeGradients, trainingProgram } from '../../engine/program/parts.ts'
+import { applyUpdate, combine, computeGradients } from '../../engine/program/parts.ts'
 import { every } from '../../engine/program/program.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
+import { localProgram, ownReplicas } from './parts/local-program.ts'
 
 /**
  * Use this system if the links between workers are so slow that you can synchronise only rarely, for example between data centres.
@@ -10,9 +11,9 @@ import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
  *   every step:      θᵢ ← optimiser(θᵢ, gᵢ)
  */
 export const diloco = defineSystem({
+  ...ownReplicas,
   id: 'diloco',
   title: 'DiLoCo',
-  family: 'data-parallel',
   summary: 'Workers train separately for H steps. An outer optimiser with momentum applies their average change.',
   reference: {
     authors: 'Douillard et al.',
@@ -22,15 +23,10 @@ export const diloco = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/2311.08105',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',
-  rung: 'metric',
   maxStaleness: 'H steps',
-  evaluates: 'the average of the replicas',
   bytesPerStep: '2n(p−1)/(p·H)',
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['innerSteps'] as number) },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   recovery: { state: 'survivors' },
   deviations: [],
   tuning:
@@ -55,13 +51,10 @@ export const diloco = defineSystem({
       combine('common', [1, 'common'], [-rate, 'way'], [-rate * momentum, 'velocity']),
       combine('parameters', [1, 'common']),
     ] as const
-    return trainingProgram(
+    return localProgram(
       context,
       {
-        evaluates: 'average',
         arrays: { common: { starts: 'parameters' }, velocity: {}, way: {} },
-        replicasDiffer: true,
-        divisor: 'local',
         // The change since the last outer step is applied directly, without momentum.
         finish: [...meet, combine('common', [1, 'common'], [-1, 'way']), combine('parameters', [1, 'common'])],
       },

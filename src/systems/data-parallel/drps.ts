@@ -1,6 +1,7 @@
 import { dealTables, denseBucket } from '../../engine/sharding/deal-tables.ts'
 import { onDisk } from '../../engine/sharding/tables-on-disk.ts'
 import { defineSystem, option } from '../define.ts'
+import { oneModel } from './parts/metadata.ts'
 import { shardedProgram } from './parts/sharded-program.ts'
 
 /**
@@ -14,9 +15,9 @@ import { shardedProgram } from './parts/sharded-program.ts'
  *   dense w:    g ← Σᵢ gᵢ;   w ← opt(w, g)                  on every worker
  */
 export const drps = defineSystem({
+  ...oneModel,
   id: 'drps',
   title: 'Disk-resident parameter server',
-  family: 'data-parallel',
   summary: 'Stores embedding tables on the disks of the workers, with a cache in memory.',
   reference: {
     authors: 'Song, Gu, Wang, Yu',
@@ -27,12 +28,8 @@ export const drps = defineSystem({
     url: 'https://doi.org/10.1007/s11704-021-0445-2',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p for the dense parameters, plus the table rows of the batch and their gradients',
-  faultOutcome: 2,
   workloads: ['mf-sgd/movielens', 'ctr-dnn/ctr', 'mlp/waveform'],
   deviations: [
     'Only the synchronous variant is implemented. There is no bounded staleness, and the server does not choose among waiting workers (WSP).',

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { defineSystem, option } from '../define.ts'
 import { easgdAsync } from './easgd-async.ts'
+import { withServer } from './parts/server-program.ts'
 
 /**
  * Use this system instead of `easgd-async` if your model trains better with momentum.
@@ -9,20 +10,16 @@ import { easgdAsync } from './easgd-async.ts'
  *   every step:            vᵢ ← δ·vᵢ − η g(xᵢ + δ·vᵢ);   xᵢ ← xᵢ + vᵢ
  */
 export const eamsgd = defineSystem({
+  ...withServer,
   id: 'eamsgd',
   title: 'Elastic averaging SGD with momentum',
-  family: 'data-parallel',
   summary: 'Like easgd-async, with Nesterov momentum on each worker.',
   reference: { ...easgdAsync.reference, place: 'Algorithm 2' },
-  fabrics: easgdAsync.fabrics,
-  rung: 'statistical',
   repeats: 'no, because workers reach the parameter server in any order',
   maxStaleness: easgdAsync.maxStaleness,
   evaluates: easgdAsync.evaluates,
   bytesPerStep: easgdAsync.bytesPerStep,
   formulas: easgdAsync.formulas!,
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: ['Workers exchange xᵢ + δ·vᵢ, the point of the next gradient, instead of xᵢ.', ...easgdAsync.deviations],
   tuning:
     'If you raise `momentum`, lower the learning rate, because momentum multiplies the step size by 1/(1 − δ). Raise `period` as long as accuracy after the same number of epochs does not fall.',

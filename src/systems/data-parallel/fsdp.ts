@@ -1,5 +1,6 @@
 import { shardParameters, wholeBucket } from '../../engine/sharding/shard-parameters.ts'
 import { defineSystem } from '../define.ts'
+import { oneModel } from './parts/metadata.ts'
 import { shardedProgram } from './parts/sharded-program.ts'
 
 /**
@@ -12,9 +13,9 @@ import { shardedProgram } from './parts/sharded-program.ts'
  *   worker r:   wᵣ ← opt(wᵣ, gᵣ)
  */
 export const fsdp = defineSystem({
+  ...oneModel,
   id: 'fsdp',
   title: 'Fully sharded data parallel',
-  family: 'data-parallel',
   summary: 'Shards parameters, gradients and optimiser state. Workers gather each layer just before they use it.',
   reference: {
     authors: 'Zhao et al.',
@@ -24,13 +25,10 @@ export const fsdp = defineSystem({
     place: 'Section 3',
     url: 'https://arxiv.org/abs/2304.11277',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: 'up to 3n(p−1)/p',
   formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
     'A unit is gathered when it is needed, without prefetching.',

@@ -3,7 +3,7 @@ import { defineSystem } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './parts/warm-up.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 
 /**
  * Use this system if you add workers and want to keep the batch size per worker, so that an epoch takes fewer steps.
@@ -23,10 +23,8 @@ export const goyal = defineSystem({
     place: 'Section 2',
     url: 'https://arxiv.org/abs/1706.02677',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
   tuning:
     'Raise `warmUp` if the loss jumps in the first epochs. If it still jumps, the batch is too large for this network, so use `lars` or fewer workers.',

@@ -2,7 +2,7 @@ import { bucketParameters } from '../../engine/parameters/layout.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backward.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 
 /**
  * Use this system instead of `bsp` if communication takes a large part of each step, for example between machines.
@@ -25,10 +25,8 @@ export const hvd = defineSystem({
     year: 2018,
     url: 'https://arxiv.org/abs/1802.05799',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   bytesPerStep: '2n(p−1)/p in ⌈n/bucket⌉ exchanges',
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'The graph fixes the order of the buckets. In the paper, workers negotiate which tensors are ready.',
     'Buckets default to 1 MiB, because the models here are small.',

@@ -4,7 +4,7 @@ import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './parts/warm-up.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 
 /**
  * Use this system for very large batches, where `goyal` diverges or loses accuracy.
@@ -25,12 +25,10 @@ export const lars = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1708.03888',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
   // The decoupled weight decay of the usual network would be a far too strong L2 penalty.
   defaultNetwork: 'plain',
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Parameters without weight decay (biases, normalisation scales) keep the learning rate of the workload, because their norm does not show how far they must move.',
     'You set the relative change of a layer per update instead of a learning rate. It grows with the square root of the number of workers, so one value fits all batch sizes.',

@@ -1,7 +1,8 @@
+import { groupBy } from '../../base/group-by.ts'
 import { defineSystem } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backward.ts'
-import { synchronous } from './parts/synchronous.ts'
+import { synchronous } from './parts/metadata.ts'
 
 /**
  * Use this system for networks with a few large layers, such as VGG, if communication takes a large part of each step.
@@ -24,7 +25,6 @@ export const lee = defineSystem({
     year: 2017,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   bytesPerStep: '2n(p−1)/p, with one all-reduce per layer',
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
@@ -37,12 +37,6 @@ export const lee = defineSystem({
   options: { allReduce: allReduceOption },
   build(context, { allReduce }) {
     const layerOf = (name: string): string => name.replace(/\.[^.]*$/, '')
-    const { backwardOrder } = context
-    const layers = [...new Set(backwardOrder.map(layerOf))]
-    return sumWhileBackward(
-      context,
-      layers.map((layer) => backwardOrder.filter((name) => layerOf(name) === layer)),
-      allReduce,
-    )
+    return sumWhileBackward(context, groupBy(context.backwardOrder, layerOf), allReduce)
   },
 })

@@ -1,7 +1,8 @@
-import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../engine/program/parts.ts'
+import { applyUpdate, averageParameters, computeGradients } from '../../engine/program/parts.ts'
 import { every } from '../../engine/program/program.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
+import { localProgram, ownReplicas } from './parts/local-program.ts'
 
 /**
  * Use this system if `bsp` spends too much time on communication, and the rows of all workers have the same distribution.
@@ -9,9 +10,9 @@ import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
  *   repeat:  w_i ← τ optimiser steps from w;   w ← Σ_i (b_i/B)·w_i
  */
 export const local = defineSystem({
+  ...ownReplicas,
   id: 'local',
   title: 'Local SGD',
-  family: 'data-parallel',
   summary: 'Workers train separately for τ steps, then average their parameters. They communicate τ times less often than with bsp.',
   reference: {
     authors: 'Stich',
@@ -21,15 +22,10 @@ export const local = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1805.09767',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',
-  rung: 'metric',
   maxStaleness: 'τ steps',
-  evaluates: 'the average of the replicas',
   bytesPerStep: '2n(p−1)/(p·τ)',
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['localSteps'] as number) },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   recovery: { state: 'survivors' },
   deviations: ['Each worker keeps its own momentum, which is neither averaged nor reset.'],
   tuning:
@@ -37,12 +33,6 @@ export const local = defineSystem({
   options: { localSteps: option.integer({ default: 8, min: 1, doc: 'τ, steps between two averages' }), allReduce: allReduceOption },
   build(context, { localSteps, allReduce }) {
     const average = averageParameters(chooseAllReduce(allReduce, context.reproducible))
-    return trainingProgram(
-      context,
-      { evaluates: 'average', replicasDiffer: true, divisor: 'local', finish: average },
-      ...computeGradients(),
-      ...applyUpdate(),
-      every(localSteps, ...average),
-    )
+    return localProgram(context, { finish: average }, ...computeGradients(), ...applyUpdate(), every(localSteps, ...average))
   },
 })

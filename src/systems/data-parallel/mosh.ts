@@ -72,6 +72,7 @@ export const mosh = defineRoleSystem({
       if (replica) splitInto(averaged, replica.values as F32)
       const first = Number(site.resumed?.['rounds:']?.values[0] ?? 0)
       const group = new GridAverage(site, axes, first + Math.ceil((maxSteps - firstStep) / tau))
+      const saved = (): State => learned(network)
       for (let t = first; t <= group.last; t++) {
         const start = firstStep + (t - first) * tau
         const end = Math.min(start + tau, maxSteps)
@@ -82,13 +83,7 @@ export const mosh = defineRoleSystem({
         const isJudged = t === group.last || epochOf(end) > epochOf(start)
         site.report(end, loss[0], isJudged ? yield* training.score() : 'later')
         // One more round averages over all workers before the run stops.
-        if (
-          !(yield* site.save(
-            () => learned(network),
-            () => gridState(group, t),
-          ))
-        )
-          yield* group.endWith(t + 1)
+        if (!(yield* site.save(saved, () => gridState(group, t)))) yield* group.endWith(t + 1)
       }
       return { state: network.state }
     },

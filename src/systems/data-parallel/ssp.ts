@@ -1,5 +1,5 @@
 import { defineSystem, option } from '../define.ts'
-import { serverProgram } from './parts/server-program.ts'
+import { serverProgram, withServer } from './parts/server-program.ts'
 
 /**
  * Use this system if workers are slow from time to time, and you want a bound on the staleness of gradients.
@@ -8,9 +8,9 @@ import { serverProgram } from './parts/server-program.ts'
  *                         read w~ once  clock_i − min_j clock_j ≤ s
  */
 export const ssp = defineSystem({
+  ...withServer,
   id: 'ssp',
   title: 'Stale synchronous parallel',
-  family: 'data-parallel',
   summary: 'A parameter server whose workers may run at most s steps ahead of the slowest worker.',
   reference: {
     authors: 'Ho, Cipar, Cui, Lee, Kim, Gibbons, Gibson, Ganger, Xing',
@@ -19,15 +19,11 @@ export const ssp = defineSystem({
     year: 2013,
     place: 'section 3',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'no, because gradients arrive in any order',
   maxStaleness: 's steps',
   evaluates: 'the parameters that rank 0 last read from the server',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: ({ options }) => options['staleness'] as number },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Every pull reads the whole model. In the paper, a cache on each worker avoids pulls of rows that are fresh enough.',
     'With s = 0, a read must not see newer updates either, so pushes wait until their step is complete. This equals `bsp`.',

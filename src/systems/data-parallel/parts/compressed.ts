@@ -2,18 +2,10 @@ import type { CodecSpec } from '../../../engine/compression/table.ts'
 import type { AllReduceAlgorithm } from '../../../fabric/communicator.ts'
 import { applyUpdate, type BuildContext, computeGradients, sumCodes, trainingProgram } from '../../../engine/program/parts.ts'
 import type { Program } from '../../../engine/program/program.ts'
+import { oneModel } from './metadata.ts'
 
 /** The metadata that all systems with compressed gradients have in common. */
-export const compressed = {
-  family: 'data-parallel',
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
-  faultOutcome: 2,
-  recovery: { state: 'replicas' },
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-} as const
+export const compressed = { ...oneModel, rung: 'metric', recovery: { state: 'replicas' } } as const
 
 /** A synchronous Program that sums compressed gradients. It declares the arrays that the codec names. */
 export function compressedProgram(context: BuildContext, codec: CodecSpec, algorithm?: AllReduceAlgorithm): Program {
