@@ -1,9 +1,7 @@
-import { ConfigError } from '../../base/errors.ts'
 import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../engine/program/parts.ts'
-import { on } from '../../engine/program/program.ts'
 import { splitImages } from '../../engine/sharding/spatial-parallel.ts'
-import { upTo } from '../../base/up-to.ts'
 import { defineSystem, option } from '../define.ts'
+import { workerGroups } from './parts/worker-groups.ts'
 
 /**
  * Use this system if single images or volumes are too large for one worker, or if there are more workers than rows in a batch.
@@ -55,22 +53,12 @@ export const oyama = defineSystem({
     }),
   },
   build(context, { ranksPerSample }) {
-    const S = ranksPerSample || (context.worldSize % 2 === 0 ? 2 : context.worldSize)
-    const D = context.worldSize / S
-    if (!Number.isInteger(D))
-      throw new ConfigError(
-        `oyama: groups have the same size — expected a multiple of ${S} ranksPerSample, got ${context.worldSize} workers`,
-      )
+    const { size: S, batches } = workerGroups('oyama', 'ranksPerSample', ranksPerSample, context.worldSize)
     const { step, ...slabs } = splitImages(context, S)
     return trainingProgram(
       context,
       { evaluates: 'replica', learns: 'serial', ...slabs },
-      ...upTo(D).map((d) =>
-        on(
-          upTo(S).map((s) => d * S + s),
-          { do: 'batch', part: d, of: D },
-        ),
-      ),
+      ...batches,
       ...step,
       ...sumGradients(ownAllReduce(context.reproducible)),
       ...applyUpdate(),

@@ -1,10 +1,9 @@
-import { ConfigError } from '../../base/errors.ts'
 import { applyUpdate, ownAllReduce, trainingProgram } from '../../engine/program/parts.ts'
-import { on } from '../../engine/program/program.ts'
 import { splitLayers } from '../../engine/sharding/tensor-parallel.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineSystem, option } from '../define.ts'
 import { splitModel } from './parts/split-model.ts'
+import { workerGroups } from './parts/worker-groups.ts'
 
 /**
  * Use this system if you have more workers than `tp` can use well, and `bsp` sends too many gradients.
@@ -42,21 +41,13 @@ export const yadan = defineSystem({
     }),
   },
   build(context, { modelRanks }) {
-    const M = modelRanks || (context.worldSize % 2 === 0 ? 2 : context.worldSize)
-    const D = context.worldSize / M
-    if (!Number.isInteger(D))
-      throw new ConfigError(`yadan: groups have the same size — expected a multiple of ${M} modelRanks, got ${context.worldSize} workers`)
+    const { size: M, count: D, batches } = workerGroups('yadan', 'modelRanks', modelRanks, context.worldSize)
     const { step, groups: layers, ...spread } = splitLayers(context, { ranks: M })
     const groups = { ...layers, data: upTo(M).map((m) => upTo(D).map((d) => d * M + m)) }
     return trainingProgram(
       context,
       { evaluates: 'replica', learns: 'serial', ...spread, groups },
-      ...upTo(D).map((d) =>
-        on(
-          upTo(M).map((m) => d * M + m),
-          { do: 'batch', part: d, of: D },
-        ),
-      ),
+      ...batches,
       ...step,
       ...(D > 1 ? [{ do: 'allReduce', buffer: 'gradients', algorithm: ownAllReduce(context.reproducible), over: 'data' } as const] : []),
       { do: 'agree', by: 'exchange' },

@@ -1,7 +1,6 @@
-import { combine, streamingProgram } from '../../engine/program/parts.ts'
 import { stagesOf } from '../../engine/sharding/stages.ts'
-import { oneForwardOneBackward } from '../../engine/sharding/stream.ts'
 import { defineSystem, option } from '../define.ts'
+import { pipelined, pipelineProgram, stashing } from './parts/pipeline-program.ts'
 
 /**
  * Use this system to keep all stages of a pipeline busy, if your model tolerates stale gradients.
@@ -11,9 +10,9 @@ import { defineSystem, option } from '../define.ts'
  *   stage k, step t:   F(t);   B(t − D);   wₖ ← wₖ − η g(batch t − D; wₖ of t − D)
  */
 export const ddg = defineSystem({
+  ...pipelined,
   id: 'ddg',
   title: 'Decoupled parallel backpropagation',
-  family: 'pipeline',
   summary: 'All stages run their backward passes at the same time, each for an older batch.',
   reference: {
     authors: 'Huo, Gu, Yang, Huang',
@@ -23,13 +22,7 @@ export const ddg = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1804.10574',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
   maxStaleness: 'K − 1 − k updates at stage k of 0 … K − 1',
-  evaluates: 'the whole model, gathered a few layers at a time',
-  bytesPerStep: 'the activations and their gradients at the boundaries of its stage',
-  faultOutcome: 2,
-  workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
     'A stage starts the next forward pass as soon as it can. In the paper, a batch passes through all stages before the backward passes start.',
     'The pipeline is drained for every evaluation.',
@@ -43,11 +36,6 @@ export const ddg = defineSystem({
   },
   build(context, { weights }) {
     const K = context.worldSize
-    const stages = stagesOf(context, K)
-    const stash = weights === 'stash' && { weights: 'stash', beforeForward: () => [combine('stash', [1, 'parameters'])] }
-    const arrays = stash && { arrays: { stash: { inFrames: true } } }
-    return streamingProgram(context, { evaluates: 'replica', pieces: stages.pieces, ...arrays }, (steps) =>
-      oneForwardOneBackward(stages, K, steps, { inFlight: (k) => K - k, ...stash }),
-    )
+    return pipelineProgram(context, stagesOf(context, K), K, { inFlight: (k) => K - k, ...(weights === 'stash' && stashing) })
   },
 })

@@ -2,6 +2,7 @@ import { greedyStagesOf } from '../../engine/sharding/greedy-stages.ts'
 import { streamingProgram } from '../../engine/program/parts.ts'
 import { oneForwardOneBackward, withReplays } from '../../engine/sharding/stream.ts'
 import { defineSystem, option } from '../define.ts'
+import { pipelined } from './parts/pipeline-program.ts'
 
 /**
  * Use this system if stages must not wait for gradients from later stages, and some loss of accuracy is acceptable.
@@ -12,9 +13,9 @@ import { defineSystem, option } from '../define.ts'
  * bit. With a buffer, a slow stage skips batches, and a fast stage may reuse them.
  */
 export const dgl = defineSystem({
+  ...pipelined,
   id: 'dgl',
   title: 'Decoupled greedy learning',
-  family: 'pipeline',
   summary: 'Each stage learns with its own auxiliary classifier, so no gradients pass between stages.',
   reference: {
     authors: 'Belilovsky, Eickenberg, Oyallon',
@@ -24,14 +25,10 @@ export const dgl = defineSystem({
     place: 'Algorithms 1 and 2',
     url: 'https://arxiv.org/abs/1901.08164',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
   repeats: 'yes, except with `buffer`',
   maxStaleness: '0: each stage computes gradients with its latest weights',
   evaluates: 'the whole model without the auxiliary classifiers, gathered a few layers at a time',
   bytesPerStep: 'the activations at the boundaries of its stage',
-  faultOutcome: 2,
-  workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
     'Stages are balanced without their auxiliary classifiers.',
     'An auxiliary classifier averages each quarter of an image, and has one hidden layer without batch norm.',
