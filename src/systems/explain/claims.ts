@@ -1,3 +1,4 @@
+import { sumOf } from '../../base/sums.ts'
 import type { Claim, Tried } from '../claim.ts'
 import { defineClaim } from '../define-claim.ts'
 import { sameAsOneWorker } from '../shared/claims/same-result.ts'
@@ -12,8 +13,6 @@ function rowsOf({ learned }: Tried): number[][] {
   const values = Array.from(learned['results'].values)
   return Array.from({ length: values.length / (3 + columns) }, (_, row) => values.slice(row * (3 + columns), (row + 1) * (3 + columns)))
 }
-
-const sumOf = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
 
 const addsUp = (source: string): Claim => ({
   text: 'the base value and the contributions add up to the prediction',

@@ -1,10 +1,10 @@
 import { optim } from '../../nn/optim.ts'
 import { mean } from '../../base/statistics.ts'
-import { bytesSent, type Claim, finalScore, learnedDistance, type Trial, type Tried } from '../claim.ts'
+import { bytesSent, type Claim, learnedDistance, type Trial, type Tried } from '../claim.ts'
 import { defineClaim } from '../define-claim.ts'
+import { pointsAbove } from '../shared/claims/networks.ts'
 
 const alone = { workers: 1, fabric: 'virtual' } as const
-const pointsAbove = (a: Tried, b: Tried): number => 100 * (finalScore(a) - finalScore(b))
 
 const withFewClasses = (steps: number, epochs: number, globalBatchSize: number, learningRate: number): Trial => ({
   ...{ ...alone, rows: 3000, steps, systemOptions: { epochs } },

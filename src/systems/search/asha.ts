@@ -7,6 +7,7 @@ import type { Snapshot } from '../../engine/roles/network.ts'
 import { Pool, runTasks } from '../../engine/roles/pool.ts'
 import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { withSearcher } from './parts/define-search.ts'
 
 /** A task for a worker: one configuration on one rung. It must be plain data. */
 interface Trial {
@@ -53,9 +54,9 @@ function learningOf({ width, classes, options }: RoleShape<{ hidden: number; bat
  *   a free worker calls get_job(), continues that trial up to r·η^k epochs, and reports its loss on held-out rows
  */
 export const asha = defineRoleSystem({
+  ...withSearcher,
   id: 'automl-asha',
   title: 'Asynchronous successive halving',
-  family: 'automl',
   module: import.meta.url,
   summary:
     'Searches the learning rate, momentum and weight decay of an MLP. Many trials train for a few epochs, and the best continue. Workers never wait for each other.',
@@ -67,14 +68,11 @@ export const asha = defineRoleSystem({
     place: 'Algorithm 2',
     url: 'https://arxiv.org/abs/1810.05934',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
   repeats: 'not with several workers, because trials finish in any order',
   maxStaleness: 'decisions use only the trials that have finished',
   evaluates: 'the best loss so far, on a held-out quarter of the rows',
   bytesPerStep: '2n (parameters and momentum) for each finished trial, and as much for each promotion',
   recovery: { state: 'journal' },
-  faultOutcome: 3,
   workloads: ['tune/waveform'],
   options: {
     eta: option.integer({ default: 3, min: 2, doc: 'η, one of every η trials is promoted' }),
@@ -91,10 +89,7 @@ export const asha = defineRoleSystem({
   tuning:
     'Raise `trials` as long as the best loss falls. Raise `epochs` if the best trials of the lowest rung are seldom the best on higher rungs.',
   metric: { name: 'validation loss', better: 'lower' },
-  mayLose: true,
   layOut: (shape, allocate): LearningMemory => layOutLearning(learningOf(shape), allocate),
-  roleOf: (rank) => (rank === 0 ? 'searcher' : 'worker'),
-  rows: 'all',
   roles: {
     *searcher(site) {
       const { eta, rungs: K, epochs: r, trials } = site.options
@@ -120,8 +115,7 @@ export const asha = defineRoleSystem({
         site.report(++back, best?.loss ?? loss)
       }
 
-      const own = trialsOn(site)
-      const pool = new Pool<Trial, Scored>(site, { retries: 2, run: own.score })
+      const pool = new Pool<Trial, Scored>(site, { retries: 2, run: trialsOn(site) })
       yield* pool.run({
         next: () => (pool.started < site.maxSteps ? getJob() : undefined),
         done: (trial, { loss, reached }) => record(trial, loss, reached),
@@ -132,8 +126,7 @@ export const asha = defineRoleSystem({
     },
 
     *worker(site) {
-      const { score } = trialsOn(site)
-      yield* runTasks(site, score)
+      yield* runTasks(site, trialsOn(site))
     },
   },
 })
@@ -145,7 +138,7 @@ function configuration(seed: number, id: number): Pick<Trial, 'learningRate' | '
   return { learningRate: between(-4, 0.5), momentum: 1 - between(-2, 0), weightDecay: between(-6, -1) }
 }
 
-/** Runs trials on this worker. */
+/** Returns the function that runs trials on this worker. */
 function trialsOn(site: Site<LearningMemory, RoleShape<{ hidden: number; batch: number }>['options']>) {
   const training = new LocalTraining(site, site.memory, learningOf(site))
   const { network } = training
@@ -153,15 +146,13 @@ function trialsOn(site: Site<LearningMemory, RoleShape<{ hidden: number; batch: 
   const rows = Int32Array.from({ length: site.rows }, (_, row) => row)
   const learned = rows.filter((row) => row % heldOut > 0)
   const judged = rows.filter((row) => row % heldOut === 0)
-  return {
-    *score({ id, rung, epochs, from = start, ...numbers }: Trial): Task<Scored> {
-      network.restore(from)
-      const order = rng(site.seed, 1e6 + 100 * id + rung)
-      yield* training.learn(learned, { epochs, learningRate: numbers.learningRate, optimizer: optim.sgd(numbers), rng: order })
-      site.advance((epochs * learned.length) / virtualRowsPerSecond)
-      const { loss } = yield* training.judge(site.data, judged)
-      return { loss: Number.isNaN(loss) ? Number.POSITIVE_INFINITY : loss, reached: network.snapshot() }
-    },
+  return function* ({ id, rung, epochs, from = start, ...numbers }: Trial): Task<Scored> {
+    network.restore(from)
+    const order = rng(site.seed, 1e6 + 100 * id + rung)
+    yield* training.learn(learned, { epochs, learningRate: numbers.learningRate, optimizer: optim.sgd(numbers), rng: order })
+    site.advance((epochs * learned.length) / virtualRowsPerSecond)
+    const { loss } = yield* training.judge(site.data, judged)
+    return { loss: Number.isNaN(loss) ? Number.POSITIVE_INFINITY : loss, reached: network.snapshot() }
   }
 }
 

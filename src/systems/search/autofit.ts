@@ -2,6 +2,7 @@ import { encodeJson } from '../shared/json-bytes.ts'
 import { Pool, runTasks } from '../../engine/roles/pool.ts'
 import { waitFor } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { crossValidating } from './parts/define-search.ts'
 import { type Trial, type TrialResult, trialsOn } from './parts/trials.ts'
 
 /** A trial, with the number of the entry that it scores, or the id of the estimator that it times. */
@@ -28,9 +29,9 @@ export interface Searcher {
  *   ensemble ← ∅;  repeat:  add the model whose predictions lower the loss of the average most
  */
 export const automlAutofit = defineRoleSystem({
+  ...crossValidating,
   id: 'automl-autofit',
   title: 'Model search with ensemble selection',
-  family: 'automl',
   module: import.meta.url,
   summary:
     'Compares boosting, forests, networks, kernel machines, linear models and neighbours, tunes their options, and averages the best.',
@@ -42,14 +43,11 @@ export const automlAutofit = defineRoleSystem({
     place: 'section 2',
     url: 'https://doi.org/10.1145/1015330.1015432',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
   repeats: 'not with several workers or a time limit, because timing decides the next trials',
   maxStaleness: 'decisions use only the trials that have finished',
   evaluates: 'the best mean score over the folds so far: the negative log loss for classes, or the negative RMSE for values',
   bytesPerStep: '4 bytes for each row of a fold and each class',
   recovery: { state: 'journal' },
-  faultOutcome: 3,
   workloads: ['tune/models'],
   options: {
     seconds: option.number({ default: 0, min: 0, doc: 'time limit; with 0, there is none' }),
@@ -70,13 +68,6 @@ export const automlAutofit = defineRoleSystem({
     'The ensemble is selected on the predictions of a cross-validation instead of a validation set, and without bagging.',
   ],
   tuning: 'Raise `seconds` or `trials` as long as the best score rises. Lower `members` for faster predictions.',
-  metric: { name: 'cross-validation score', better: 'higher' },
-  mayLose: true,
-  rows: 'all',
-  takesMissing: true,
-  takesSparse: true,
-  takesCodes: true,
-  roleOf: (rank) => (rank === 0 ? 'searcher' : 'worker'),
   roles: {
     *searcher(site) {
       const { startSearch } = yield* waitFor(import('../../estimators/automl/model-search.ts'))

@@ -1,6 +1,7 @@
 import { type Claim, finalScore, type Trial, type Tried } from '../claim.ts'
 import { defineClaim } from '../define-claim.ts'
 import { pointsAbove, timesAsFast } from '../shared/claims/networks.ts'
+import { decodeJson } from '../shared/json-bytes.ts'
 import { braninMinimum, lowestBranin } from './parts/branin.ts'
 import { searchHistory } from './parts/define-search.ts'
 import { suggestGp } from './parts/suggest-gp.ts'
@@ -163,8 +164,7 @@ export const search: Readonly<Record<string, readonly Claim[]>> = {
       figures: { gain: { says: 'the held-out log loss is # % lower than that of the best single model', above: 0 } },
       async observe({ run, isControl }) {
         const { learned } = await run({ workers: 3, rows: 2000, systemOptions: { trials: 12, heldOutFolds: 2 } })
-        const outcome = new TextDecoder().decode(Uint8Array.from(learned['outcome'].values))
-        const { ensemble, single } = (JSON.parse(outcome) as { heldOut: Record<'ensemble' | 'single', number> }).heldOut
+        const { ensemble, single } = (decodeJson(learned['outcome'].values) as { heldOut: Record<'ensemble' | 'single', number> }).heldOut
         return { gain: 100 - 100 * ((isControl ? single : ensemble) / single) }
       },
     }),

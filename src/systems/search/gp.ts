@@ -32,5 +32,5 @@ export const automlGp = defineSearch({
   ],
   tuning: 'Raise `startup` to about twice the number of options. If a fit takes less than a suggestion (up to 0.1 s), use `automl-tpe`.',
   strategy: (problem, { candidates, startup }) =>
-    modelBased(problem, candidates, (space, observed, pending, rng) => suggestGp(space, observed, pending, rng, { startup })),
+    modelBased(problem, candidates, (space, observed, pending, rng) => suggestGp(space, observed, pending, rng, startup)),
 })

@@ -1,5 +1,4 @@
 import { seedCentres } from '../clustering/parts/seed-centres.ts'
-import { predictCentre } from './parts/nearest-centre.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { State, Task } from '../../engine/roles/role.ts'
@@ -14,6 +13,7 @@ const options = {
   batchRows: option.integer({ default: 100, min: 1, doc: 'size of the global batch' }),
 }
 type Options = OptionValues<typeof options>
+type Rows = Pick<StreamBlock, 'features' | 'predictions' | 'details'>
 
 /** The first batch has this many rows for each cluster. */
 const seedingRows = 30
@@ -135,7 +135,7 @@ class MovingCentres implements StreamLearner {
     this.#first = new Float64Array(0)
   }
 
-  #add(block: Pick<StreamBlock, 'features' | 'predictions' | 'details'>, row: number): void {
+  #add(block: Rows, row: number): void {
     const { width: d, options } = this.#site
     const sums = this.#sums
     const at = predictCentre(this.#centres, options.k, d, block, row) * (d + 1)
@@ -165,4 +165,24 @@ class MovingCentres implements StreamLearner {
       centres[largest * d + j] += shift
     }
   }
+}
+
+/** Writes the nearest of the first `count` centres and its squared distance into the block, and returns that centre. */
+function predictCentre(centres: ArrayLike<number>, count: number, d: number, block: Rows, row: number): number {
+  const { features } = block
+  let best = Number.NaN
+  let least = Number.POSITIVE_INFINITY
+  for (let c = 0; c < count; c++) {
+    let squares = 0
+    for (let j = 0, at = c * d, x = row * d; j < d; j++) {
+      const distance = features[x + j] - centres[at + j]
+      squares += distance * distance
+    }
+    if (c > 0 && squares >= least) continue
+    best = c
+    least = squares
+  }
+  block.predictions[row] = best
+  block.details[row] = count === 0 ? 0 : least
+  return best
 }

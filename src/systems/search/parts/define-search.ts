@@ -36,28 +36,38 @@ export const maxCandidates = 100_000
 
 const svmSpace: Space = { C: { low: 1e-2, high: 1e3, log: true }, gamma: { low: 1e-5, high: 1, log: true } }
 
+/** The fields of the systems whose rank 0 chooses trials for a pool of workers. */
+export const withSearcher = {
+  family: 'automl',
+  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  rung: 'metric',
+  faultOutcome: 3,
+  mayLose: true,
+  rows: 'all',
+  roleOf: (rank: number) => (rank === 0 ? 'searcher' : 'worker'),
+} as const
+
+/** The fields of those among them that cross-validate estimators. */
+export const crossValidating = {
+  ...withSearcher,
+  metric: { name: 'cross-validation score', better: 'higher' },
+  takesMissing: true,
+  takesSparse: true,
+  takesCodes: true,
+} as const
+
 /** Defines a search. One step scores one candidate on all folds. */
 export function defineSearch<const O extends OptionSpecs>({ strategy, options, ...metadata }: Description<O>): SearchSystem<O> {
   const folds = option.integer({ default: 5, min: 2, doc: 'number of folds of the cross-validation' })
   const system = defineRoleSystem({
+    ...crossValidating,
     ...metadata,
-    family: 'automl',
-    fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-    rung: 'metric',
     evaluates: 'the best mean score over the folds so far',
     bytesPerStep: 'less than 1 kB per fold, for the options and the scores',
     recovery: { state: 'journal' },
-    faultOutcome: 3,
     workloads: ['tune/svm'],
     options: { ...(options as OptionSpecs), folds },
     input: defineInput<SearchSetup>(),
-    metric: { name: 'cross-validation score', better: 'higher' },
-    mayLose: true,
-    rows: 'all',
-    takesMissing: true,
-    takesSparse: true,
-    takesCodes: true,
-    roleOf: (rank) => (rank === 0 ? 'searcher' : 'worker'),
     roles: {
       *searcher(site) {
         return { state: stateOf(yield* search(metadata.id, site, (problem) => strategy(problem, site.options as OptionValues<O>))) }

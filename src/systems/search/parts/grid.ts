@@ -1,17 +1,12 @@
 import { upTo } from '../../../base/up-to.ts'
 import { axesOf, type Candidate, choicesOf, type Space } from './space.ts'
 
-/** All combinations of the values of some spaces. They are not stored, so a grid may be huge. */
-export interface Grid {
-  readonly size: number
-  at(index: number): Candidate
-}
-
 /**
- * The grids of several spaces, one after the other. As in scikit-learn, the options are sorted by name, and the last one changes fastest.
+ * All combinations of the values of some spaces, one space after the other. They are not stored, so a grid may be huge.
+ * As in scikit-learn, the options are sorted by name, and the last one changes fastest.
  * @param points - The number of evenly spaced values that an interval contributes, including its ends
  */
-export function gridOf(spaces: readonly Space[], points = 2): Grid {
+export function gridOf(spaces: readonly Space[], points = 2): { readonly size: number; at(index: number): Candidate } {
   const grids = spaces.map((space) => {
     const lists = axesOf(space).map((axis) => {
       const values = choicesOf(space[axis.name]) ?? [...new Set(upTo(points).map((at) => axis.valueAt(at / (points - 1))))]

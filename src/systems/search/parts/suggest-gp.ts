@@ -9,30 +9,19 @@ import { normalBelow, normalDensity } from './normal.ts'
 import { type Axis, axesOf, byLoss, type Candidate, candidateAt, type Observed, pointOf, type Space, snapped } from './space.ts'
 import { randomPoint, suggestRandom } from './suggest-random.ts'
 
-/** Options of {@link suggestGp}. */
-export interface GpOptions {
-  /** Suggestions are random until this many candidates are observed or pending (default: 10). */
-  readonly startup?: number
-  /** The number of random points at which the search for the highest expected improvement starts (default: 500). */
-  readonly draws?: number
-}
-
 /** The time grows with the cube of the points, so a longer history is thinned out. */
 const maxPoints = 100
+/** The number of random points at which the search for the highest expected improvement starts. */
+const draws = 500
 const climbs = 4
 const stepsPerClimb = 60
 
 /**
  * Suggests the next candidate. The same arguments give the same result.
  * @param pending - Candidates without a loss yet. They count with their predicted loss, so that parallel workers try different regions.
+ * @param startup - Suggestions are random until this many candidates are observed or pending
  */
-export function suggestGp(
-  space: Space,
-  observed: readonly Observed[],
-  pending: readonly Candidate[],
-  rng: Rng,
-  { startup = 10, draws = 500 }: GpOptions = {},
-): Candidate {
+export function suggestGp(space: Space, observed: readonly Observed[], pending: readonly Candidate[], rng: Rng, startup = 10): Candidate {
   const sorted = byLoss(observed)
   const known = thinned(sorted)
   const values = standardised(known.map(({ loss }) => loss))

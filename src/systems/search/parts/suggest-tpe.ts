@@ -14,11 +14,11 @@ export interface TpeOptions {
   readonly startup?: number
   /** The fraction of the observed candidates that form l (default: 0.1). */
   readonly gamma?: number
-  /** The number of draws from l, of which the best is suggested (default: 24). */
-  readonly draws?: number
 }
 
 const maxGood = 25
+/** The number of draws from l, of which the best is suggested. */
+const draws = 24
 
 /**
  * Suggests the next candidate. The same arguments give the same result.
@@ -29,7 +29,7 @@ export function suggestTpe(
   observed: readonly Observed[],
   pending: readonly Candidate[],
   rng: Rng,
-  { startup = 10, gamma = 0.1, draws = 24 }: TpeOptions = {},
+  { startup = 10, gamma = 0.1 }: TpeOptions = {},
 ): Candidate {
   const scored = observed.filter(({ loss }) => Number.isFinite(loss)).length
   if (scored === 0 || observed.length + pending.length < startup) return suggestRandom(space, rng)

@@ -37,14 +37,18 @@ export interface RawRows {
 export type StepRows = (RawRows & { readonly saves: boolean; readonly isTentative: boolean }) | undefined
 
 /** The outcome of the rows of one step. */
-export interface Results extends StreamScores {
-  readonly kind: 'results'
+export interface Outputs {
   readonly predictions: F64
   readonly details: F64
   /** The rows of the delivery at which drift was detected, from 0. */
-  readonly drifts: readonly number[]
+  readonly drifts: number[]
   /** Their rows count from the first one of the delivery, so earlier rows are negative. */
-  readonly extremes: readonly Extreme[]
+  readonly extremes: Extreme[]
+}
+
+/** The report of rank 0 after one step. */
+export interface Results extends Outputs, StreamScores {
+  readonly kind: 'results'
   /** Present if the delivery `saves`. */
   readonly model: State | undefined
 }

@@ -1,10 +1,10 @@
 import { DriftDetector } from './drift-detector.ts'
 import { warn } from '../../../base/warn.ts'
-import { type Extreme, extremeText } from './extreme-values.ts'
+import { extremeText } from './extreme-values.ts'
 import { RunningScores, type StreamScores } from './running-scores.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Site, State, Task } from '../../../engine/roles/role.ts'
-import { mostLiveClasses, type RawRows, type RawShape } from './live-rows.ts'
+import { mostLiveClasses, type Outputs, type RawRows, type RawShape } from './live-rows.ts'
 import { PreparedBlock } from './prepared-block.ts'
 import { type StreamCode, type StreamLearner, type StreamSite, type StreamOptions, vectors } from './stream-code.ts'
 
@@ -17,14 +17,6 @@ const youngTreeRows = 2000
 
 /** The positions in the counters: rows, classes, drifts, whether a reset is pending, and rows left out for extreme values. */
 const [seen, known, drifts, pending, leftOut] = [0, 1, 2, 3, 4] as const
-
-/** Where `process` writes the outcome of raw rows. */
-export interface Outputs {
-  readonly predictions: F64
-  readonly details: F64
-  readonly drifts: number[]
-  readonly extremes: Extreme[]
-}
 
 /**
  * Prequential evaluation: the learner predicts each row, the prediction is scored, and only then does the row change the model. All workers
