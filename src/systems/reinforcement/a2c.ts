@@ -1,5 +1,5 @@
 import { optim } from '../../nn/optim.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { Lockstep } from './parts/learning/lockstep.ts'
 import { OnPolicyWorker, onPolicyAgent } from './parts/learning/on-policy-worker.ts'
 import { layOutNetwork, type NetworkMemory } from '../../engine/roles/network.ts'
@@ -24,9 +24,9 @@ const oneUpdate = { epochs: 1, minibatches: 1, objective: 'none' } as const
  * In `lockstep.collect`, rank 0 also evaluates the policy and decides when to stop. A resumed run starts new episodes.
  */
 export const a2c = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-a2c',
   title: 'Advantage actor-critic (A2C)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Workers take a few steps in many environments, and then make one update together.',
   reference: {
@@ -36,8 +36,6 @@ export const a2c = defineRoleSystem({
     year: 2017,
     url: 'https://openai.com/index/openai-baselines-acktr-a2c/',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: '0',
   evaluates: 'the network that all workers share, by the mean return of new episodes with greedy actions',
   bytesPerStep: '(n + 48) · 2(p−1)/p for every T·E environment steps of a worker',
@@ -65,10 +63,8 @@ export const a2c = defineRoleSystem({
     ...onPolicyAgent,
     defaults: ({ bounds }) => (bounds === undefined ? {} : { gamma: 0.95, normaliseRewards: true, entropyCost: 0 }),
   },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ input }, allocate): NetworkMemory => layOutNetwork(modelOf(input), optimizer, allocate),
   outboxBytes: 0,
-  rows: 'none',
   roles: {
     *worker(site) {
       const { rank, options, memory } = site

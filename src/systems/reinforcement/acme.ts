@@ -2,7 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { optim } from '../../nn/optim.ts'
 import { ActorLines, LearnerLine } from './parts/acting/exchange.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { acceptsEnvironment, valueAgent } from './parts/agent-form.ts'
 import type { EnvironmentInfo } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
@@ -15,7 +15,7 @@ import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import { defineRoleSystem, type OptionValues, option } from '../define.ts'
 import { dqn } from './dqn.ts'
-import { exploration, imageDefaults, layOutWithTarget } from './parts/q-learning.ts'
+import { exploration, imageDefaults, layOutWithTarget, type WithTarget } from './parts/q-learning.ts'
 import { sacAgent, sacOptions } from './sac.ts'
 
 const optimizer = optim.adam({ learningRate: 1e-3 })
@@ -38,7 +38,7 @@ const acmeOptions = {
 type Options = OptionValues<typeof acmeOptions>
 
 /** Double Q-learning with ε-greedy actors, as in `rl-dqn`. */
-const dqnAgent: ReplayAgent<ReturnType<typeof layOutWithTarget>, Options> = {
+const dqnAgent: ReplayAgent<WithTarget, Options> = {
   form: valueAgent,
   layOut: (model, _, allocate) => layOutWithTarget(model, optimizer, allocate),
   actor(site, policy, environment, random) {
@@ -82,9 +82,9 @@ const agents = { dqn: dqnAgent, sac: sacAgent } as unknown as Readonly<Record<Op
  * The options of the agents have the meanings and defaults that they have in `rl-dqn` and `rl-sac`.
  */
 export const acme = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-acme',
   title: 'One agent on one or many workers (Acme)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'The same actor, table and learner run in one loop or on many workers, coupled only by a rate limiter.',
   reference: {
@@ -94,8 +94,6 @@ export const acme = defineRoleSystem({
     year: 2020,
     url: 'https://arxiv.org/abs/2006.00979',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'not with several workers, because the learner does not wait for each message',
   maxStaleness: 'up to the age of the replay buffer, which holds `capacity` transitions',
   evaluates: 'the policy of the learner, by the mean return of new episodes without exploration',
@@ -121,11 +119,9 @@ export const acme = defineRoleSystem({
     defaults: (environment) =>
       environment.bounds === undefined ? imageDefaults(environment, { explorationSteps: 100_000, loss: 'huber' as const }) : sacDefaults,
   },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ options, input }, allocate) => agents[options.agent].layOut(modelOf(input), options, allocate),
   roleOf: (rank) => (rank === 0 ? 'learner' : 'actor'),
   replaces: ['actor'],
-  rows: 'none',
   roles: {
     *learner(site) {
       const { options, rng, firstStep, maxSteps, worldSize } = site

@@ -2,7 +2,7 @@ import { DeviceLayers } from './parts/acting/device-layers.ts'
 import { PartitionGame, type Player } from './parts/acting/partition-game.ts'
 import { ServedActor } from './parts/acting/served-actor.ts'
 import { type Device, SplitInference } from './parts/acting/split-inference.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { policyAgent } from './parts/agent-form.ts'
 import { widthOf } from './parts/environment.ts'
 import { learned } from '../../engine/roles/learned.ts'
@@ -26,9 +26,9 @@ import { learnByVTrace, vTraceDefaults, vTraceOptions } from './seed.ts'
  * leaves to the server, W is the sum of all w, and κ is `price` times the server's time for the whole network.
  */
 export const coknight = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-coknight',
   title: 'Inference divided between devices and an edge server (Coknight)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Each device computes the first layers of the policy and a server the rest; a game between the devices decides where to cut.',
   reference: {
@@ -40,8 +40,6 @@ export const coknight = defineRoleSystem({
     url: 'https://doi.org/10.1016/j.jpdc.2022.06.006',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'no, because requests arrive in any order, and measured times decide the cuts',
   maxStaleness: 'as in rl-seed for the layers of the server; those of a device are up to `refresh` of its steps older',
   evaluates: 'the network of the server, by the mean return of new episodes with greedy actions',
@@ -74,11 +72,9 @@ export const coknight = defineRoleSystem({
   },
   learns: 'policy',
   agent: { ...policyAgent, defaults: vTraceDefaults },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ input }, allocate): NetworkMemory => layOutNetwork(modelOf(input), rmsprop, allocate),
   roleOf: (rank) => (rank === 0 ? 'learner' : 'actor'),
   replaces: ['actor'],
-  rows: 'none',
   roles: {
     *learner(site) {
       const { options, memory } = site

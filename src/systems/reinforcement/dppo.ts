@@ -1,5 +1,5 @@
 import { ActorLines, type Experience, LearnerLine } from './parts/acting/exchange.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { Exam } from './parts/exam.ts'
 import { OnPolicyWorker, onPolicyAgent } from './parts/learning/on-policy-worker.ts'
 import { Tally } from './parts/learning/tally.ts'
@@ -34,9 +34,9 @@ const question = new Uint8Array(0)
  * A lost worker is replaced, and only the mode `synchronous` waits for that. New workers and resumed runs start new episodes, with λ = 1.
  */
 export const dppo = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-dppo',
   title: 'Distributed proximal policy optimisation (DPPO)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Workers act and send gradients to a chief, which averages those of all, most or one of them for each update.',
   reference: {
@@ -47,8 +47,6 @@ export const dppo = defineRoleSystem({
     place: 'Algorithms 2 and 3',
     url: 'https://arxiv.org/abs/1707.02286',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'yes, except in the modes `partial` and `asynchronous`',
   maxStaleness: '0; in the mode asynchronous, the updates of the other workers during one unroll',
   evaluates: 'the network of the chief, by the mean return of new episodes with greedy actions',
@@ -76,14 +74,12 @@ export const dppo = defineRoleSystem({
   },
   learns: 'policy',
   agent: { ...onPolicyAgent, defaults: ppoDefaults },
-  metric: { name: 'return', better: 'higher' },
   outboxBytes: 2 ** 21,
   layOut({ options, input }, allocate): NetworkMemory {
     return layOutNetwork(modelOf(input), ppoOptimizer(options), allocate)
   },
   roleOf: (rank) => (rank === 0 ? 'chief' : 'worker'),
   replaces: ['worker'],
-  rows: 'none',
   roles: {
     *chief(site) {
       const { options, memory, kernels, maxSteps } = site

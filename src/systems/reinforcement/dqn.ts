@@ -2,7 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { dqn as dqnModel } from '../../nn/models/dqn.ts'
 import { optim } from '../../nn/optim.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { valueAgent } from './parts/agent-form.ts'
 import { Exam } from './parts/exam.ts'
 import { QLearner } from './parts/learning/q-learner.ts'
@@ -30,9 +30,9 @@ const optimizer = optim.adam({ learningRate: 1e-3 })
  * You can combine `double`, `duelling`, `n`, `priority` and `categorical` freely. For the original DQN, set `double=false` and `n=1`.
  */
 export const dqn = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-dqn',
   title: 'Deep Q-network (DQN)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'One worker stores its experience in a replay buffer, and learns action values from it with a target network.',
   reference: {
@@ -43,8 +43,6 @@ export const dqn = defineRoleSystem({
     place: 'Algorithm 1',
     url: 'https://doi.org/10.1038/nature14236',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: 'up to the age of the replay buffer, which holds `capacity` transitions',
   evaluates: 'the network, by the mean return of new episodes with greedy actions',
   bytesPerStep: '0, because there is one worker',
@@ -82,7 +80,6 @@ export const dqn = defineRoleSystem({
         : valueAgent.outputs(environment),
     defaults: (environment) => imageDefaults(environment, { ...dqnOnImages, minReturn: -10, maxReturn: 10 }),
   },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ input }, allocate) => layOutWithTarget(modelOf(input), optimizer, allocate),
   roleOf(_, { worldSize }) {
     if (worldSize === 1) return 'agent'
@@ -90,7 +87,6 @@ export const dqn = defineRoleSystem({
       unfitWorkers: worldSize,
     })
   },
-  rows: 'none',
   roles: {
     *agent(site) {
       const { options, memory, kernels, seed, rng, firstStep } = site

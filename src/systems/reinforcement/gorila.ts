@@ -2,7 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { optim } from '../../nn/optim.ts'
 import { LearnerLine } from './parts/acting/exchange.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { valueAgent } from './parts/agent-form.ts'
 import type { EnvironmentInfo } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
@@ -16,7 +16,7 @@ import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import type { Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, type OptionValues, option } from '../define.ts'
-import { dqnOnImages, dqnOptions, imageDefaults, layOutWithTarget } from './parts/q-learning.ts'
+import { dqnOnImages, dqnOptions, imageDefaults, layOutWithTarget, type WithTarget } from './parts/q-learning.ts'
 
 const optimizers = { adam: optim.adam({ learningRate: 1e-3 }), adagrad: optim.adagrad() }
 
@@ -37,7 +37,7 @@ const gorilaOptions = {
   ...dqnOptions,
 } as const
 
-type GorilaSite = Site<ReturnType<typeof layOutWithTarget>, OptionValues<typeof gorilaOptions>>
+type GorilaSite = Site<WithTarget, OptionValues<typeof gorilaOptions>>
 
 /**
  * Use this system to run DQN on many workers that each act, store and compute gradients, around a parameter server.
@@ -64,9 +64,9 @@ type GorilaSite = Site<ReturnType<typeof layOutWithTarget>, OptionValues<typeof 
  * `dropped:` counts the stale gradients at the first server, and the outliers.
  */
 export const gorila = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-gorila',
   title: 'General reinforcement learning architecture (GORILA)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Bundles of an actor, a replay buffer and a learner send gradients to a sharded parameter server.',
   reference: {
@@ -77,8 +77,6 @@ export const gorila = defineRoleSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1507.04296',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'not with several bundles or a global replay buffer, because messages arrive in any order',
   maxStaleness: '`maxStaleness` updates; about the number of bundles or learners minus 1 if they are equally fast',
   evaluates: 'the parameters of the servers, by the mean return of new episodes with greedy actions',
@@ -108,7 +106,6 @@ export const gorila = defineRoleSystem({
     },
     fewest: ({ servers, learners }) => (learners === 1 ? servers + 1 : undefined),
   },
-  metric: { name: 'return', better: 'higher' },
   outboxBytes: 2 ** 21,
   layOut: ({ options, input }, allocate) => layOutWithTarget(modelOf(input), optimizers[options.optimizer], allocate),
   roleOf(rank, { worldSize, options: { servers, replay, learners } }) {
@@ -118,7 +115,6 @@ export const gorila = defineRoleSystem({
     return rank === servers ? 'replay' : rank <= servers + learners ? 'learner' : 'actor'
   },
   replaces: clients,
-  rows: 'none',
   roles: {
     *server(site) {
       const { rank, options, memory, resumed } = site

@@ -1,8 +1,8 @@
-import { modelOf } from './parts/agent.ts'
+import { learnsByActing, modelOf } from './parts/agent.ts'
 import { playRounds, type TeamUpdate } from './parts/learning/team-rounds.ts'
 import { teamTableAgent } from './parts/learning/team-table.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { tableOptions } from './parts/table-options.ts'
+import { tableOptions } from './parts/learning/table-rounds.ts'
 
 const options = {
   rule: option.choice(['plain', 'hysteretic', 'joint'], {
@@ -29,9 +29,9 @@ const options = {
  * Joint learners draw the same random numbers, so a team that sees everything acts as one learner.
  */
 export const iql = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-iql',
   title: 'Independent Q-learning for several players',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Each player of a game learns its own table of values. Workers play separate games, and average the tables.',
   reference: {
@@ -40,8 +40,6 @@ export const iql = defineRoleSystem({
     venue: 'ICML',
     year: 1993,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: 'the (p − 1)·K steps of the other workers since the last average',
   evaluates: "the averaged tables, by the first player's mean return in new episodes in which all players are greedy",
   bytesPerStep: 'every K steps, an all-gather of 4(w + 2a) for each updated observation, which has w numbers and a values',
@@ -56,8 +54,6 @@ export const iql = defineRoleSystem({
     'Lower `exploration` to get a good policy early in a long run. More workers help only if steps are slow.',
   options,
   agent: teamTableAgent,
-  metric: { name: 'return', better: 'higher' },
-  rows: 'none',
   layOut: ({ input }) => void modelOf(input),
   roles: {
     *worker(site) {

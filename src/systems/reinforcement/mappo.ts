@@ -1,9 +1,9 @@
 import { ConfigError } from '../../base/errors.ts'
-import { agentInput, environmentOf, modelOf } from './parts/agent.ts'
+import { agentInput, environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { widthOf } from './parts/environment.ts'
 import { withJointView } from './parts/games/joint-view.ts'
 import { separateActors, teamActor, withCritic } from './parts/learning/team-model.ts'
-import { layOutNetwork, Network } from '../../engine/roles/network.ts'
+import { layOutNetwork } from '../../engine/roles/network.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { ppoOptimizer, ppoOptions } from './parts/ppo-options.ts'
 import { learnByPpo } from './ppo.ts'
@@ -24,9 +24,9 @@ import { learnByPpo } from './ppo.ts'
  * In `lockstep.collect`, rank 0 also evaluates the policy and decides when to stop. A resumed run starts new episodes.
  */
 export const mappo = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-mappo',
   title: 'PPO for several players (MAPPO and IPPO)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Each player acts on its own observation, and learns from a critic that sees all players. Workers average their gradients.',
   reference: {
@@ -36,8 +36,6 @@ export const mappo = defineRoleSystem({
     year: 2022,
     url: 'https://arxiv.org/abs/2103.01955',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: '0',
   evaluates: "the actor, by the first player's mean return in new episodes in which all players are greedy",
   bytesPerStep: '(K·M·n + 48) · 2(p−1)/p for every T·E steps of a worker, where n includes the critic',
@@ -72,7 +70,6 @@ export const mappo = defineRoleSystem({
     model: teamActor,
     outputs: ({ actions }) => ({ count: actions, meaning: 'a score for each action of one player' }),
   },
-  metric: { name: 'return', better: 'higher' },
   layOut({ options, input }, allocate) {
     const actor = modelOf(input)
     if (!options.sharing && actor.name !== separateActors)
@@ -80,13 +77,12 @@ export const mappo = defineRoleSystem({
     const model = withCritic(actor, agentInput(input).players ?? 1, options)
     return { model, arrays: layOutNetwork(model, ppoOptimizer(options), allocate) }
   },
-  rows: 'none',
   roles: {
     *worker(site) {
-      const { options, memory, kernels, seed } = site
+      const { options, memory } = site
       const game = yield* environmentOf(site.input)
       const seen = options.critic === 'central' ? withJointView(game) : { ...game, observation: [widthOf(game)] }
-      return yield* learnByPpo(site, seen, new Network(memory.model, memory.arrays, kernels, seed))
+      return yield* learnByPpo(site, seen, networkOf(site, memory.arrays, memory.model))
     },
   },
 })

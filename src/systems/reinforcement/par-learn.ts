@@ -1,4 +1,4 @@
-import { agentInput, environmentOf, modelOf } from './parts/agent.ts'
+import { agentInput, environmentOf, learnsByActing, modelOf } from './parts/agent.ts'
 import { tableAgent } from './parts/agent-form.ts'
 import { QTable } from './parts/learning/q-table.ts'
 import { TableActor } from './parts/acting/table-actor.ts'
@@ -51,9 +51,9 @@ const actionStream = 2 ** 30
  * Without predictors, the real system takes the simulated steps itself. With e = 1, that is Dyna-Q.
  */
 export const parLearn = defineRoleSystem({
+  ...learnsByActing,
   id: 'par-learn',
   title: 'Parallel learning with a real and an artificial system',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'One worker acts in the real environment and remembers what happened. The others learn from a simulation of that memory.',
   reference: {
@@ -63,8 +63,6 @@ export const parLearn = defineRoleSystem({
     year: 2017,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'yes, unless you turn off `synchronous`',
   maxStaleness: '0 with `synchronous`; otherwise the real steps during one task of a predictor',
   evaluates: 'the table of the real system, by the mean return of new episodes with greedy actions',
@@ -84,14 +82,14 @@ export const parLearn = defineRoleSystem({
   options,
   learns: 'action-table',
   agent: { ...tableAgent, episodesOption: 'episodes' },
-  metric: { name: 'return', better: 'higher' },
-  rows: 'none',
   mayLose: true,
   // This rejects a call of `fit` before the workers start.
   layOut: ({ input }) => void modelOf(input),
   // `train` requires a worker for each role, but the predictors are optional.
   roles: { worker: (site) => (site.rank === 0 ? real(site) : predictor(site)) },
 })
+
+const predictorRanks = ({ ranksOf }: Worker): readonly number[] => ranksOf('worker').slice(1)
 
 function* real(site: Worker): Task<Outcome> {
   const { options, seed, resumed, firstStep, maxSteps } = site
@@ -120,7 +118,7 @@ function* real(site: Worker): Task<Outcome> {
     site.report(step, mean, { split: 'test', metric: mean })
     if (!(yield* site.save(state))) break
   }
-  for (const rank of site.ranksOf('worker').slice(1)) yield* messages.on(site).send(rank, 'end')
+  for (const rank of predictorRanks(site)) yield* messages.on(site).send(rank, 'end')
   return { state: state() }
 }
 
@@ -162,12 +160,7 @@ class Predictors {
     this.#table = table
     this.#model = model
     this.#messages = messages.on(site)
-    this.#sent = new Map(
-      site
-        .ranksOf('worker')
-        .slice(1)
-        .map((rank) => [rank, table.values.slice()]),
-    )
+    this.#sent = new Map(predictorRanks(site).map((rank) => [rank, table.values.slice()]))
   }
 
   /** Takes over the replies that have arrived, and gives each idle predictor a task. With `synchronous`, it then waits for all replies. */

@@ -1,12 +1,11 @@
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import type { AnyEnvironmentSpec } from './parts/environment.ts'
 import { Lockstep } from './parts/learning/lockstep.ts'
 import { OnPolicyWorker, onPolicyAgent } from './parts/learning/on-policy-worker.ts'
-import { goOn } from '../../engine/roles/learned.ts'
-import { layOutNetwork, Network, type NetworkMemory } from '../../engine/roles/network.ts'
+import { layOutNetwork, type Network, type NetworkMemory } from '../../engine/roles/network.ts'
 import type { Outcome, Site, Task } from '../../engine/roles/role.ts'
-import { defineRoleSystem, type OptionValues } from '../define.ts'
-import { dividedDefaults, ppoOptimizer, ppoOptions, rateAt } from './parts/ppo-options.ts'
+import { defineRoleSystem } from '../define.ts'
+import { dividedDefaults, type PpoOptions, ppoOptimizer, ppoOptions, rateAt } from './parts/ppo-options.ts'
 
 /**
  * Use this system as the first choice for reinforcement learning, with discrete or continuous actions and any number of workers.
@@ -23,9 +22,9 @@ import { dividedDefaults, ppoOptimizer, ppoOptions, rateAt } from './parts/ppo-o
  * In `lockstep.collect`, rank 0 also evaluates the policy and decides when to stop. A resumed run starts new episodes.
  */
 export const ppo = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-ppo',
   title: 'Proximal policy optimisation (PPO)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Workers learn several times from each unroll, with an objective that keeps the policy near the one that acted.',
   reference: {
@@ -36,8 +35,6 @@ export const ppo = defineRoleSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1707.06347',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: '0',
   evaluates: 'the network that all workers share, by the mean return of new episodes with greedy actions',
   bytesPerStep: '(K·M·n + 48) · 2(p−1)/p for every T·E environment steps of a worker',
@@ -52,27 +49,19 @@ export const ppo = defineRoleSystem({
   options: ppoOptions,
   learns: 'policy',
   agent: { ...onPolicyAgent, defaults: dividedDefaults },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ options, input }, allocate): NetworkMemory => layOutNetwork(modelOf(input), ppoOptimizer(options), allocate),
   outboxBytes: 0,
-  rows: 'none',
   roles: {
     *worker(site) {
-      const environment = yield* environmentOf(site.input)
-      return yield* learnByPpo(site, environment, new Network(modelOf(site.input), site.memory, site.kernels, site.seed))
+      return yield* learnByPpo(site, yield* environmentOf(site.input), networkOf(site, site.memory))
     },
   },
 })
 
 /** The loop of a worker. `rl-mappo` runs it, too. */
-export function* learnByPpo(
-  site: Site<unknown, OptionValues<typeof ppoOptions>>,
-  environment: AnyEnvironmentSpec,
-  network: Network,
-): Task<Outcome> {
+export function* learnByPpo(site: Site<unknown, PpoOptions>, environment: AnyEnvironmentSpec, network: Network): Task<Outcome> {
   const { rank, options, maxSteps } = site
   const [optimizer, limits] = [ppoOptimizer(options), { gradClipNorm: options.clip }]
-  goOn(network, site.resumed)
   const worker = yield* OnPolicyWorker.open(site, environment, network, options, rank)
   const lockstep = yield* Lockstep.open(site, environment, worker)
   const { learner } = worker

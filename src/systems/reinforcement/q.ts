@@ -2,16 +2,15 @@ import { ConfigError } from '../../base/errors.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import { OneHotStates } from './parts/acting/one-hot-states.ts'
 import { TablePlayers } from './parts/acting/table-players.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf } from './parts/agent.ts'
 import { tableAgent } from './parts/agent-form.ts'
 import type { AnyEnvironmentSpec } from './parts/environment.ts'
 import type { Exam } from './parts/exam.ts'
 import { CountedTable } from './parts/learning/counted-table.ts'
 import { terminal } from './parts/learning/q-table.ts'
-import { allGoOn, epsilonSchedule, openTableExam, roundLength, updateSeconds } from './parts/learning/table-rounds.ts'
+import { allGoOn, epsilonSchedule, openTableExam, roundLength, tableOptions, updateSeconds } from './parts/learning/table-rounds.ts'
 import type { Outcome, Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
-import { tableOptions } from './parts/table-options.ts'
 
 const options = {
   table: option.choice(['averaged', 'shared'], {
@@ -50,14 +49,12 @@ const [threads, rounds, hasEnded] = [0, 1, 2]
  * With a shared table, there is nothing to average. The paper has one learner; both parallel forms are our choice.
  */
 export const qLearning = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-q',
   title: 'Tabular Q-learning',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Workers learn a table with the value of each action in each state. They average their tables, or share one.',
   reference: { authors: 'Watkins, Dayan', title: 'Q-learning', venue: 'Machine Learning 8', year: 1992 },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'yes, except with a shared table',
   maxStaleness: 'the (p − 1)·K updates of the other workers since the last average; 0 with a shared table',
   evaluates: 'the averaged or shared table, by the mean return of new episodes with greedy actions',
@@ -70,8 +67,6 @@ export const qLearning = defineRoleSystem({
     'Lower `exploration` to get a good policy early in a long run. More workers help only if steps are slow.',
   options,
   agent: { ...tableAgent, evaluateEvery: 20_000 },
-  metric: { name: 'return', better: 'higher' },
-  rows: 'none',
   layOutShared({ options, input }, allocate): Shared {
     const size = options.table === 'shared' ? modelOf(input).numParameters : 0
     return { numbers: allocate('float32', 2 * size, 'table'), counters: allocate('int32', 3, 'counters') }

@@ -3,7 +3,7 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import type { Model } from '../../nn/model.ts'
 import { optim } from '../../nn/optim.ts'
 import { SoftActor } from './parts/acting/soft-actor.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { Exam } from './parts/exam.ts'
 import { softPolicy, twinCritics } from './parts/learning/soft-graphs.ts'
 import { SoftLearner } from './parts/learning/soft-learner.ts'
@@ -94,9 +94,9 @@ export const sacAgent: ReplayAgent<SacMemory, OptionValues<typeof sacOptions>> =
  *     learner.moveTargets     Q⁻ ← (1 − τ) Q⁻ + τ Q
  */
 export const sac = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-sac',
   title: 'Soft actor-critic (SAC)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'One worker learns two critics from a replay buffer, and a policy that maximises their value plus its own entropy.',
   reference: {
@@ -107,8 +107,6 @@ export const sac = defineRoleSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1812.05905',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: 'up to the age of the replay buffer, which holds `capacity` transitions',
   evaluates: 'the policy, by the mean return of new episodes with the action tanh(μ)',
   bytesPerStep: '0, because there is one worker',
@@ -129,13 +127,11 @@ export const sac = defineRoleSystem({
   },
   learns: 'soft-policy',
   agent: sacAgent.form,
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ options, input }, allocate) => sacAgent.layOut(modelOf(input), options, allocate),
   roleOf(_, { worldSize }) {
     if (worldSize === 1) return 'agent'
     throw new ConfigError(`rl-sac: too many workers — expected 1, got ${worldSize} (for more, use rl-acme)`, { unfitWorkers: worldSize })
   },
-  rows: 'none',
   roles: {
     *agent(site) {
       const { options, memory, rng, firstStep } = site

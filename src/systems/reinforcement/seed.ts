@@ -9,13 +9,13 @@ import { ServedActor } from './parts/acting/served-actor.ts'
 import { StochasticPolicy } from './parts/acting/stochastic-policy.ts'
 import { fillQueue, UnrollQueue } from './parts/acting/unroll-queue.ts'
 import { ladderEpsilon } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
+import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
 import { policyAgent, seesImages, valueAgent } from './parts/agent-form.ts'
 import { type EnvironmentInfo, widthOf } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
 import { ActorCritic } from './parts/learning/actor-critic.ts'
 import { RecurrentQ } from './parts/learning/recurrent-q.ts'
-import { vTrace } from './parts/learning/v-trace.ts'
+import { vTrace } from './parts/learning/returns.ts'
 import { Sequences } from './parts/replay/sequences.ts'
 import { Table } from './parts/replay/table.ts'
 import { Unrolls } from './parts/replay/unrolls.ts'
@@ -87,9 +87,9 @@ const seedOptions = {
  * With `servers`, inference, prefetching and training overlap, and `server.unroll` only takes the next unroll from the queue.
  */
 export const seedRl = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-seed',
   title: 'Central inference (SEED RL)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary: 'Actors only step their environments, and the learner chooses all their actions in batches.',
   reference: {
@@ -99,8 +99,6 @@ export const seedRl = defineRoleSystem({
     year: 2020,
     url: 'https://arxiv.org/abs/1910.06591',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   repeats: 'not with several actors, because their requests arrive in any order',
   maxStaleness:
     'none when an action is chosen; about actors / batch updates when an unroll is learned, or the age of the replay buffer; `servers` about double it',
@@ -136,11 +134,9 @@ export const seedRl = defineRoleSystem({
       return { unroll: 12, clip: 10, learningRate: 3e-3, ...(seesImages(environment) && { memory: 128, learningRate: 1e-3 }) }
     },
   },
-  metric: { name: 'return', better: 'higher' },
   layOut: ({ options, input }, allocate) => layOutWithTarget(modelOf(input), optimizers[options.learner], allocate),
   roleOf: (rank, { options }) => (rank === 0 ? 'learner' : rank <= options.servers ? 'server' : 'actor'),
   replaces: ['actor'],
-  rows: 'none',
   roles: {
     *learner(site) {
       const { options, memory, kernels, seed } = site

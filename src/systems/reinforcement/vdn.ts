@@ -1,9 +1,9 @@
 import { ConfigError } from '../../base/errors.ts'
-import { modelOf } from './parts/agent.ts'
+import { learnsByActing, modelOf } from './parts/agent.ts'
 import { playRounds } from './parts/learning/team-rounds.ts'
 import { teamTableAgent } from './parts/learning/team-table.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { tableOptions } from './parts/table-options.ts'
+import { tableOptions } from './parts/learning/table-rounds.ts'
 
 const options = {
   learningRate: option.number({ default: 0.1, min: 0, max: 1, doc: 'α, learning rate' }),
@@ -23,9 +23,9 @@ const options = {
  *                    allGoOn         rank 0 evaluates the tables, and decides when to stop
  */
 export const vdn = defineRoleSystem({
+  ...learnsByActing,
   id: 'rl-vdn',
   title: 'Value decomposition for a team (VDN)',
-  family: 'reinforcement',
   module: import.meta.url,
   summary:
     'The players of a team learn values whose sum predicts their common return. Workers play separate games, and average the tables.',
@@ -36,8 +36,6 @@ export const vdn = defineRoleSystem({
     year: 2018,
     url: 'https://arxiv.org/abs/1706.05296',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'statistical',
   maxStaleness: 'the (p − 1)·K steps of the other workers since the last average',
   evaluates: 'the averaged tables, by the mean return of new episodes in which all players are greedy',
   bytesPerStep: 'every K steps, an all-gather of 4(w + 2a) for each updated observation, which has w numbers and a values',
@@ -53,8 +51,6 @@ export const vdn = defineRoleSystem({
     'Lower `exploration` to get a good policy early in a long run. More workers help only if steps are slow.',
   options,
   agent: teamTableAgent,
-  metric: { name: 'return', better: 'higher' },
-  rows: 'none',
   layOut: ({ input }) => void modelOf(input),
   roles: {
     *worker(site) {

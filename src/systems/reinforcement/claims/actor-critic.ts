@@ -10,9 +10,8 @@ import { rng } from '../../../base/rng.ts'
 import { compile } from '../../../nn/runtime/compile.ts'
 import { mean } from '../../../base/statistics.ts'
 import { type Claim, finalScore, type Trial, type Tried } from '../../claim.ts'
-import type { SeededBench } from '../../define-claim.ts'
-import { agentClaim, costRatio, lasting, secondsOf, solved, stepsPerSecond } from './agent-claim.ts'
-import { learnersScale } from './separate-roles.ts'
+import { defineClaim, type SeededBench } from '../../define-claim.ts'
+import { agentClaim, costRatio, lasting, secondsOf, solved, steadyRate, stepsPerSecond } from './agent-claim.ts'
 
 const linearSpeedUp = {
   source: 'section 4; the tolerances are ours',
@@ -147,6 +146,21 @@ export const actorCritics: Readonly<Record<string, readonly Claim[]>> = {
         return { gain: finalScore(await own.run(trial('v-trace'))) - finalScore(await run(trial('none'))) }
       },
     }),
-    learnersScale,
+    defineClaim({
+      text: '8 learner GPUs instead of 1 speed up the training by a factor of 7, from 30,000 to 210,000 frames per second',
+      source: 'section 5.3.1',
+      setup: "a small network on MountainCar with 16 fast actors, links of 100 Mbit/s, and learners as slow as the paper's",
+      baseline: 'one learner; each learner takes batches of 32 × 100 steps, at 7,500 steps per second',
+      control: { name: 'one learner and 7 more actors', systemOptions: { learners: 1 } },
+      seeds: 1,
+      figures: { gain: { says: '8 learners take # times the steps per second of one', above: 1.1, atLeast: 7 } },
+      async observe(bench) {
+        // A step has four frames, and costs the learner four forward passes.
+        const systemOptions = { environments: 32, unroll: 100, learnerRowMs: 1000 / 30_000 }
+        const network = { latencyMs: 0.25, bandwidthBytesPerS: 12.5e6 }
+        const eight = await steadyRate(bench.own, { workers: 24, network, systemOptions: { ...systemOptions, learners: 8 } }, 50_000)
+        return { gain: eight / (await steadyRate(bench, { workers: 17, network, systemOptions }, 50_000)) }
+      },
+    }),
   ],
 }

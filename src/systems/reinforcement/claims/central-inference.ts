@@ -8,7 +8,6 @@ import { startSeconds } from '../../../engine/job/virtual-costs.ts'
 import { bytesSent, type Claim, type ClaimBench, finalScore, type Trial, type Tried } from '../../claim.ts'
 import { defineClaim } from '../../define-claim.ts'
 import { agentClaim, lasting, solved, steadyRate, stepsPerSecond } from './agent-claim.ts'
-import { inferenceOverlaps } from './separate-roles.ts'
 
 /** The network of the Football experiments: four residual stages on 16 planes of 72 × 96. Only its operations count here. */
 function footballNetwork(): Model {
@@ -176,7 +175,19 @@ export const centralInference: Readonly<Record<string, readonly Claim[]>> = {
         return { score, gain: score - finalScore(await run(trial(0))) }
       },
     }),
-    inferenceOverlaps,
+    defineClaim({
+      text: 'inference, prefetching and training run at the same time',
+      source: 'as a survey describes it, without a figure',
+      setup: 'MountainCar on 10 workers, at 10 ms per step and 32 ms per update',
+      baseline: 'a learner that also chooses the actions, with 9 actors instead of a server and 8 actors',
+      control: { name: 'no server', systemOptions: { servers: 0 } },
+      seeds: 1,
+      figures: { gain: { says: 'servers=1 takes # times the steps per second of servers=0', above: 1.1 } },
+      async observe(bench) {
+        const trial = (servers: number) => ({ workers: 10, systemOptions: { servers, stepMs: 10, learnerRowMs: 0.03 } })
+        return { gain: (await steadyRate(bench.own, trial(1), 10_000)) / (await steadyRate(bench, trial(0), 10_000)) }
+      },
+    }),
   ],
   'rl-coknight': [
     agentClaim({

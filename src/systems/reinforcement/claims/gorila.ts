@@ -1,12 +1,11 @@
-/** The claims of GORILA about 49 Atari games. The five games of MinAtar replace them. */
+/** The claims of GORILA. The five games of MinAtar replace its 49 Atari games. */
 import { mean } from '../../../base/statistics.ts'
 import { dqn } from '../../../nn/models/dqn.ts'
 import type { AnyEnvironmentSpec } from '../parts/environment.ts'
 import { builtInEnvironment } from '../parts/environments/index.ts'
 import { type Claim, finalScore } from '../../claim.ts'
-import type { SeededBench } from '../../define-claim.ts'
-import { agentClaim } from './agent-claim.ts'
-import { globalReplayScales } from './separate-roles.ts'
+import { defineClaim, type SeededBench } from '../../define-claim.ts'
+import { agentClaim, steadyRate } from './agent-claim.ts'
 
 const games = ['asterix', 'breakout', 'freeway', 'seaquest', 'space-invaders']
 const [bundles, framesPerBundle, episodes] = [3, 12_000, 50]
@@ -53,6 +52,24 @@ export const gorilaClaims: Readonly<Record<string, readonly Claim[]>> = {
         return { won: 100 * mean(wins) }
       },
     }),
-    globalReplayScales,
+    defineClaim({
+      text: 'many actors can feed one learner through a global replay memory, and one actor can feed many learners',
+      source: 'as a survey describes it, without a figure',
+      setup: 'MountainCar with replay=global, and one update for every 8 steps',
+      baseline: 'one actor and one learner',
+      control: { name: 'the added workers take the other role' },
+      seeds: 1,
+      figures: {
+        acting: { says: '4 actors take # times the steps per second of one, at 2 ms per step', above: 1.1 },
+        learning: { says: '4 learners allow # times the steps per second of one, at 16 ms per gradient', above: 1.1 },
+      },
+      async observe(bench) {
+        const rate = (workers: number, options: object) =>
+          steadyRate(bench, { workers, systemOptions: { replay: 'global', start: 100, ...options } }, 500)
+        const gain = async (costs: object, addsLearners: boolean) =>
+          (await rate(7, { ...costs, learners: addsLearners ? 4 : 1 })) / (await rate(4, costs))
+        return { acting: await gain({ stepMs: 2 }, bench.isControl), learning: await gain({ learnerRowMs: 0.05 }, !bench.isControl) }
+      },
+    }),
   ],
 }

@@ -1,4 +1,4 @@
-/** The input that all reinforcement learning systems share, and the cost of their computations on `virtual`. */
+/** The metadata and the input that all reinforcement learning systems share, and the cost of their computations on `virtual`. */
 import { ConfigError } from '../../../base/errors.ts'
 import { type Model, type ModelJSON, modelFromJSON } from '../../../nn/model.ts'
 import type { Bound } from '../../../nn/runtime/executable.ts'
@@ -10,6 +10,15 @@ import { type EnvironmentReference, findEnvironment } from './environments/index
 import { gymEnvironment } from './gym/gym-environment.ts'
 import { guarded } from './guarded-environment.ts'
 import { type Scales, scaledEnvironment } from './units/scales.ts'
+
+/** The metadata of a system that learns by acting, unless it says otherwise. */
+export const learnsByActing = {
+  family: 'reinforcement',
+  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  rung: 'statistical',
+  metric: { name: 'return', better: 'higher' },
+  rows: 'none',
+} as const
 
 /** The input that `train` gives a system with an `agent`. */
 export interface AgentInput {
@@ -35,9 +44,9 @@ export function agentInput(input: object): AgentInput {
 /** The model in `site.input`. */
 export const modelOf = (input: object): Model => modelFromJSON(agentInput(input).model)
 
-/** The network of the model in `site.input`. In a resumed run, it has the parameters and the optimiser state of the checkpoint. */
-export function networkOf({ input, kernels, seed, resumed }: Site, memory: NetworkMemory): Network {
-  const network = new Network(modelOf(input), memory, kernels, seed)
+/** The network of a model. In a resumed run, it has the parameters and the optimiser state of the checkpoint. */
+export function networkOf({ input, kernels, seed, resumed }: Site, memory: NetworkMemory, model = modelOf(input)): Network {
+  const network = new Network(model, memory, kernels, seed)
   goOn(network, resumed)
   return network
 }
@@ -78,5 +87,25 @@ export function timed(site: Timed, bound: Bound, rows: number, share = 1, more =
   return function* (): Task {
     yield bound.run()
     advance(seconds)
+  }
+}
+
+/** The purpose of the random numbers for the times of steps. */
+const stepTimes = 77
+
+/**
+ * Wraps the forward pass of an actor, so that the clock of `virtual` also advances by one step of its environments. That takes `stepMs`.
+ * With `stepSpread`, each environment takes a log-normal time with this mean, and the actor waits for the slowest one.
+ */
+export function actingPass(site: Site<unknown, SimulatedTimes>, forward: Bound, environments: number): () => Task {
+  const { stepMs = 0, stepSpread: sigma = 0 } = site.options
+  if (stepMs === 0 || sigma === 0) return timed(site, forward, environments, 1, stepMs / 1000)
+  const pass = timed(site, forward, environments)
+  const random = site.rng(stepTimes, site.firstStep)
+  return function* (): Task {
+    yield* pass()
+    let slowest = Number.NEGATIVE_INFINITY
+    for (let e = 0; e < environments; e++) slowest = Math.max(slowest, random.normal())
+    site.advance((stepMs / 1000) * Math.exp(sigma * slowest - (sigma * sigma) / 2))
   }
 }

@@ -1,3 +1,4 @@
+import { present } from '../../../base/present.ts'
 import type { Rng } from '../../../base/rng.ts'
 
 /**
@@ -68,19 +69,9 @@ export interface GameSpec extends EnvironmentSpec<Float32Array> {
 export type AnyEnvironmentSpec = EnvironmentSpec<number | Float32Array>
 
 /** Only the fields of a description that are data. */
-export function infoOf({
-  id,
-  title,
-  observation,
-  actions,
-  bounds,
-  players,
-  solvedAt,
-  evaluationEpisodes,
-  rescale,
-}: EnvironmentInfo): EnvironmentInfo {
-  const fields = Object.entries({ title, bounds, players, solvedAt, evaluationEpisodes, rescale })
-  return { id, observation, actions, ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)) }
+export function infoOf(environment: EnvironmentInfo): EnvironmentInfo {
+  const { id, observation, actions, title, bounds, players, solvedAt, evaluationEpisodes, rescale } = environment
+  return present({ id, observation, actions, title, bounds, players, solvedAt, evaluationEpisodes, rescale })
 }
 
 /** The number of values in an observation. */

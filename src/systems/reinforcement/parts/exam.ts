@@ -1,4 +1,4 @@
-import type { Acting } from '../../../engine/records/record.ts'
+import { present } from '../../../base/present.ts'
 import { rng, word } from '../../../base/rng.ts'
 import type { Bound } from '../../../nn/runtime/executable.ts'
 import { learned } from '../../../engine/roles/learned.ts'
@@ -89,7 +89,8 @@ export class Exam {
     const from = now()
     const score = evaluates ? yield* this.#evaluate(steps) : undefined
     this.#lastReturn = score?.mean ?? this.#lastReturn
-    report(steps, this.#lastReturn, score ? this.#judged(steps, score, now() - from) : 'later', this.#acting())
+    const acting = present({ policyLag: this.#lags.take(), trainingReturn: this.#returns.take() })
+    report(steps, this.#lastReturn, score ? this.#judged(steps, score, now() - from) : 'later', acting)
     return yield* save(this.#state)
   }
 
@@ -100,11 +101,6 @@ export class Exam {
     this.#bestReturn = mean
     const parameters = Object.entries(this.#network.state).map(([name, { values }]) => [name, values.slice() as Float32Array] as const)
     return { ...judged, parameters: Object.fromEntries(parameters) }
-  }
-
-  #acting(): Acting {
-    const [policyLag, trainingReturn] = [this.#lags.take(), this.#returns.take()]
-    return { ...(policyLag !== undefined && { policyLag }), ...(trainingReturn !== undefined && { trainingReturn }) }
   }
 
   /** Returns undefined if the user asked for a stop before the episodes ended. */

@@ -3,7 +3,7 @@ import { optim } from '../../../nn/optim.ts'
 import type { OptimizerSpec } from '../../../nn/optimizer-spec.ts'
 import { seesImages } from './agent-form.ts'
 import type { EnvironmentInfo } from './environment.ts'
-import { option } from '../../define.ts'
+import { type OptionValues, option } from '../../define.ts'
 import { stepMs } from './step-ms.ts'
 
 export const ppoOptions = {
@@ -31,6 +31,8 @@ export const ppoOptions = {
   stepMs,
 }
 
+export type PpoOptions = OptionValues<typeof ppoOptions>
+
 /** Other defaults for images and for continuous actions. */
 export function ppoDefaults(environment: EnvironmentInfo) {
   if (seesImages(environment)) return { environments: 16, unroll: 64, epochs: 3, minibatches: 4, learningRate: 1e-3 }
@@ -46,15 +48,11 @@ export function dividedDefaults(environment: EnvironmentInfo, _set: unknown, wor
   return { ...defaults, environments: Math.max(2, Math.ceil(all / workers)) }
 }
 
-export function ppoOptimizer({ adamEpsilon }: { readonly adamEpsilon: number }): OptimizerSpec {
+export function ppoOptimizer({ adamEpsilon }: PpoOptions): OptimizerSpec {
   return optim.adam({ learningRate: 1e-3, epsilon: adamEpsilon })
 }
 
 /** The learning rate after `steps` of `maxSteps` environment steps. */
-export function rateAt(
-  { learningRate, anneal }: { readonly learningRate: number; readonly anneal: boolean },
-  steps: number,
-  maxSteps: number,
-): number {
+export function rateAt({ learningRate, anneal }: PpoOptions, steps: number, maxSteps: number): number {
   return anneal ? learningRate * Math.max(0, 1 - steps / maxSteps) : learningRate
 }

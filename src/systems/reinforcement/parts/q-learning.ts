@@ -45,11 +45,10 @@ export function imageDefaults<Own extends object>(environment: EnvironmentInfo, 
 /** The values of {@link dqnOptions} for images. The DQN of MinAtar makes four times as many updates. */
 export const dqnOnImages = { trainEvery: 4, explorationSteps: 100_000, loss: 'huber' } as const
 
+/** The memory of a network and of its target network. */
+export type WithTarget = { readonly own: NetworkMemory; readonly target: NetworkMemory }
+
 /** Allocates a network and its target network. */
-export function layOutWithTarget(
-  model: Model,
-  optimizer: OptimizerSpec,
-  allocate: Allocate,
-): { readonly own: NetworkMemory; readonly target: NetworkMemory } {
+export function layOutWithTarget(model: Model, optimizer: OptimizerSpec, allocate: Allocate): WithTarget {
   return { own: layOutNetwork(model, optimizer, allocate), target: layOutNetwork(model, undefined, allocate) }
 }

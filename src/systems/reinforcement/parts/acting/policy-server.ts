@@ -10,6 +10,9 @@ import { type Behaviour, Client, type ClientSizes, type Recording } from './clie
 import { ActorLines, type Experience } from './exchange.ts'
 import { memoryWidthOf, outputWidthOf } from './greedy-play.ts'
 
+/** Is told the policy lag and the returns of the training episodes. */
+type Log = Pick<Exam, 'noteLag' | 'noteEpisodes'>
+
 /** Computes the network for a policy server. */
 export interface Inference {
   /** Fills the `output` of these clients, and lowers their `version` if older parameters took part. */
@@ -42,7 +45,7 @@ export interface PolicyServerOptions {
  */
 export class PolicyServer {
   readonly #network: Network
-  readonly #exam: Pick<Exam, 'noteLag' | 'noteEpisodes'>
+  readonly #exam: Log
   readonly #options: PolicyServerOptions
   readonly #lines: ActorLines
   readonly #inference: Inference
@@ -53,14 +56,7 @@ export class PolicyServer {
   readonly #batch: Client[] = []
   readonly #complete: Recording[] = []
 
-  /** @param exam - Is told the policy lag and the returns of the training episodes */
-  constructor(
-    site: Site,
-    environment: EnvironmentInfo,
-    network: Network,
-    exam: Pick<Exam, 'noteLag' | 'noteEpisodes'>,
-    options: PolicyServerOptions,
-  ) {
+  constructor(site: Site, environment: EnvironmentInfo, network: Network, exam: Log, options: PolicyServerOptions) {
     const { environments, unroll, overlap = 0 } = options
     const { model } = network
     this.#network = network

@@ -33,8 +33,8 @@ export function line(color: string, x1: number, y1: number, x2: number, y2: numb
 }
 
 /** Fills the whole picture, so that it looks the same on light and dark pages. */
-export function background(color: string = colors.paper): Figure {
-  return rect(color, 0, 0, 1, 1)
+export function background(): Figure {
+  return rect(colors.paper, 0, 0, 1, 1)
 }
 
 /** Square cells in the centre of the picture, numbered row by row. All sizes are fractions of a cell. */

@@ -3,7 +3,7 @@ import type { F32, U8 } from '../../../../base/memory/dtype.ts'
 import { closedWithRun } from '../../../../base/memory/run-scope.ts'
 import type { Rng } from '../../../../base/rng.ts'
 import type { EnvironmentBatch } from '../environment-batch.ts'
-import { actionWidthOf, type EnvironmentInfo, widthOf } from '../environment.ts'
+import { actionWidthOf, type EnvironmentInfo, spacesOf, widthOf } from '../environment.ts'
 import { PythonProcess } from './python-process.ts'
 
 const commands = { restart: Buffer.from('r'), step: Buffer.from('s') }
@@ -63,10 +63,8 @@ export class GymBatch implements EnvironmentBatch, AsyncDisposable {
 
 /** Another host may have another version of the environment, whose arrays would not fit the shared memory. */
 function requireSameSpaces(expected: EnvironmentInfo, got: EnvironmentInfo): void {
-  const text = ({ observation, actions, bounds }: EnvironmentInfo): string =>
-    `observations [${observation.join(', ')}] and ${actions} ${bounds === undefined ? 'discrete' : 'continuous'} actions`
-  if (text(expected) === text(got)) return
+  if (spacesOf(expected) === spacesOf(got)) return
   throw new ConfigError(
-    `${expected.id}: its spaces have changed — expected ${text(expected)}, got ${text(got)} (use one version on all hosts)`,
+    `${expected.id}: its spaces have changed — expected ${spacesOf(expected)}, got ${spacesOf(got)} (use one version on all hosts)`,
   )
 }

@@ -1,14 +1,19 @@
 import type { Kernels } from '../../../../base/kernels/kernels.ts'
 import type { F32 } from '../../../../base/memory/dtype.ts'
+import type { Graph } from '../../../../nn/graph/graph.ts'
+import type { Model } from '../../../../nn/model.ts'
 import type { OptimizerSpec } from '../../../../nn/optimizer-spec.ts'
 import type { Network } from '../../../../engine/roles/network.ts'
 import type { Site, Task } from '../../../../engine/roles/role.ts'
-import { actorCriticGraph } from './actor-critic-graph.ts'
+import { arithmeticOf, outputGradients, outputOf } from './gradient-graph.ts'
 import { timed } from '../agent.ts'
 import { logProbability } from '../acting/choose.ts'
 import { outputWidthOf } from '../acting/greedy-play.ts'
 import type { Targets } from './returns.ts'
 import type { Unrolls } from '../replay/unrolls.ts'
+
+/** c_v and β of the loss. */
+type Costs = { readonly valueCost: number; readonly entropyCost: number }
 
 /** A network with actor and critic, `[batch, actions + 1]`, that learns from unrolls. */
 export class ActorCritic {
@@ -26,14 +31,7 @@ export class ActorCritic {
   #forward!: () => Task
   #backward!: () => Task
 
-  /** @param costs - c_v and β of the loss */
-  static *open(
-    site: Pick<Site, 'advance'>,
-    kernels: Kernels,
-    network: Network,
-    unrolls: Unrolls,
-    costs: { readonly valueCost: number; readonly entropyCost: number },
-  ): Task<ActorCritic> {
+  static *open(site: Pick<Site, 'advance'>, kernels: Kernels, network: Network, unrolls: Unrolls, costs: Costs): Task<ActorCritic> {
     const { rows, state, action, valid } = unrolls
     const learner = new ActorCritic(kernels, network, unrolls)
     learner.#forward = timed(site, yield* network.forward(rows, { state }, learner.#output), rows)
@@ -81,4 +79,30 @@ export class ActorCritic {
     yield* this.gradient()
     this.network.update(optimizer, learningRate, { gradClipNorm: clipNorm }, parameters)
   }
+}
+
+/**
+ * The gradient graph of L = Σ −log π(a_i|x_i)·A_i + c_v·½ Σ (v_i − V(x_i))² − β Σ H(π(·|x_i)), for a model that outputs actor and critic as
+ * `[batch, actions + 1]`. Its extra inputs are `action` (int32) and `advantage`, `value` and `valid` (float32), all `[batch]`. A3C, A2C,
+ * IMPALA and SEED differ only in A and v.
+ */
+function actorCriticGraph(model: Model, { valueCost, entropyCost }: Costs): Graph {
+  const output = outputOf(model)
+  const { builder } = output
+  const { add, sub, mul, scale, apply, number, input, batchSum, rowSums } = arithmeticOf(builder)
+  const actions = Number(output.shape[1]) - 1
+  const action = builder.input('action', ['batch'], 'int32')
+  const [advantage, target, valid] = [input('advantage'), input('value'), input('valid')]
+  const logits = builder.add('slice', [output], { dim: 1, start: 0, end: actions })
+  const value = builder.add('reshape', [builder.add('slice', [output], { dim: 1, start: actions, end: actions + 1 })], { shape: ['batch'] })
+
+  const policy = builder.add('softmaxCrossEntropy', [logits, action, advantage, number(1)], {})
+  const error = apply('square', sub(target, value))
+  const critic = batchSum(mul(error, valid))
+  const surprise = mul(builder.add('softmax', [logits], {}), apply('logSoftmax', logits))
+  const negative = batchSum(mul(rowSums(surprise), valid))
+  const loss = add(policy, add(scale(critic, valueCost / 2), scale(negative, entropyCost)))
+  builder.output('loss', loss)
+  outputGradients(model.parameters, loss)
+  return builder.build()
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Unrolls } from '../replay/unrolls.ts'
-import { generalisedAdvantages } from './advantages.ts'
+import { generalisedAdvantages } from './returns.ts'
 
 it('generalisedAdvantages bootstraps after a truncation, but not after a termination', () => {
   // Rows 2 and 5 hold the last observations of their episodes.

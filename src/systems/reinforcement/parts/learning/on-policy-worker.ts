@@ -4,13 +4,13 @@ import type { StateBody } from '../../../../nn/models/state-body.ts'
 import { learned } from '../../../../engine/roles/learned.ts'
 import type { Network } from '../../../../engine/roles/network.ts'
 import type { Site, State, Task } from '../../../../engine/roles/role.ts'
-import { actingPass } from '../acting/acting-pass.ts'
 import { PolicyActor } from '../acting/policy-actor.ts'
 import { policyOutputsOf } from '../acting/stochastic-policy.ts'
+import { actingPass } from '../agent.ts'
 import { type AgentForm, seesImages } from '../agent-form.ts'
 import type { AnyEnvironmentSpec, EnvironmentInfo } from '../environment.ts'
 import type { Unrolls } from '../replay/unrolls.ts'
-import { generalisedAdvantages } from './advantages.ts'
+import { generalisedAdvantages } from './returns.ts'
 import { PpoLearner, type PpoSettings } from './ppo-learner.ts'
 import { Tally } from './tally.ts'
 
@@ -55,11 +55,11 @@ export class OnPolicyWorker {
   /** The tally of the run, which gives the scale of the rewards. The caller adds to it. */
   readonly total = new Tally()
   readonly #actor: PolicyActor
-  readonly #policy: () => Task
   readonly #unroll: Unrolls
   readonly #settings: OnPolicySettings
   /** The discounted sum of the rewards in the current episode of each environment. */
   readonly #discounted: Float64Array
+  #policy!: () => Task
 
   /** @param index - The number of this worker among those that act. It chooses the random numbers. */
   static *open(
@@ -75,24 +75,17 @@ export class OnPolicyWorker {
     const forward = yield* network.forward(rows, { state: actor.state }, actor.scores)
     const unroll = actor.newUnroll(steps)
     const learner = yield* PpoLearner.open(site, network, environment, unroll, settings, site.sharedRng(2 * index + 1, site.firstStep))
-    const worker = new OnPolicyWorker(network, learner, actor, actingPass(site, forward, rows), unroll, settings)
+    const worker = new OnPolicyWorker(network, learner, actor, unroll, settings)
+    worker.#policy = actingPass(site, forward, rows)
     worker.total.restore(site.resumed)
     learner.penalty = site.resumed?.['penalty:']?.values[0] ?? learner.penalty
     return worker
   }
 
-  private constructor(
-    network: Network,
-    learner: PpoLearner,
-    actor: PolicyActor,
-    policy: () => Task,
-    unroll: Unrolls,
-    settings: OnPolicySettings,
-  ) {
+  private constructor(network: Network, learner: PpoLearner, actor: PolicyActor, unroll: Unrolls, settings: OnPolicySettings) {
     this.network = network
     this.learner = learner
     this.#actor = actor
-    this.#policy = policy
     this.#unroll = unroll
     this.#settings = settings
     this.#discounted = new Float64Array(unroll.environments)

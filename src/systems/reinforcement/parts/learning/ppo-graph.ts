@@ -42,10 +42,9 @@ export function ppoGraph(model: Model, space: ActionSpace, settings: PpoLoss): G
   const { objective, valueCost, entropyCost, valueClipRange = 0, klTarget = 0.01, excessCost = 0 } = settings
   const output = outputOf(model)
   const { builder } = output
-  const { add, sub, mul, scale, apply, number } = arithmeticOf(builder)
-  const input = (name: string): Value => builder.input(name, ['batch'], 'float32')
+  const { add, sub, mul, scale, apply, number, input, batchSum } = arithmeticOf(builder)
   const weight = input('weight')
-  const mean = (rows: Value): Value => builder.add('reduceSum', [mul(rows, weight)], { dims: [0] })
+  const mean = (rows: Value): Value => batchSum(mul(rows, weight))
   const policy = (space.bounds === undefined ? softmax : gaussian)(output, space.actions)
 
   const gain = mul(apply('exp', sub(policy.logProbability, input('oldLogProbability'))), input('advantage'))
@@ -76,10 +75,10 @@ export function ppoGraph(model: Model, space: ActionSpace, settings: PpoLoss): G
 
 function softmax(output: Value, actions: number): Distribution {
   const { builder } = output
-  const { sub, mul, scale, apply, rowSums } = arithmeticOf(builder)
+  const { sub, mul, scale, apply, input, rowSums } = arithmeticOf(builder)
   const log = apply('logSoftmax', columns(output, 0, actions))
   return {
-    logProbability: rowSums(mul(log, builder.input('action', ['batch', actions], 'float32'))),
+    logProbability: rowSums(mul(log, input('action', actions))),
     entropy: scale(rowSums(mul(apply('exp', log), log)), -1),
     divergence() {
       const old = apply('logSoftmax', columns(builder.input('oldOutput', output.shape, 'float32'), 0, actions))
@@ -90,11 +89,11 @@ function softmax(output: Value, actions: number): Distribution {
 
 function gaussian(output: Value, actions: number): Distribution {
   const { builder } = output
-  const { add, sub, mul, scale, apply, number, rowSums } = arithmeticOf(builder)
+  const { add, sub, mul, scale, apply, number, input, rowSums } = arithmeticOf(builder)
   const partsOf = (of: Value) => [columns(of, 0, actions), columns(of, actions + 1, 2 * actions + 1)] as const
   const [mean, logDeviation] = partsOf(output)
   const precision = apply('exp', scale(logDeviation, -2))
-  const squares = apply('square', sub(builder.input('action', ['batch', actions], 'float32'), mean))
+  const squares = apply('square', sub(input('action', actions), mean))
   return {
     logProbability: sub(number(-actions * logRootTwoPi), rowSums(add(scale(mul(squares, precision), 0.5), logDeviation))),
     entropy: add(rowSums(logDeviation), number(actions * (logRootTwoPi + 0.5))),

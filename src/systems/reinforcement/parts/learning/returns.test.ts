@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { rng } from '../../../../base/rng.ts'
-import { nStepReturns, type Targets } from './returns.ts'
+import { nStepReturns, type Targets, vTrace } from './returns.ts'
 import { Unrolls } from '../replay/unrolls.ts'
-import { vTrace } from './v-trace.ts'
 
 /** The steps of one environment. Steps in `terminal` end the task, and steps in `cut` only truncate the episode. */
 function unrollOf(rewards: readonly number[], { terminal = [] as number[], cut = [] as number[] } = {}): Unrolls {

@@ -4,10 +4,10 @@
  * so the next step starts with zeros. A model without memory reads only `state`.
  */
 import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { type Graph, outputNamed } from '../../../../nn/graph/graph.ts'
+import type { Graph } from '../../../../nn/graph/graph.ts'
 import { inferenceForm } from '../../../../nn/forms.ts'
 import type { Model } from '../../../../nn/model.ts'
-import { outputGradients } from './gradient-graph.ts'
+import { applyGraph, outputGradients } from './gradient-graph.ts'
 
 /** The forward pass, with the `output` `[steps, batch, outputs]`. */
 export function sequenceGraph(model: Model, steps: number): Graph {
@@ -40,11 +40,7 @@ function unrolled(model: Model, steps: number): Value {
   for (let t = 0; t < steps; t++) {
     const values = new Map(inputs).set('state', stepOf(inputs.get('state') as Value, t))
     if (memory) values.set('memory', memory)
-    for (const node of graph.nodes) {
-      const operands = node.inputs.map((id) => values.get(id) as Value)
-      values.set(node.id, builder.add(node.op, operands, node.attrs, node.layer))
-    }
-    const output = values.get(outputNamed(graph, 'output').value) as Value
+    const output = applyGraph(builder, graph, values)
     outputs.push(builder.add('reshape', [output], { shape: [1, ...output.shape] }))
     if (!memory || !valid) continue
     const end = Number(output.shape[1])

@@ -6,7 +6,7 @@
  * Critics see actions from −1 to 1, and entropies are measured in these units too.
  */
 import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
+import { type Graph, gradientPrefix, parameterPrefix } from '../../../../nn/graph/graph.ts'
 import { inferenceForm } from '../../../../nn/forms.ts'
 import { concat, dense, flatten, relu } from '../../../../nn/layers/index.ts'
 import { squashedGaussian, type SquashedGaussianOptions } from '../../../../nn/layers/squashed-gaussian.ts'
@@ -15,7 +15,7 @@ import { type StateBody, stateFeatures } from '../../../../nn/models/state-body.
 import { init } from '../../../../nn/parameter.ts'
 import { outputWidthOf } from '../acting/greedy-play.ts'
 import type { EnvironmentInfo } from '../environment.ts'
-import { outputGradients } from './gradient-graph.ts'
+import { applyGraph, arithmeticOf, outputGradients } from './gradient-graph.ts'
 
 type Bounds = NonNullable<EnvironmentInfo['bounds']>
 
@@ -28,6 +28,8 @@ export const logTemperature = 'logTemperature'
 
 const weights = { init: init.glorotUniform() }
 
+const stateShape = (policy: Model) => policy.inputs['state'] as readonly number[]
+
 /** The default policy. */
 export function softPolicy(state: readonly number[], body: StateBody, head: SquashedGaussianOptions): Model {
   return model('soft-policy', { state }, ({ state: x }) =>
@@ -37,7 +39,7 @@ export function softPolicy(state: readonly number[], body: StateBody, head: Squa
 
 /** Two critics for a policy, with two layers of `units` each. The output is `[batch, 2]`. @param temperature - The first α */
 export function twinCritics(policy: Model, units: number, temperature: number): Model {
-  const state = policy.inputs['state'] as readonly number[]
+  const state = stateShape(policy)
   const critics = model('critics', { state, action: [outputWidthOf(policy) / 3] }, ({ state: x, action }) => {
     const critic = (name: string): Value => {
       const seen = state.length === 3 ? stateFeatures(x, {}, name, weights) : state.length === 1 ? x : flatten(x)
@@ -59,110 +61,80 @@ export function twinCritics(policy: Model, units: number, temperature: number): 
  * @param entropy - The target entropy; undefined keeps α as it is
  */
 export function criticGraph(policy: Model, critics: Model, { low, high }: Bounds, batch: number, entropy: number | undefined): Graph {
-  const g = new SoftBuilder(policy, critics)
-  const [state, next] = [g.states('state'), g.states('next')]
-  const { action, logDensity } = g.sample(next)
-  const soft = g.op('sub', g.least(g.critics(next, action, targetPrefix)), g.op('mul', g.temperature(), logDensity))
-  const y = g.op('add', g.column('reward', 1), g.op('mul', g.column('discount', 1), soft))
-  const centred = g.op('sub', g.column('action', low.length), g.constant(low.map((least, i) => (high[i] + least) / 2)))
-  const values = g.critics(state, g.op('mul', centred, g.constant(low.map((least, i) => 2 / (high[i] - least)))), criticPrefix)
-  const error = g.op('sub', values, y)
-  g.builder.output('error', error)
-  outputGradients(weightsOf(critics), values, g.scale(error, 1 / batch), criticPrefix)
-  const surplus = g.builder.add('reduceSum', [g.op('add', logDensity, g.constant([entropy ?? 0]))], { dims: [0] })
-  g.builder.output(gradientPrefix + logTemperature, g.scale(surplus, entropy === undefined ? 0 : -1 / batch))
-  return g.builder.build()
+  const builder = new GraphBuilder()
+  const { add, sub, mul, scale, constant, input, batchSum } = arithmeticOf(builder)
+  const [state, next] = [input('state', ...stateShape(policy)), input('next', ...stateShape(policy))]
+  const { action, logDensity } = sample(policy, next)
+  const soft = sub(least(applyModel(critics, { state: next, action }, targetPrefix)), mul(temperatureIn(builder), logDensity))
+  const y = add(input('reward', 1), mul(input('discount', 1), soft))
+  const centred = sub(input('action', low.length), constant(low.map((lowest, i) => (high[i] + lowest) / 2)))
+  const taken = mul(centred, constant(low.map((lowest, i) => 2 / (high[i] - lowest))))
+  const values = applyModel(critics, { state, action: taken }, criticPrefix)
+  const error = sub(values, y)
+  builder.output('error', error)
+  outputGradients(weightsOf(critics), values, scale(error, 1 / batch), criticPrefix)
+  const surplus = batchSum(add(logDensity, constant([entropy ?? 0])))
+  builder.output(gradientPrefix + logTemperature, scale(surplus, entropy === undefined ? 0 : -1 / batch))
+  return builder.build()
 }
 
 /** The gradient of mean α log π − min_i Q_i(x, a) for the policy, with a from the policy at `state`. */
 export function policyGraph(policy: Model, critics: Model, batch: number): Graph {
-  const g = new SoftBuilder(policy, critics)
-  const state = g.states('state')
-  const { action, logDensity } = g.sample(state)
-  const loss = g.op('sub', g.op('mul', g.temperature(), logDensity), g.least(g.critics(state, action, criticPrefix)))
-  outputGradients(weightsOf(policy), loss, g.builder.add('fill', [], { value: 1 / batch, shape: loss.shape }))
-  return g.builder.build()
+  const builder = new GraphBuilder()
+  const { sub, mul, input } = arithmeticOf(builder)
+  const state = input('state', ...stateShape(policy))
+  const { action, logDensity } = sample(policy, state)
+  const loss = sub(mul(temperatureIn(builder), logDensity), least(applyModel(critics, { state, action }, criticPrefix)))
+  outputGradients(weightsOf(policy), loss, builder.add('fill', [], { value: 1 / batch, shape: loss.shape }))
+  return builder.build()
 }
 
 function weightsOf({ parameters }: Model): Model['parameters'] {
   return parameters.filter(({ name, update = 'optimizer' }) => update === 'optimizer' && name !== logTemperature)
 }
 
-/** The expressions that both graphs use. Values of one number per row are `[batch, 1]`. */
-class SoftBuilder {
-  readonly builder = new GraphBuilder()
-  readonly #policy: Model
-  readonly #critics: Model
+function temperatureIn(builder: GraphBuilder): Value {
+  return builder.add('exp', [builder.input(criticPrefix + logTemperature, [1], 'float32')], {})
+}
 
-  constructor(policy: Model, critics: Model) {
-    this.#policy = policy
-    this.#critics = critics
-  }
+/** Gives a value of one number per row the shape `[batch, 1]`. */
+const column = (x: Value): Value => x.builder.add('reshape', [x], { shape: ['batch', 1] })
 
-  op(name: 'add' | 'sub' | 'mul' | 'exp' | 'log' | 'square' | 'tanh', ...inputs: Value[]): Value {
-    return this.builder.add(name, inputs, {})
-  }
+/** The smaller of two columns. */
+function least(values: Value): Value {
+  const { scale } = arithmeticOf(values.builder)
+  return scale(column(values.builder.add('reduceMax', [scale(values, -1)], { dims: [1] })), -1)
+}
 
-  scale(x: Value, factor: number): Value {
-    return this.builder.add('scale', [x], { factor })
-  }
+/** Draws an action from −1 to 1. */
+function sample(policy: Model, state: Value): { action: Value; logDensity: Value } {
+  const { add, sub, mul, scale, apply, constant, input, rowSums } = arithmeticOf(state.builder)
+  const output = applyModel(policy, { state }, parameterPrefix)
+  const actions = Number(output.shape[1]) / 3
+  const [mean, logStd] = [1, 2].map((part) => third(output, part, actions))
+  const noise = input('noise', actions)
+  const action = apply('tanh', add(mean, mul(apply('exp', logStd), noise)))
+  // The small number keeps the logarithm finite where tanh rounds to ±1.
+  const squeeze = apply('log', sub(constant([1 + 1e-6]), apply('square', action)))
+  const normal = sub(constant([-0.5 * Math.log(2 * Math.PI)]), scale(apply('square', noise), 0.5))
+  return { action, logDensity: column(rowSums(sub(normal, add(logStd, squeeze)))) }
+}
 
-  constant(values: readonly number[]): Value {
-    return this.builder.add('constant', [], { values, shape: [values.length], dtype: 'float32' })
-  }
+/** If the policy ends by joining its thirds, this skips the join, so that the greedy action is not computed. */
+function third(output: Value, part: number, actions: number): Value {
+  const { builder } = output
+  const last = builder.node(output.id)
+  const joined = last?.op === 'concat' ? last.inputs.map((id) => builder.value(id)) : []
+  if (joined.length === 3 && joined.every(({ shape }) => shape[1] === actions)) return joined[part]
+  return builder.add('slice', [output], { dim: 1, start: part * actions, end: (part + 1) * actions })
+}
 
-  column(name: string, width: number): Value {
-    return this.builder.input(name, ['batch', width], 'float32')
-  }
-
-  states(name: string): Value {
-    return this.builder.input(name, ['batch', ...(this.#policy.inputs['state'] as readonly number[])], 'float32')
-  }
-
-  temperature(): Value {
-    return this.op('exp', this.builder.input(criticPrefix + logTemperature, [1], 'float32'))
-  }
-
-  critics(state: Value, action: Value, prefix: string): Value {
-    return this.#apply(this.#critics, { state, action }, prefix)
-  }
-
-  /** The smaller of two columns. */
-  least(values: Value): Value {
-    const most = this.builder.add('reduceMax', [this.scale(values, -1)], { dims: [1] })
-    return this.scale(this.builder.add('reshape', [most], { shape: ['batch', 1] }), -1)
-  }
-
-  /** Draws an action from −1 to 1. */
-  sample(state: Value): { action: Value; logDensity: Value } {
-    const output = this.#apply(this.#policy, { state }, parameterPrefix)
-    const actions = Number(output.shape[1]) / 3
-    const [mean, logStd] = [1, 2].map((part) => this.#third(output, part, actions))
-    const noise = this.column('noise', actions)
-    const action = this.op('tanh', this.op('add', mean, this.op('mul', this.op('exp', logStd), noise)))
-    // The small number keeps the logarithm finite where tanh rounds to ±1.
-    const squeeze = this.op('log', this.op('sub', this.constant([1 + 1e-6]), this.op('square', action)))
-    const normal = this.op('sub', this.constant([-0.5 * Math.log(2 * Math.PI)]), this.scale(this.op('square', noise), 0.5))
-    const sum = this.builder.add('reduceSum', [this.op('sub', normal, this.op('add', logStd, squeeze))], { dims: [1] })
-    return { action, logDensity: this.builder.add('reshape', [sum], { shape: ['batch', 1] }) }
-  }
-
-  /** If the policy ends by joining its thirds, this skips the join, so that the greedy action is not computed. */
-  #third(output: Value, part: number, actions: number): Value {
-    const last = this.builder.node(output.id)
-    const joined = last?.op === 'concat' ? last.inputs.map((id) => this.builder.value(id)) : []
-    if (joined.length === 3 && joined.every(({ shape }) => shape[1] === actions)) return joined[part]
-    return this.builder.add('slice', [output], { dim: 1, start: part * actions, end: (part + 1) * actions })
-  }
-
-  /** Adds the nodes of a model, with its parameters as inputs whose names start with `prefix`. */
-  #apply(applied: Model, inputs: Readonly<Record<string, Value>>, prefix: string): Value {
-    const graph = inferenceForm(applied.graph)
-    const values = new Map(Object.entries(inputs))
-    for (const { name, shape, dtype } of graph.inputs)
-      if (!values.has(name)) values.set(name, this.builder.input(prefix + name.slice(parameterPrefix.length), shape, dtype))
-    const known = (id: string): Value => values.get(id) as Value
-    for (const node of graph.nodes) values.set(node.id, this.builder.add(node.op, node.inputs.map(known), node.attrs))
-    return known(outputNamed(graph, 'output').value)
-  }
+/** Adds the nodes of a model, with its parameters as inputs whose names start with `prefix`. */
+function applyModel(applied: Model, inputs: Readonly<Record<string, Value>>, prefix: string): Value {
+  const { builder } = inputs['state']
+  const graph = inferenceForm(applied.graph)
+  const values = new Map(Object.entries(inputs))
+  for (const { name, shape, dtype } of graph.inputs)
+    if (!values.has(name)) values.set(name, builder.input(prefix + name.slice(parameterPrefix.length), shape, dtype))
+  return applyGraph(builder, graph, values)
 }

@@ -1,11 +1,22 @@
-/** The parts of the loop that systems with a table share. A round is the steps that a worker takes between two exchanges. */
+/** The options and the loop that systems with a table share. A round is the steps that a worker takes between two exchanges. */
 import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { Bound } from '../../../../nn/runtime/executable.ts'
 import type { Site, State, Task } from '../../../../engine/roles/role.ts'
+import { option } from '../../../define.ts'
 import { linearEpsilon } from '../acting/value-actor.ts'
 import { agentInput, modelOf } from '../agent.ts'
 import { type AnyEnvironmentSpec, widthOf } from '../environment.ts'
 import { Exam, type Examined } from '../exam.ts'
+import { stepMs } from '../step-ms.ts'
+
+/** The options that `rl-q`, `rl-iql` and `rl-vdn` share. */
+export const tableOptions = {
+  gamma: option.number({ default: 0.99, min: 0, max: 1, doc: 'γ, discount factor' }),
+  epsilon: option.number({ default: 0.05, min: 0, max: 1, doc: 'ε, final probability of a random action' }),
+  exploration: option.number({ default: 0.5, min: 0, max: 1, doc: 'fraction of the run during which ε falls from 1 to `epsilon`' }),
+  exchangeEvery: option.integer({ default: 1000, min: 1, doc: 'K, steps of each worker between two averages of the tables' }),
+  stepMs,
+}
 
 /** The time of one update of a table on the clock of `virtual`, in seconds. */
 export const updateSeconds = 1e-7

@@ -1,11 +1,12 @@
 /** The networks of `rl-mappo`: the actor, which is the policy, and the actor with a critic, which is used only for training. */
-import { outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
+import { parameterPrefix } from '../../../../nn/graph/graph.ts'
 import { add, concat, dense, flatten, mul, reshape, slice } from '../../../../nn/layers/index.ts'
 import { inputType, type Model, model } from '../../../../nn/model.ts'
 import { type StateBody, stateFeatures } from '../../../../nn/models/state-body.ts'
 import { init } from '../../../../nn/parameter.ts'
 import { type Tensor, traceOf } from '../../../../nn/trace.ts'
 import { type EnvironmentInfo, widthOf } from '../environment.ts'
+import { applyGraph } from './gradient-graph.ts'
 
 /** The options that shape the networks of a team. */
 export interface TeamSettings {
@@ -57,9 +58,6 @@ function ofPlayer(observation: Tensor, players: number, network: (player: number
 
 /** Copies the nodes and parameters of a model into the model that is being built, and returns its output for the input `state`. */
 function applyModel({ graph, parameters }: Model, state: Tensor): Tensor {
-  const values = new Map([['state', state]])
-  for (const spec of parameters) values.set(parameterPrefix + spec.name, traceOf(state).parameter(spec))
-  const copyOf = (id: string): Tensor => values.get(id) as Tensor
-  for (const { id, op, inputs, attrs, layer } of graph.nodes) values.set(id, state.builder.add(op, inputs.map(copyOf), attrs, layer))
-  return copyOf(outputNamed(graph, 'output').value)
+  const own = parameters.map((spec) => [parameterPrefix + spec.name, traceOf(state).parameter(spec)] as const)
+  return applyGraph(state.builder, graph, [['state', state], ...own])
 }

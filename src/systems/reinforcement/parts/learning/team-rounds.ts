@@ -2,8 +2,7 @@ import type { Outcome, Site, Task } from '../../../../engine/roles/role.ts'
 import type { OptionValues } from '../../../define.ts'
 import { TablePlayers } from '../acting/table-players.ts'
 import { environmentOf } from '../agent.ts'
-import type { tableOptions } from '../table-options.ts'
-import { allGoOn, epsilonSchedule, openTableExam, roundLength, updateSeconds } from './table-rounds.ts'
+import { allGoOn, epsilonSchedule, openTableExam, roundLength, type tableOptions, updateSeconds } from './table-rounds.ts'
 import { TeamTable } from './team-table.ts'
 
 /** Updates the tables after all players have acted. */

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import type { U8 } from '../../../../base/memory/dtype.ts'
-import { SeenStates } from '../acting/seen-states.ts'
-import { TeamTable } from './team-table.ts'
+import { SeenStates, TeamTable } from './team-table.ts'
 
 const game = { id: 'game', players: 2, observation: [3], actions: 2 }
 

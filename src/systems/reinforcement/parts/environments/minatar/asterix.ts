@@ -1,14 +1,11 @@
-import type { Rng } from '../../../../../base/rng.ts'
 import { colors } from '../figures.ts'
 import { clamp } from '../simulation.ts'
-import { down, dx, dy, entryOf, type Game, type GameKind, isInside, left, mark, noop, right, up } from './game.ts'
+import { down, dx, dy, entryOf, Game, type GameKind, isInside, left, mark, noop, right, up } from './game.ts'
 
 const [player, enemy, trail, gold] = [0, 1, 2, 3] as const
 
 /** Each of the rows 1 to 8 holds at most one enemy or one piece of gold. They come faster and move faster as the game continues. */
-class Asterix implements Game {
-  isOver = false
-  readonly #random: Rng
+class Asterix extends Game {
   /** For each row: the channel of its object (0 if there is none), its column and its direction. */
   readonly #kinds = new Int32Array(9)
   readonly #columns = new Int32Array(9)
@@ -21,10 +18,6 @@ class Asterix implements Game {
   #moveTimer = 0
   #levelTimer = 0
   #level = 0
-
-  constructor(random: Rng) {
-    this.#random = random
-  }
 
   reset(): void {
     this.isOver = false
@@ -67,13 +60,13 @@ class Asterix implements Game {
 
   #spawn(): void {
     this.#spawnTimer = this.#spawnInterval
-    const direction = this.#random.uniform() < 1 / 2 ? 1 : -1
-    const kind = this.#random.uniform() < 1 / 3 ? gold : enemy
+    const direction = this.random.uniform() < 1 / 2 ? 1 : -1
+    const kind = this.random.uniform() < 1 / 3 ? gold : enemy
     let emptyRows = 0
     for (let y = 1; y <= 8; y++) if (this.#kinds[y] === 0) emptyRows++
     if (emptyRows === 0) return
     let y = 0
-    for (let skipped = this.#random.integer(emptyRows); skipped >= 0; skipped--) y = this.#kinds.indexOf(0, y + 1)
+    for (let skipped = this.random.integer(emptyRows); skipped >= 0; skipped--) y = this.#kinds.indexOf(0, y + 1)
     this.#kinds[y] = kind
     this.#columns[y] = entryOf(direction)
     this.#directions[y] = direction

@@ -1,14 +1,11 @@
-import type { Rng } from '../../../../../base/rng.ts'
 import { colors } from '../figures.ts'
 import { clamp } from '../simulation.ts'
-import { countBits, dx, type Game, type GameKind, isInside, left, mark, markBits, noop, right } from './game.ts'
+import { countBits, dx, Game, type GameKind, isInside, left, mark, markBits, noop, right } from './game.ts'
 
 const [paddle, ball, trail, brick] = [0, 1, 2, 3] as const
 
 /** The ball moves diagonally. Three new rows of bricks appear when the last brick is gone. */
-class Breakout implements Game {
-  isOver = false
-  readonly #random: Rng
+class Breakout extends Game {
   readonly #bricks = new Int32Array(10)
   #paddle = 0
   #x = 0
@@ -20,13 +17,9 @@ class Breakout implements Game {
   /** Whether the ball met a brick in the last step. It then passes through further bricks until it has had a free step. */
   #metBrick = false
 
-  constructor(random: Rng) {
-    this.#random = random
-  }
-
   reset(): void {
     this.isOver = this.#metBrick = false
-    this.#speedX = this.#random.integer(2) === 0 ? 1 : -1
+    this.#speedX = this.random.integer(2) === 0 ? 1 : -1
     this.#speedY = 1
     this.#x = this.#lastX = this.#speedX > 0 ? 0 : 9
     this.#y = this.#lastY = 3

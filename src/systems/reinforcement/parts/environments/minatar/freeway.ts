@@ -1,15 +1,12 @@
-import type { Rng } from '../../../../../base/rng.ts'
 import { colors } from '../figures.ts'
-import { down, dy, type Game, type GameKind, mark, noop, up } from './game.ts'
+import { down, dy, Game, type GameKind, mark, noop, up } from './game.ts'
 
 /** The trail of a car is in one of the five channels after `car`, which tells its speed. */
 const [chicken, car] = [0, 1] as const
 const [chickenColumn, gameSteps] = [4, 2501] as const
 
 /** One car drives in each of the rows 1 to 8. The chicken can move in every third step, and a hit sends it back to the bottom. */
-class Freeway implements Game {
-  isOver = false
-  readonly #random: Rng
+class Freeway extends Game {
   /** For each row: the column of its car, its direction, the steps that it waits between moves, and the steps until its next move. */
   readonly #columns = new Int32Array(9)
   readonly #directions = new Int32Array(9)
@@ -18,10 +15,6 @@ class Freeway implements Game {
   #y = 0
   #moveTimer = 0
   #steps = 0
-
-  constructor(random: Rng) {
-    this.#random = random
-  }
 
   reset(): void {
     this.isOver = false
@@ -60,8 +53,8 @@ class Freeway implements Game {
 
   #startCrossing(): void {
     this.#y = 9
-    for (let y = 1; y <= 8; y++) this.#intervals[y] = this.#timers[y] = 1 + this.#random.integer(5)
-    for (let y = 1; y <= 8; y++) this.#directions[y] = this.#random.uniform() > 1 / 2 ? 1 : -1
+    for (let y = 1; y <= 8; y++) this.#intervals[y] = this.#timers[y] = 1 + this.random.integer(5)
+    for (let y = 1; y <= 8; y++) this.#directions[y] = this.random.uniform() > 1 / 2 ? 1 : -1
   }
 
   #collide(): void {

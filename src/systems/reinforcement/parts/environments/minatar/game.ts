@@ -11,13 +11,19 @@ export const [dx, dy] = [
 ]
 
 /** The rules of one game on 10 × 10 cells, without sticky actions and without a time limit. */
-export interface Game {
-  isOver: boolean
-  reset(): void
+export abstract class Game {
+  isOver = false
+  protected readonly random: Rng
+
+  constructor(random: Rng) {
+    this.random = random
+  }
+
+  abstract reset(): void
   /** Takes one action of the full set, and returns the reward. */
-  act(action: number): number
+  abstract act(action: number): number
   /** Writes the ones of the observation `[channel, row, column]` into an array of zeros. */
-  show(into: Float32Array): void
+  abstract show(into: Float32Array): void
 }
 
 /** Describes a game and creates instances. */

@@ -1,7 +1,6 @@
-import type { Rng } from '../../../../../base/rng.ts'
 import { colors } from '../figures.ts'
 import { clamp } from '../simulation.ts'
-import { down, dx, dy, entryOf, fire, type Game, type GameKind, isInside, left, mark, noop, right, up } from './game.ts'
+import { down, dx, dy, entryOf, fire, Game, type GameKind, isInside, left, mark, noop, right, up } from './game.ts'
 import { type Swimmer, Swimmers } from './swimmers.ts'
 
 const [front, back, friendlyBullet, trail, enemyBullet, enemyFish, enemySubmarine, oxygenGauge, diverGauge, diver] = [
@@ -17,14 +16,12 @@ function markAll(into: Float32Array, channel: number, { items, count }: Swimmers
 }
 
 /** The player must surface for oxygen, which costs one diver and makes the enemies faster. Surfacing without a diver ends the game. */
-export class Seaquest implements Game {
-  isOver = false
+export class Seaquest extends Game {
   x = 0
   y = 0
   /** The divers on board. As in the original, this is −1 after six were delivered. */
   rescued = 0
   readonly divers = new Swimmers()
-  readonly #random: Rng
   readonly #friendlyBullets = new Swimmers()
   readonly #enemyBullets = new Swimmers()
   readonly #fish = new Swimmers()
@@ -38,10 +35,6 @@ export class Seaquest implements Game {
   #diverTimer = 0
   #moveInterval = 0
   #level = 0
-
-  constructor(random: Rng) {
-    this.#random = random
-  }
 
   reset(): void {
     this.isOver = false
@@ -92,9 +85,9 @@ export class Seaquest implements Game {
 
   #spawnEnemy(): void {
     this.#spawnTimer = this.#spawnInterval
-    const direction = this.#random.uniform() < 1 / 2 ? 1 : -1
-    const isSubmarine = this.#random.uniform() < 1 / 3
-    const y = 1 + this.#random.integer(8)
+    const direction = this.random.uniform() < 1 / 2 ? 1 : -1
+    const isSubmarine = this.random.uniform() < 1 / 3
+    const y = 1 + this.random.integer(8)
     if (this.#submarines.has(y, -direction) || this.#fish.has(y, -direction)) return
     if (isSubmarine) this.#submarines.add(entryOf(direction), y, direction, this.#moveInterval, enemyShotInterval)
     else this.#fish.add(entryOf(direction), y, direction, this.#moveInterval)
@@ -102,8 +95,8 @@ export class Seaquest implements Game {
 
   #spawnDiver(): void {
     this.#diverTimer = diverInterval
-    const direction = this.#random.uniform() < 1 / 2 ? 1 : -1
-    this.divers.add(entryOf(direction), 1 + this.#random.integer(8), direction, diverMoveInterval)
+    const direction = this.random.uniform() < 1 / 2 ? 1 : -1
+    this.divers.add(entryOf(direction), 1 + this.random.integer(8), direction, diverMoveInterval)
   }
 
   #steer(action: number): void {

@@ -1,6 +1,6 @@
 import { colors } from '../figures.ts'
 import { clamp } from '../simulation.ts'
-import { countBits, dx, fire, type Game, type GameKind, left, mark, markBits, noop, right } from './game.ts'
+import { countBits, dx, fire, Game, type GameKind, left, mark, markBits, noop, right } from './game.ts'
 
 const [cannon, alien, alienLeft, alienRight, friendlyBullet, enemyBullet] = [0, 1, 2, 3, 4, 5] as const
 
@@ -11,8 +11,7 @@ function lower(rows: Int32Array, top: number): void {
 }
 
 /** The aliens move faster when few are left, and each new wave is faster than the last. The rules draw no random numbers. */
-class SpaceInvaders implements Game {
-  isOver = false
+class SpaceInvaders extends Game {
   readonly #aliens = new Int32Array(10)
   readonly #friendlyBullets = new Int32Array(10)
   readonly #enemyBullets = new Int32Array(10)
@@ -117,5 +116,5 @@ export const spaceInvaders: GameKind = {
   title: 'shoot aliens before they land',
   channels: [colors.blue, colors.green, colors.green, colors.green, colors.lightBlue, colors.red],
   actions: [noop, left, right, fire],
-  make: () => new SpaceInvaders(),
+  make: (random) => new SpaceInvaders(random),
 }
