@@ -13,7 +13,7 @@ import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import type { PlacedRows } from '../../engine/rows/batch-source.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { averageLinkage } from './hac-chain.ts'
-import { wholeMeansOptions } from './parts/means-options.ts'
+import { meansSystem, wholeMeansOptions } from './parts/clustering-system.ts'
 
 /** The clusterings of one sample, for each k that is tried. `inertia` is that of the last one, extrapolated to all rows. */
 const sampleFields = { inertia: 'float64', byK: [{ labels: 'uint8[]' }] } as const
@@ -51,10 +51,9 @@ type ConsensusSite = Site<{ readonly means: LocalMeansMemory; readonly sample: P
  *              PAC ← fraction of the pairs with 0.1 < M < 0.9                  among several k, the lowest PAC wins
  */
 export const clConsensus = defineRoleSystem({
+  ...meansSystem,
   id: 'cl-consensus',
   title: 'Consensus clustering',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'Workers run k-means on many samples of the rows. Rows that are often in the same cluster form the final clusters.',
   reference: {
@@ -64,12 +63,9 @@ export const clConsensus = defineRoleSystem({
     year: 2003,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the inertia of each sample, extrapolated to all rows; at the end, that of the final clusters',
   bytesPerStep: '(16 + Σ_k (4 + ⌈n·⌈log₂(k+1)⌉/8⌉))·(p−1)/p from all workers together, for n rows',
-  faultOutcome: 2,
   workloads: ['kmeans/blobs-genes', 'kmeans/blobs-small'],
   deviations: [
     'The survey describes consensus clustering without an algorithm. The resampling method of Monti et al. is our reading.',
@@ -84,7 +80,6 @@ export const clConsensus = defineRoleSystem({
   replicated: true,
   options,
   stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut(shape, allocate) {
     requireCounts(shape)
     const sample = allocate(shape.featureDtype ?? 'float32', sampleSize(shape) * shape.width, 'sample') as PlacedRows['features']

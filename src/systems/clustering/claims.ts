@@ -8,7 +8,7 @@ import { mean } from '../../base/statistics.ts'
 import { commitTo, passesRound, sternKeys } from '../../engine/privacy/stern.ts'
 import { upTo } from '../../base/up-to.ts'
 import { bytesSent, type Claim, type ClaimBench, finalScore, largestDifference, learnedDistance, type Trial } from '../claim.ts'
-import { sameAsOneWorker } from '../shared/claims/same-result.ts'
+import { derivedProperty, sameAsOneWorker } from '../shared/claims/same-result.ts'
 import { defineClaim } from '../define-claim.ts'
 
 /** Peer-to-peer k-means, compared with `km-lloyd` from the same start. The control never communicates, and labels only its own rows. */
@@ -93,9 +93,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   'km-lloyd': [
     {
       text: 'the same start gives the same assignments, and centres equal to 1e-9, for any number of workers',
-      source: 'derived: sums are exact to float64',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('sums are exact to float64'),
       async measure({ run }) {
         const [many, one] = [await run({ fabric: 'virtual', workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 })]
         const distance = learnedDistance(many, one)
@@ -213,9 +211,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   'km-amqp': [
     {
       text: 'the communication does not grow with the image, and the result does not depend on the workers',
-      source: 'derived: messages contain only centres and sums',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('messages contain only centres and sums'),
       async measure({ run }) {
         const trial = { workload: 'kmeans/intensities', fabric: 'virtual', systemOptions: { broker: 'none', tol: 0 } } as const
         const bytesOfStep = async (rows: number): Promise<number> => {
@@ -236,9 +232,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
     },
     {
       text: 'a lost worker costs one repeated task, and does not change the result',
-      source: 'derived: a task is acknowledged only after its reply',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('a task is acknowledged only after its reply'),
       async measure({ run }) {
         const trial = { workload: 'kmeans/intensities', workers: 4, fabric: 'virtual', systemOptions: { broker: 'none' } } as const
         const [whole, harmed] = [await run(trial), await run({ ...trial, faults: [{ rank: 2, kind: 'crash', afterOperations: 6 }] })]
@@ -271,9 +265,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   'km-oliva': [
     defineClaim({
       text: 'sensors with one observation each reach the objective of centralised k-means',
-      source: 'derived: the averages of the sensors converge to the sums of one worker',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('the averages of the sensors converge to the sums of one worker'),
       seeds: 3,
       setup: '20 sensors',
       baseline: 'km-lloyd from the same start',
@@ -291,9 +283,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   'km-private': [
     {
       text: 'secret shares give the centres of k-means without privacy, at a cost in communication',
-      source: 'derived: shares add up exactly; the paper also clusters the water treatment data',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('shares add up exactly; the paper also clusters the water treatment data'),
       async measure({ run }) {
         const trial = { workload: 'kmeans/water-treatment', fabric: 'virtual', workers: 4 } as const
         const seeded = await run({ ...trial, system: 'km-lloyd', steps: 1 })

@@ -10,6 +10,7 @@ import { defineRecord, type RecordOf } from '../../engine/roles/records.ts'
 import type { Site, State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { averageLinkage } from './hac-chain.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 /** A database with its tree. `name` is its value in the column that names the databases. */
 const databaseFields = { name: 'float64', rows: 'int32', tree: 'uint8[]' } as const
@@ -33,9 +34,9 @@ const leastSilhouette = 0.5
  *   H_i(x) = majority vote of the cluster of database i
  */
 export const clfCluster = defineRoleSystem({
+  ...clusteringSystem,
   id: 'clf-cluster',
   title: 'Clustering of distributed classifiers',
-  family: 'clustering',
   learns: 'tree-clusters',
   module: import.meta.url,
   summary: 'Each database trains a tree. Trees that rarely disagree form a cluster, which predicts by majority vote.',
@@ -46,13 +47,10 @@ export const clfCluster = defineRoleSystem({
     year: 2004,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the silhouette of the best cut into at least two clusters',
   bytesPerStep:
     '(p−1)(4 + S) + 4M(M−1)(p−1)/p in both steps together, for M databases and at most S bytes of trees per worker (16 more for each tree)',
-  faultOutcome: 2,
   workloads: ['classifiers/concepts'],
   deviations: [
     'The formulas are our reading of the abstract. Two trees are compared only on rows that neither was trained on, so there must be at least three databases.',

@@ -6,6 +6,7 @@ import type { Site, Task } from '../../engine/roles/role.ts'
 import { buildTree, fillLeaves, orderPoints, resetWitnesses } from './parts/build-tree.ts'
 import { metricNames, pointsOf, widthOfPoints, withoutRoot } from './parts/points.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 /** Each worker gets this many blocks of leaves. More blocks balance the work better, but have more neighbours on other workers. */
 const blocksPerWorker = 8
@@ -21,9 +22,9 @@ type Ask = (leaf: number, bits: number, firstOfBlock: number) => void
  *   border    the first cluster with a core row within eps     each worker for its rows; the other rows are noise
  */
 export const dbscanPds = defineRoleSystem({
+  ...clusteringSystem,
   id: 'dbscan-pds',
   title: 'Parallel DBSCAN with disjoint sets',
-  family: 'clustering',
   module: import.meta.url,
   learns: 'core-rows',
   summary:
@@ -34,12 +35,9 @@ export const dbscanPds = defineRoleSystem({
     venue: 'SC',
     year: 2012,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the fraction of the rows that are in a cluster',
   bytesPerStep: 'about 12·n·2(p−1)/p for the tree and the forests, and 8·(p−1) for each border row of a worker, once',
-  faultOutcome: 2,
   workloads: ['dbscan/blobs'],
   deviations: [
     'Every worker stores all rows, and the forests are merged in two exchanges.',

@@ -8,6 +8,7 @@ import { nearRows } from '../shared/near-rows.ts'
 import type { RoleShape, State } from '../../engine/roles/role.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 /** Number of rows to read at a time. */
 const blockRows = 1024
@@ -38,9 +39,9 @@ const savedCandidates = defineRecord('candidates', { centres: 'float64[]', objec
  *   XB(k) = Σ u_ic^m·|x_i − v_c|² / (n · min |v_c − v_l|²)
  */
 export const fcmDist = defineRoleSystem({
+  ...clusteringSystem,
   id: 'fcm-dist',
   title: 'Distributed fuzzy c-means',
-  family: 'clustering',
   module: import.meta.url,
   learns: 'centres',
   summary: 'Each row belongs to all centres, to different degrees. One all-reduce per iteration moves the centres.',
@@ -51,12 +52,9 @@ export const fcmDist = defineRoleSystem({
     year: 1981,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'Σ u^m·|x − v|²; with `k=auto`, that of the best k so far, so it can rise',
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p; with `k=auto`, for each k that has not converged',
-  faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
   deviations: [
     'With `k=auto`, all k iterate together, each from one start by greedy k-means++. The learned array `xieBeni` has their indices, from k = 2 on.',

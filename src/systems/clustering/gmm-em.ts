@@ -18,6 +18,7 @@ import { u } from '../../base/rng.ts'
 import type { Site, State, Task } from '../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../engine/rows/row-window.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 type Input = Partial<Readonly<Record<'initialCenters' | 'initialWeights' | 'initialCovariances', ArrayLike<number>>>>
 
@@ -43,9 +44,9 @@ const shareStream = 11
  *   maximise   π_c, μ_c and Σ_c from these sums                      on every worker
  */
 export const gmmEm = defineRoleSystem({
+  ...clusteringSystem,
   id: 'gmm-em',
   title: 'Distributed expectation–maximisation for Gaussian mixtures',
-  family: 'clustering',
   module: import.meta.url,
   learns: 'mixture',
   summary: 'Workers share their rows among the components. One all-reduce of sufficient statistics gives the next means and covariances.',
@@ -55,12 +56,9 @@ export const gmmEm = defineRoleSystem({
     venue: 'Journal of the Royal Statistical Society B',
     year: 1977,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the mean log-likelihood of a row',
   bytesPerStep: '(k(d²+d+1)+1)·8·2(p−1)/p, with d instead of d² for diag and spherical',
-  faultOutcome: 2,
   workloads: ['gmm/blobs'],
   deviations: ['A constant is added to the variances, so that a component cannot collapse into one point.'],
   tuning: 'Use `covariance: diag` for many columns or few rows. Raise `regCovar` if a covariance is singular.',

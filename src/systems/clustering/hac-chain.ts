@@ -18,6 +18,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 /**
  * Use this system for a hierarchy of clusters, which you can cut at any number of clusters or at any distance.
@@ -28,9 +29,9 @@ import { defineRoleSystem, option } from '../define.ts'
  * Single linkage grows a minimum spanning tree instead, with the same search.
  */
 export const hacChain = defineRoleSystem({
+  ...clusteringSystem,
   id: 'hac-chain',
   title: 'Agglomerative clustering by nearest-neighbour chains',
-  family: 'clustering',
   module: import.meta.url,
   learns: 'dendrogram',
   summary: 'Each worker searches its own clusters for the nearest neighbour. Two clusters merge if each is the nearest of the other.',
@@ -40,12 +41,9 @@ export const hacChain = defineRoleSystem({
     venue: 'The Computer Journal; Parallel Computing',
     year: 1983,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the mean distance of a merge',
   bytesPerStep: 'at most 3n·2p·8·2(p−1)/p, once',
-  faultOutcome: 2,
   workloads: ['hac/blobs'],
   deviations: [
     'Complete and average linkage store the distances between all pairs, as does Ward’s linkage for few rows. Rank 0 then searches alone.',

@@ -9,7 +9,7 @@ import { defineRecord } from '../../engine/roles/records.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { type AnswerInSlices, serveTasks, TaskQueue } from './parts/task-queue.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
-import { meansOptions } from './parts/means-options.ts'
+import { meansOptions, meansSystem } from './parts/clustering-system.ts'
 
 const task = defineRecord('chunk', { chunk: 'int32', wantsLabels: 'boolean', centres: 'float64[]' })
 const reply = defineRecord('sums of a chunk', { sums: 'float64[]', labels: 'uint8[]' })
@@ -34,10 +34,9 @@ type MeansSite = Site<LocalMeansMemory, OptionValues<typeof options> & Readonly<
  * The broker delivers a task again if its worker is lost before the acknowledgement.
  */
 export const kmAmqp = defineRoleSystem({
+  ...meansSystem,
   id: 'km-amqp',
   title: 'K-means by services with a message broker',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'A leader publishes the centres as tasks in a queue. Any worker takes a task and replies with the sums of a chunk of the rows.',
   reference: {
@@ -47,9 +46,7 @@ export const kmAmqp = defineRoleSystem({
     year: 2021,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows',
   bytesPerStep: 'C·(35 + 8k(2d+1)) from all workers together, for C chunks, plus the headers of 2C messages; one more step adds the labels',
   faultOutcome: 3,
@@ -64,7 +61,6 @@ export const kmAmqp = defineRoleSystem({
   rows: 'all',
   mayLose: true,
   options,
-  metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) =>
     layOutLocalMeans({ ...shape, rows: Math.ceil(shape.rows / shape.options.chunks) }, shape.options.k, allocate),
   roleOf: (rank) => (rank === 0 ? 'leader' : 'worker'),

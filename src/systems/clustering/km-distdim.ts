@@ -10,7 +10,7 @@ import { defineRecord } from '../../engine/roles/records.ts'
 import type { Outcome, State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem } from '../define.ts'
-import { wholeMeansOptions } from './parts/means-options.ts'
+import { meansSystem, wholeMeansOptions } from './parts/clustering-system.ts'
 
 const localFields = { centres: 'float64[]', labels: 'uint8[]' } as const
 const localTable = defineRecord('local', localFields)
@@ -32,21 +32,17 @@ const messages = defineMessages({
  * If both k-means are exact, the inertia is at most 9 times the least possible.
  */
 export const kmDistdim = defineRoleSystem({
+  ...meansSystem,
   id: 'km-distdim',
   title: 'K-means with distributed dimensions',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'Each worker clusters its own columns. Rank 0 then clusters the weighted combinations of their labels.',
   reference: { authors: 'Ding, Liu, Huang, Li', title: 'K-Means Clustering with Distributed Dimensions', venue: 'ICML', year: 2016 },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows in their clusters',
   bytesPerStep: '2⌈n·⌈log₂ k⌉/8⌉ + 16k·d_l + 36 between rank 0 and a worker with d_l columns of n rows, in the second of two steps',
   recovery: { fixedWorkers: 'each worker clusters its own columns' },
-  faultOutcome: 2,
   workloads: ['kmeans/blobs-wide', 'kmeans/yearprediction'],
   deviations: [
     'The grid is our reading of the abstract. It counts all rows; the paper also describes a version that samples them.',
@@ -57,7 +53,6 @@ export const kmDistdim = defineRoleSystem({
     'Scale the columns first, or the worker with the widest columns decides alone. If the inertia is too high, use fewer workers, or continue from the centres with `km-lloyd`.',
   rows: 'columns',
   options: wholeMeansOptions,
-  metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) => ({
     ...layOutLocalMeans({ ...shape, width: Math.ceil(shape.width / shape.worldSize) }, shape.options.k, allocate),
     distances: allocate('float64', 2 * shape.rows, 'distances'),

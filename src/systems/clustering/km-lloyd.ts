@@ -2,7 +2,7 @@ import { allReduceOption, chooseAllReduce } from '../data-parallel/parts/all-red
 import { defineStatisticSystem, option } from '../define.ts'
 import { statisticProgram } from '../statistic-program.ts'
 import { lloydLearner, seedingSteps } from './parts/lloyd-learner.ts'
-import { meansOptions } from './parts/means-options.ts'
+import { clusteringSystem, meansOptions } from './parts/clustering-system.ts'
 
 /**
  * Use this system first for k-means. It runs the standard algorithm with k-means++ seeding.
@@ -12,9 +12,9 @@ import { meansOptions } from './parts/means-options.ts'
  *   move     m_c = Σ_c x / count_c                       on every worker; an empty cluster takes the farthest row
  */
 export const kmLloyd = defineStatisticSystem({
+  ...clusteringSystem,
   id: 'km-lloyd',
   title: 'Data-parallel Lloyd’s k-means',
-  family: 'clustering',
   learns: 'centres',
   module: import.meta.url,
   summary: 'Workers assign their rows to the nearest centre. One all-reduce of sums and counts moves the centres.',
@@ -24,13 +24,10 @@ export const kmLloyd = defineStatisticSystem({
     venue: 'IEEE Transactions on Information Theory; SODA',
     year: 1982,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the centres',
   bytesPerStep: '(k(d+1)+2)·8·2(p−1)/p',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs'],
   deviations: [
     'k-means++ draws one candidate per centre (scikit-learn tries 2 + ln k and keeps the best).',

@@ -3,6 +3,7 @@ import { overlay } from '../../engine/program/overlay.ts'
 import type { Task } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { links, peerSystem } from './parts/clustering-system.ts'
 
 const messages = defineMessages({
   start: { centres: 'float32[]' },
@@ -22,10 +23,9 @@ const messages = defineMessages({
  *   until |V(l+1) − V(l)| < γ; then keep replying to requests
  */
 export const kmLsp2p = defineRoleSystem({
+  ...peerSystem,
   id: 'km-lsp2p',
   title: 'K-means among neighbours',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'K-means in which each worker exchanges sums with its direct neighbours only.',
   reference: {
@@ -36,24 +36,19 @@ export const kmLsp2p = defineRoleSystem({
     place: 'LSP2P',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   repeats: 'no, the last bits may differ, because replies are added in the order of their arrival',
   maxStaleness: '0: neighbours reply with values of the same iteration',
   evaluates: 'the inertia of all rows, estimated from rank 0 and its neighbours',
   bytesPerStep: 'deg·(4 + 8(k(d+1)+1))',
-  faultOutcome: 2,
-  workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: ['Rank 0 counts the finished workers, so that the run can end. In the paper, workers keep replying forever.'],
   tuning:
     'If workers end with different centres, choose a denser graph with `links`. Neighbourhoods then overlap more, but every step sends more.',
   options: {
     k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, a worker stops when no centre moves farther than this' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
+    links,
   },
-  stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {
     *peer(site) {

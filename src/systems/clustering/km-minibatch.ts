@@ -7,6 +7,7 @@ import { ownAllReduce } from '../../engine/program/parts.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../engine/rows/row-window.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { meansSystem } from './parts/clustering-system.ts'
 
 /**
  * Use this system for k-means on very many rows, if approximate centres are enough.
@@ -16,19 +17,15 @@ import { defineRoleSystem, option } from '../define.ts'
  *   n_c += |M_c|,  m_c += Σ_{x in M_c} (x − m_c) / n_c      one all-reduce of k(d+1)+1 numbers
  */
 export const kmMinibatch = defineRoleSystem({
+  ...meansSystem,
   id: 'km-minibatch',
   title: 'Mini-batch k-means',
-  family: 'clustering',
   module: import.meta.url,
-  learns: 'centres',
   summary: 'Each step assigns a few random rows and moves the centres towards them, in smaller and smaller steps.',
   reference: { authors: 'Sculley', title: 'Web-scale k-means clustering', venue: 'WWW', year: 2010 },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows, estimated from the batch',
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p',
-  faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
   deviations: ['Centres that get few rows are not reassigned.'],
   tuning:
@@ -47,7 +44,6 @@ export const kmMinibatch = defineRoleSystem({
       doc: 'stop after this number of batches without a better mean score; 0: never stop early',
     }),
   },
-  metric: { name: 'inertia', better: 'lower' },
   outboxBytes: 0,
   statisticLength: ({ width, options }) => options.k * (width + 1) + 1,
   layOut: (shape, allocate) => ({

@@ -4,7 +4,7 @@ import { overlay } from '../../engine/program/overlay.ts'
 import { Consensus } from '../../engine/roles/consensus.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { electCentres, layOutElection } from './parts/elect-centres.ts'
-import { meansOptions } from './parts/means-options.ts'
+import { links, meansOptions, peerSystem } from './parts/clustering-system.ts'
 
 /** The random stream of the election. */
 const electionStream = 5
@@ -21,21 +21,16 @@ const electionStream = 5
  *   until     the centres have settled                                     all workers find this in the same step
  */
 export const kmOliva = defineRoleSystem({
+  ...peerSystem,
   id: 'km-oliva',
   title: 'K-means by max-consensus and average consensus',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'Neighbours average the sums of each cluster, and then spread one result. All workers get identical centres.',
   reference: { authors: 'Oliva, Setola, Hadjicostis', title: 'Distributed k-means algorithm', venue: 'arXiv 1312.4176', year: 2013 },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows, by consensus',
   bytesPerStep: '8·deg·(q(3L+2) + D(L+4)) with L = k(d+1)+1, for deg neighbours, diameter D and q rounds of averaging',
-  faultOutcome: 2,
-  workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: [
     'The order of the phases is our reading of the abstract. Averages run over the whole network until `epsilon` is reached, not in a finite number of rounds.',
     'A worker may have many rows. With one row per worker, each worker is a sensor of the paper.',
@@ -47,10 +42,8 @@ export const kmOliva = defineRoleSystem({
     ...meansOptions,
     seeding: option.choice(['k-means++', 'random'], { default: 'k-means++', doc: 'how the initial centres are elected' }),
     epsilon: option.number({ default: 1e-10, min: 1e-12, doc: 'ε, relative difference below which the averaging ends' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
+    links,
   },
-  stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) => ({
     ...layOutLocalMeans({ ...shape, rows: shape.ownRows }, shape.options.k, allocate),
     ...layOutElection(shape.ownRows, allocate),

@@ -6,7 +6,7 @@ import { type Links, secretSum } from '../../engine/privacy/secret-sum.ts'
 import type { Outcome, RoleShape, Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { lloydLearner, type LloydMemory } from './parts/lloyd-learner.ts'
-import { meansOptions } from './parts/means-options.ts'
+import { meansOptions, meansSystem } from './parts/clustering-system.ts'
 
 const options = {
   ...meansOptions,
@@ -30,10 +30,9 @@ type Options = OptionValues<typeof options> & Readonly<Record<string, unknown>>
  * All workers learn the centres, sums and counts of all rows in each step.
  */
 export const kmPrivate = defineRoleSystem({
+  ...meansSystem,
   id: 'km-private',
   title: 'K-means on secret shares',
-  family: 'clustering',
-  learns: 'centres',
   isSecure: true,
   module: import.meta.url,
   summary: 'Workers prove their identity, and then add their sums and counts as secret shares, so that none sees those of another.',
@@ -44,13 +43,10 @@ export const kmPrivate = defineRoleSystem({
     year: 2013,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows',
   bytesPerStep: '2(p−1)·(16(k(d+1)+1) + 48), after (p−1)·(417r + 128) for the proofs',
-  faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/water-treatment'],
   deviations: [
     'We know only the abstract of the paper, which names secret sharing and code-based identification. The steps are our reading.',
@@ -61,7 +57,6 @@ export const kmPrivate = defineRoleSystem({
   tuning:
     'Raise `threshold` to withstand more workers that collude. Keep it below the number of workers to detect a worker that sends a wrong total.',
   options,
-  metric: { name: 'inertia', better: 'lower' },
   replicated: true,
   layOut(shape, allocate) {
     thresholdOf(shape)

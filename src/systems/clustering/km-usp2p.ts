@@ -2,6 +2,7 @@ import { add, layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { links, peerSystem } from './parts/clustering-system.ts'
 
 const messages = defineMessages({
   walk: { left: 'float64' },
@@ -21,10 +22,9 @@ const messages = defineMessages({
  *   until the centres move less than γ;  then all workers get them
  */
 export const kmUsp2p = defineRoleSystem({
+  ...peerSystem,
   id: 'km-usp2p',
   title: 'K-means with uniformly sampled peers',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'K-means on one worker, which asks a random sample of the others in each iteration.',
   reference: {
@@ -35,14 +35,10 @@ export const kmUsp2p = defineRoleSystem({
     place: 'USP2P',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   repeats: 'no, because random walks arrive in any order',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows, estimated from the sampled workers',
   bytesPerStep: 's·(8L + 4kd + 8(k(d+1)+1)) / p',
-  faultOutcome: 2,
-  workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
   tuning: 'Raise `sample` if the inertia jumps from step to step. Communication grows with it.',
   options: {
@@ -53,10 +49,8 @@ export const kmUsp2p = defineRoleSystem({
       doc: 'γ, stop when no centre moves farther than this; sampling noise always moves the centres a little',
     }),
     sample: option.integer({ default: 50, min: 1, doc: 's, number of random walks per iteration' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
+    links,
   },
-  stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {
     *peer(site) {

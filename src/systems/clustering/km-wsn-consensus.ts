@@ -4,6 +4,7 @@ import { overlay } from '../../engine/program/overlay.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
 import { electCentres, layOutElection } from './parts/elect-centres.ts'
 import type { CentresInput } from './parts/local-means.ts'
+import { links, peerSystem } from './parts/clustering-system.ts'
 
 /**
  * Use this system for k-means in a sensor network, where workers reach only their neighbours but must agree on the centres.
@@ -16,10 +17,9 @@ import type { CentresInput } from './parts/local-means.ts'
  *   until     no centre moves more than γ on any worker, by max-consensus
  */
 export const kmWsnConsensus = defineRoleSystem({
+  ...peerSystem,
   id: 'km-wsn-consensus',
   title: 'K-means by average consensus',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'K-means by repeated averaging between neighbours. All workers end with the same centres as centralised k-means.',
   reference: {
@@ -29,24 +29,18 @@ export const kmWsnConsensus = defineRoleSystem({
     year: 2017,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows, by consensus',
   bytesPerStep: 'q·deg·8(k(d+1)+1) for q rounds of averaging, plus twice as much to detect agreement',
-  faultOutcome: 2,
-  workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: ['Links are undirected. The paper also treats directed networks.'],
   tuning: 'Raise `epsilon` to save rounds of averaging. Workers may then disagree about rows that lie between two clusters.',
   options: {
     k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, stop when no centre moves farther than this' }),
     epsilon: option.number({ default: 1e-6, min: 1e-12, doc: 'ε, relative difference below which workers agree on an average' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
+    links,
   },
   input: defineInput<CentresInput>(),
-  stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) => ({ ...layOutMeans(shape, allocate), ...layOutElection(shape.ownRows, allocate) }),
   roles: {
     *sensor(site) {

@@ -1,6 +1,6 @@
 import { type Claim, finalScore, learnedDistance, type Tried } from '../claim.ts'
 import { defineClaim } from '../define-claim.ts'
-import { sameAsOneWorker } from '../shared/claims/same-result.ts'
+import { derivedProperty, sameAsOneWorker } from '../shared/claims/same-result.ts'
 
 /** The largest error of the coefficients of `ill-conditioned`, which are all 1. */
 const errorOf = ({ learned }: Tried): number => Math.max(...Array.from(learned['coef'].values, (value) => Math.abs(value - 1)))
@@ -57,9 +57,7 @@ export const decomposition: Readonly<Record<string, readonly Claim[]>> = {
     }),
     {
       text: 'one reduction is enough: p − 1 messages in log₂ p rounds, whatever the number of columns',
-      source: 'derived: the workers combine their factors in a binary tree',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('the workers combine their factors in a binary tree'),
       async measure({ run }) {
         const trial = { fabric: 'virtual', workload: 'ols/linear-small' } as const
         const [many, one] = [await run({ ...trial, workers: 16 }), await run({ ...trial, workers: 1 })]

@@ -1,6 +1,7 @@
 import { keptShare, stateOfComponents } from './parts/components.ts'
 import { layOutSubspace, openSubspace } from './parts/subspace.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { componentsSystem } from './parts/decomposition-system.ts'
 
 /**
  * Use this system to find a few principal components of data with thousands of columns.
@@ -11,11 +12,10 @@ import { defineRoleSystem, option } from '../define.ts'
  *            Q = orth(Z)
  */
 export const laRsvd = defineRoleSystem({
+  ...componentsSystem,
   id: 'la-rsvd',
   title: 'Randomised singular value decomposition',
-  family: 'decomposition',
   module: import.meta.url,
-  learns: 'components',
   summary: 'Multiplies a thin random matrix by the data. A few iterations find the largest components.',
   reference: {
     authors: 'Halko, Martinsson, Tropp',
@@ -23,27 +23,17 @@ export const laRsvd = defineRoleSystem({
     venue: 'SIAM Review',
     year: 2011,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the fraction of the variance that the components explain',
   bytesPerStep: 'd·l·8·2(p−1)/p',
-  faultOutcome: 2,
-  workloads: ['pca/mnist', 'pca/waveform'],
   deviations: ['Every worker orthonormalises with two passes of Gram–Schmidt, instead of a distributed QR decomposition.'],
   tuning:
     'Take more steps if the singular values decay slowly and the explained variance still rises. Raising `oversamples` costs less than another step.',
-  replicated: true,
-  takesWeights: true,
-  takesSparse: true,
-  takesPasses: 'ordered',
   options: {
     components: option.number({ default: 30, min: 0, doc: 'number of components; below 1: fraction of the variance to explain; 0: all' }),
     oversamples: option.integer({ default: 10, min: 0, doc: 'extra columns of the thin matrix' }),
     center: option.boolean({ default: true, doc: 'subtract the mean of each column' }),
     whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
-  metric: { name: 'explained variance', better: 'higher' },
   layOut: layOutSubspace,
   roles: {
     *site(site) {

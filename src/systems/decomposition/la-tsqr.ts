@@ -8,6 +8,7 @@ import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
+import { decompositionSystem } from './parts/decomposition-system.ts'
 
 const messages = defineMessages({ triangle: { packed: 'float64[]' } })
 
@@ -39,9 +40,9 @@ const options = {
  * For least squares, y is the last column of X, so Qᵀy is the last column of R. The run also returns R itself, as the array `r`.
  */
 export const laTsqr = defineRoleSystem({
+  ...decompositionSystem,
   id: 'la-tsqr',
   title: 'Tall and skinny QR decomposition (TSQR)',
-  family: 'decomposition',
   module: import.meta.url,
   learns: 'triangle',
   summary: 'Each worker reduces its rows to a triangle. The triangles are stacked in pairs and reduced again, until one is left.',
@@ -51,12 +52,8 @@ export const laTsqr = defineRoleSystem({
     venue: 'SIAM Journal on Scientific Computing 34(1)',
     year: 2012,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the RMSE of the training rows; for components, the square root of the fraction of the variance that they leave out',
   bytesPerStep: '8·(d+2)(d+3)/2·(p−1)/p, once; for components, 8·(d+1)(d+2)/2·(p−1)/p',
-  faultOutcome: 2,
   workloads: ['ols/ill-conditioned', 'ols/linear', 'ols/linear-small'],
   deviations: [
     'Q is not stored, because least squares and PCA do not need it.',
@@ -65,9 +62,6 @@ export const laTsqr = defineRoleSystem({
   tuning:
     'There is nothing to tune. With well-conditioned columns, `lin-ols` and `pca-dist` are as exact and faster. ' +
     'For components or dependent columns, rank 0 needs several seconds from about 500 columns on, and this time grows with their cube.',
-  replicated: true,
-  takesWeights: true,
-  takesPasses: 'ordered',
   options,
   metric: { name: 'rmse', better: 'lower' },
   layOut: ({ width }, allocate) => layOutTriangle(width + 2, allocate),

@@ -3,6 +3,7 @@ import { findFromZero } from './parts/far-mean.ts'
 import { layOutEigen } from './parts/symmetric-eigen.ts'
 import { layOutScatter, scatterOfAll } from '../shared/moments/scatter.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { componentsSystem } from './parts/decomposition-system.ts'
 
 /**
  * Use this system for exact PCA of data with up to a few thousand columns.
@@ -11,11 +12,10 @@ import { defineRoleSystem, option } from '../define.ts'
  *   S·v = λ·v                                  rank 0 finds the largest λ
  */
 export const pcaDist = defineRoleSystem({
+  ...componentsSystem,
   id: 'pca-dist',
   title: 'Principal components by one all-reduce',
-  family: 'decomposition',
   module: import.meta.url,
-  learns: 'components',
   summary: 'One all-reduce sums the covariance matrix. Its eigenvectors are the components.',
   reference: {
     authors: 'Pearson; Chan, Golub, LeVeque',
@@ -23,29 +23,19 @@ export const pcaDist = defineRoleSystem({
     venue: 'Philosophical Magazine; Stanford University',
     year: 1901,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',
-  rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the fraction of the variance that the components explain',
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p, once',
-  faultOutcome: 2,
-  workloads: ['pca/mnist', 'pca/waveform'],
   deviations: [
     'The covariance matrix contains the squares of the singular values, so values below 1e-8 of the largest are lost to rounding.',
     'If you request a fixed number of components for many float32 rows, ONNX Runtime multiplies blocks of rows in float32. Singular values below 1e-4 of the largest are then lost, and the covariance matrix agrees to eight digits for any number of workers.',
   ],
   tuning: 'There is nothing to tune. With more than a few thousand columns, `la-rsvd` needs less time, memory and communication.',
-  replicated: true,
-  takesWeights: true,
-  takesSparse: true,
-  takesPasses: 'ordered',
   options: {
     components: option.number({ default: 0, min: 0, doc: 'number of components; below 1: fraction of the variance to explain; 0: all' }),
     center: option.boolean({ default: true, doc: 'subtract the mean of each column' }),
     whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
-  metric: { name: 'explained variance', better: 'higher' },
   layOut(shape, allocate) {
     const rows = layOutScatter(shape, allocate)
     return { rows, eigen: layOutEigen(shape.width, allocate, rows.gram.subarray(0, shape.width ** 2)) }

@@ -3,6 +3,7 @@ import { layOutEigen } from './parts/symmetric-eigen.ts'
 import { layOutScatter, scatterOfAll } from '../shared/moments/scatter.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
+import { componentsSystem } from './parts/decomposition-system.ts'
 
 /**
  * Use this system for PCA of rows that arrive in batches, like IncrementalPCA in scikit-learn.
@@ -12,11 +13,10 @@ import { defineInput, defineRoleSystem, option } from '../define.ts'
  *     V, Σ² ← the largest eigenvectors and eigenvalues of S
  */
 export const pcaIncremental = defineRoleSystem({
+  ...componentsSystem,
   id: 'pca-incremental',
   title: 'Incremental principal components',
-  family: 'decomposition',
   module: import.meta.url,
-  learns: 'components',
   summary: 'Updates the components batch by batch, so it reads each row only once.',
   reference: {
     authors: 'Ross, Lim, Lin, Yang',
@@ -24,21 +24,12 @@ export const pcaIncremental = defineRoleSystem({
     venue: 'International Journal of Computer Vision',
     year: 2008,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the fraction of the variance that the components explain, in the batches so far',
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p',
-  faultOutcome: 2,
-  workloads: ['pca/mnist', 'pca/waveform'],
   deviations: [
     'The d × d matrix S is stored, which limits the data to a few thousand columns. The paper decomposes a matrix of the rows of a batch.',
   ],
   tuning: 'Raise `batchRows` to get closer to the exact components. Larger batches also take less time per row.',
-  replicated: true,
-  takesWeights: true,
-  takesSparse: true,
-  takesPasses: 'ordered',
   options: {
     components: option.number({
       default: 0,
@@ -49,7 +40,6 @@ export const pcaIncremental = defineRoleSystem({
     whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
   input: defineInput<{ readonly before?: State }>(),
-  metric: { name: 'explained variance', better: 'higher' },
   layOut: (shape, allocate) => ({ rows: layOutScatter(shape, allocate), eigen: layOutEigen(shape.width, allocate) }),
   roles: {
     *site(site) {

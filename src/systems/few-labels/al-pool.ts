@@ -8,6 +8,7 @@ import { permutation, type Rng, word } from '../../base/rng.ts'
 import { type Site, type State, type Task, waitFor } from '../../engine/roles/role.ts'
 import type { RowNames } from '../search/parts/trials.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
+import { fewLabelsSystem } from './parts/few-labels-system.ts'
 
 /** The input of `al-pool`. */
 export interface PoolTask {
@@ -49,9 +50,9 @@ const blockRows = 256
  * it ends after one step.
  */
 export const alPool = defineRoleSystem({
+  ...fewLabelsSystem,
   id: 'al-pool',
   title: 'Pool-based active learning',
-  family: 'few-labels',
   module: import.meta.url,
   learns: 'rows to label',
   summary: 'The workers rank the unlabelled rows by the doubt of a model, and ask for the labels of the most doubtful ones.',
@@ -62,21 +63,15 @@ export const alPool = defineRoleSystem({
     year: 2009,
     place: 'sections 3.1 and 3.2',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the accuracy on a quarter of the rows, which is held out; without `labelsPerClass`, the mean certainty of the asked rows',
   bytesPerStep: 'the fitted models and B candidates, to each other worker',
-  faultOutcome: 2,
   workloads: ['active/pendigits', 'active/waveform'],
   deviations: [
     'A step asks for B rows at once, and they may be similar. The bootstrap samples of a committee keep the size of each class.',
   ],
   tuning:
     'Start with `margin`. A smaller `count` needs fewer labels, but more fits. With many classes, `entropy` can be worse than `random`.',
-  rows: 'all',
-  replicated: true,
-  takesUnlabelled: true,
   takesMissing: true,
   options: {
     strategy: option.choice(strategies, { default: 'margin', doc: 'how to rank the unlabelled rows' }),

@@ -12,6 +12,7 @@ import { learningIn, LocalTraining, ownLearning } from '../../engine/roles/local
 import { trainedLength, trainedPart } from '../../engine/roles/network.ts'
 import type { Judged, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { fewLabelsSystem } from './parts/few-labels-system.ts'
 
 interface Memory extends DistortedMemory {
   /** The moving average of the trained parameters. */
@@ -37,9 +38,9 @@ const averageName = 'average:'
  * B is `globalBatchSize`. The trained model is the moving average.
  */
 export const fixmatch = defineRoleSystem({
+  ...fewLabelsSystem,
   id,
   title: 'FixMatch',
-  family: 'few-labels',
   module: import.meta.url,
   learns: 'network',
   summary: 'A confident prediction for a slightly shifted image becomes the label of a strongly distorted copy.',
@@ -51,13 +52,10 @@ export const fixmatch = defineRoleSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/2001.07685',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the moving average of the parameters',
   bytesPerStep: '2·n·(p−1)/p',
   defaultNetwork: 'images',
-  faultOutcome: 2,
   workloads: ['cnn/mnist-few'],
   networks: 'image classifiers without batch normalisation',
   options: {
@@ -76,9 +74,6 @@ export const fixmatch = defineRoleSystem({
   ],
   tuning: 'Train longer as long as the score improves. If the score falls, wrong labels reinforce themselves, so raise `threshold`.',
   metric: { name: 'loss', better: 'lower' },
-  rows: 'all',
-  replicated: true,
-  takesUnlabelled: true,
   epochsPerStep: ({ ratio }, rows, input) => (ratio * learningIn(input).batchSize) / rows,
   layOut(shape, allocate): Memory {
     const memory = layOutDistorted(id, ownLearning(shape), allocate)

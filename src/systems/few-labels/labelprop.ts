@@ -6,6 +6,7 @@ import { buildGraph, layOutGraph } from './parts/label-graph.ts'
 import { ownAllReduce } from '../../engine/program/parts.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { fewLabelsSystem } from './parts/few-labels-system.ts'
 
 /** A score takes about as long as a step with `knn`, so later steps are scored only at this interval. */
 const scoreEvery = 20
@@ -19,9 +20,9 @@ const scoreEvery = 20
  *   after each step, all workers get all rows of F;  stop when Σ|F − previous F| < tol
  */
 export const labelprop = defineRoleSystem({
+  ...fewLabelsSystem,
   id: 'ssl-labelprop',
   title: 'Label propagation and label spreading',
-  family: 'few-labels',
   module: import.meta.url,
   learns: 'label distributions',
   summary: 'Labels flow along a graph of similar rows. Each worker updates the label distributions of its rows.',
@@ -32,18 +33,12 @@ export const labelprop = defineRoleSystem({
     year: 2003,
     place: 'section 2; propagation is from Zhu and Ghahramani 2002',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
-  maxStaleness: '0',
   evaluates: 'the accuracy on the hidden labels; without `labelsPerClass`, the mean probability of the likeliest class',
   bytesPerStep: '16·r·c·(p−1)/p for r rows and c classes',
-  faultOutcome: 2,
   workloads: ['labelprop/pendigits', 'labelprop/waveform'],
   deviations: ['The graph of `knn` is not symmetric, as in scikit-learn. So a row gets labels only from its own neighbours.'],
   tuning: 'If labels do not reach all rows, raise `neighbours` or lower `gamma`. Raise `alpha` to let labels flow further.',
-  rows: 'all',
-  replicated: true,
-  takesUnlabelled: true,
   outboxBytes: 0,
   options: {
     method: option.choice(['propagation', 'spreading'], { default: 'spreading', doc: 'only spreading can change the given labels' }),

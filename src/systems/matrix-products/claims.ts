@@ -1,12 +1,10 @@
 import { bytesSent, type Claim, type ClaimBench, type Trial } from '../claim.ts'
 import { defineClaim } from '../define-claim.ts'
-import { sameResult } from '../shared/claims/same-result.ts'
+import { derivedProperty, sameResult } from '../shared/claims/same-result.ts'
 
 const sameProduct = (workers: number): Claim => ({
   text: 'the product is the same as with one worker, up to rounding',
-  source: 'derived: only the order of the additions differs',
-  isProperty: true,
-  isCounted: true,
+  ...derivedProperty('only the order of the additions differs'),
   measure: sameResult({ own: { workers, fabric: 'virtual' }, other: { workers: 1 }, baseline: 'one worker, in float32', atMost: 1e-5 }),
 })
 
@@ -19,9 +17,7 @@ export const matrixProducts: Readonly<Record<string, readonly Claim[]>> = {
   'mm-summa': [
     {
       text: 'it is scalable: if each worker keeps the same amount of work, its communication hardly grows with the number of workers',
-      source: 'derived: a worker sends a share of 1 − 1/√p of a fixed amount',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('a worker sends a share of 1 − 1/√p of a fixed amount'),
       async measure(bench) {
         const [few, many] = [await megabytesOf(bench, { workers: 16, rows: 1024 }), await megabytesOf(bench, { workers: 64, rows: 2048 })]
         return {
@@ -37,9 +33,7 @@ export const matrixProducts: Readonly<Record<string, readonly Claim[]>> = {
   'mm-cannon': [
     {
       text: 'the communication of each worker falls with the square root of the number of workers',
-      source: 'derived: √p shifts of blocks with 1/p of the elements',
-      isProperty: true,
-      isCounted: true,
+      ...derivedProperty('√p shifts of blocks with 1/p of the elements'),
       async measure(bench) {
         const [few, many] = [await megabytesOf(bench, { workers: 16 }), await megabytesOf(bench, { workers: 64 })]
         return {

@@ -2,6 +2,7 @@ import { openAlternation, shareOf, solvingCost } from './parts/alternate.ts'
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from './parts/ratings.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { factorSystem } from './parts/factor-system.ts'
 
 /**
  * Use this system first for recommendations from ratings or from implicit feedback, such as clicks.
@@ -12,11 +13,10 @@ import { defineRoleSystem, option } from '../define.ts'
  *            v ← regression on its ratings        each worker for its items;   all-reduce V
  */
 export const als = defineRoleSystem({
+  ...factorSystem,
   id: 'mf-als',
   title: 'Alternating least squares',
-  family: 'recommendation',
   module: import.meta.url,
-  learns: 'factors',
   summary: 'Alternating least squares. Workers solve for their users, then for their items.',
   reference: {
     authors: 'Zhou, Wilkinson, Schreiber, Pan',
@@ -24,13 +24,10 @@ export const als = defineRoleSystem({
     venue: 'AAIM',
     year: 2008,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the RMSE of the training ratings; for implicit feedback, the error is the distance from 1',
   bytesPerStep: '4(f+1)(U+I)·2(p−1)/p for f factors, U users and I items',
   faultOutcome: 2,
-  workloads: ['mf/movielens'],
   deviations: [
     'The model has a global mean and biases in addition to the factors. Every worker stores all ratings, so only factors are sent.',
     'For implicit feedback, each regression is approximated by three steps of conjugate gradients (Takács, Pilászy, Tikk 2011).',
@@ -40,8 +37,6 @@ export const als = defineRoleSystem({
   rows: 'all',
   replicated: true,
   worksInKernels: true,
-  takesWeights: true,
-  takesCodes: true,
   options: {
     factors: option.integer({ default: 10, min: 1, max: 1024, doc: 'f, number of factors per user and item' }),
     decay: option.number({ default: 0.1, min: 0, doc: 'λ, L2 penalty; for explicit ratings, it applies once per rating' }),
@@ -53,7 +48,6 @@ export const als = defineRoleSystem({
     }),
     confidence: option.number({ default: 1, min: 0, doc: 'α, for implicit feedback: a count r has the weight 1 + α·r' }),
   },
-  metric: { name: 'rmse', better: 'lower' },
   roles: {
     *site(site) {
       const { data, rank, worldSize: p, resumed, sum, options } = site

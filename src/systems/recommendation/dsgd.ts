@@ -6,6 +6,7 @@ import { rng } from '../../base/rng.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { factorSystem } from './parts/factor-system.ts'
 
 const messages = defineMessages({ items: { factors: 'float32[]' } })
 
@@ -21,11 +22,10 @@ const messages = defineMessages({ items: { factors: 'float32[]' } })
  *                η ← 1.05·η if the loss has fallen, and otherwise η/2             the "bold driver"
  */
 export const dsgd = defineRoleSystem({
+  ...factorSystem,
   id: 'mf-dsgd',
   title: 'Distributed stratified SGD (DSGD)',
-  family: 'recommendation',
   module: import.meta.url,
-  learns: 'factors',
   summary:
     'Matrix factorisation without conflicts. Workers update blocks of the ratings that share no user and no item, and then swap items.',
   reference: {
@@ -36,14 +36,11 @@ export const dsgd = defineRoleSystem({
     place: 'algorithm 2',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'statistical',
-  maxStaleness: '0',
   evaluates: 'the RMSE of the training ratings, measured before each update',
   bytesPerStep: '4(f+1)·I for f factors and I items with a rating; one all-reduce at the end collects all factors',
   recovery: { fixedWorkers: 'each worker has the factors of its users and items' },
   faultOutcome: 2,
-  workloads: ['mf/movielens'],
   deviations: [
     'The model has a global mean and biases in addition to the factors, like that of `mf-nomad`.',
     'Workers keep their users and send the items to each other. In the paper, each stratum is a MapReduce job.',
@@ -60,11 +57,8 @@ export const dsgd = defineRoleSystem({
     slowing: option.number({ default: 0, min: 0, doc: 'β; after t epochs, the learning rate is also divided by 1 + β·t^1.5' }),
     decay: option.number({ default: 0.05, min: 0, doc: 'λ, L2 penalty per rating' }),
   },
-  metric: { name: 'rmse', better: 'lower' },
   partition: { kind: 'byGroup', column: 0 },
   outboxBytes: 2 ** 22,
-  takesCodes: true,
-  takesWeights: true,
   roles: {
     *worker(site) {
       const { rank: j, worldSize: p, options, resumed, seed } = site

@@ -1,7 +1,7 @@
 import { mean } from '../../base/statistics.ts'
 import { bytesSent, type Claim, type Tried } from '../claim.ts'
 import { defineClaim, type TrialRun } from '../define-claim.ts'
-import { sameAsOneWorker } from '../shared/claims/same-result.ts'
+import { derivedProperty, sameAsOneWorker } from '../shared/claims/same-result.ts'
 import { predictionsOf, testAccuracy } from '../shared/claims/test-rows.ts'
 
 /** The test errors of a regression, in metres: the RMSE, and the size of the mean error in the shallowest and in the deepest tenth. */
@@ -107,11 +107,9 @@ export const svm: Readonly<Record<string, readonly Claim[]>> = {
     }),
     defineClaim({
       text: 'with sameSplits, the model is as accurate',
-      source: 'derived: the splits of each pair of classes are still random and stratified',
+      ...derivedProperty('the splits of each pair of classes are still random and stratified'),
       setup: '2,000 waveforms in 4 splits',
       baseline: 'separate splits for each pair of classes',
-      isProperty: true,
-      isCounted: true,
       seeds: 3,
       figures: { loss: { says: '# points less accurate than without sameSplits', atMost: 1 } },
       async observe({ run }) {
@@ -180,11 +178,9 @@ export const svm: Readonly<Record<string, readonly Claim[]>> = {
     }),
     defineClaim({
       text: 'a graph with fewer links needs more rounds, but fewer bytes',
-      source: 'derived: a support vector crosses every link once',
+      ...derivedProperty('a support vector crosses every link once'),
       setup: 'generated rows of ringnorm on a ring of 6 workers',
       baseline: 'the full graph on the same rows',
-      isProperty: true,
-      isCounted: true,
       sharesRuns: true,
       seeds: 3,
       figures: { rounds: { says: '# times the rounds of the full graph', above: 1 }, bytes: { says: '# times its bytes', below: 1 } },

@@ -6,7 +6,7 @@ import { Machines } from './parts/machines.ts'
 import { blocksOf, placesOf, someOf, type SvmRows, svmRowsOf } from './parts/svm-rows.ts'
 import type { State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { machineOptions } from './parts/machine-options.ts'
+import { machineOptions, machineSystem } from './parts/machine-options.ts'
 
 /** The number of blocks that a worker solves per step. */
 const blocksPerStep = 8
@@ -25,11 +25,10 @@ const blocksPerStep = 8
  * The two stages follow the abstract. How the blocks are formed is our reading.
  */
 export const svmDks = defineRoleSystem({
+  ...machineSystem,
   id: 'svm-dks',
   title: 'Kernel SVMs with a block diagonal first stage',
-  family: 'svm',
   module: import.meta.url,
-  learns: 'kernel-machine',
   summary: 'Workers train SVMs on blocks of rows, and drop the rows that are not support vectors. The final SVM learns from the rest.',
   reference: {
     authors: 'Dong, Krzyżak, Suen',
@@ -38,13 +37,10 @@ export const svmDks = defineRoleSystem({
     year: 2005,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the dual objective, summed over all SVMs; in the first stage, that of the blocks of a step',
   bytesPerStep: '8·2(p−1)/p in the first stage; once n·(classes − 1)/8·2(p−1)/p for the marks; then as `svm-smo` on the marked rows',
   recovery: { fixedWorkers: 'each worker has the multipliers of its part of the problem' },
-  faultOutcome: 2,
   workloads: ['svm/waveform', 'svm/mnist'],
   deviations: [
     'Several classes are trained one-vs-one, like `SVC`, and by default each pair has its own blocks. The paper trains one-vs-rest.',
@@ -64,7 +60,6 @@ export const svmDks = defineRoleSystem({
     blockRows: option.integer({ default: 1000, min: 2, doc: 'number of rows in a block of the first stage' }),
     shareKernel: option.later(option.boolean({ default: false, doc: 'all classes share the blocks and their kernel matrices' })),
   },
-  metric: { name: 'dual objective', better: 'lower' },
   roles: {
     *site(site) {
       const { options, rank, worldSize, resumed } = site

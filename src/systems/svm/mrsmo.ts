@@ -10,7 +10,7 @@ import { mapReduce, type MapReduceMaster } from '../../engine/map-reduce/map-red
 import { mapReduceJob } from '../../engine/map-reduce/job.ts'
 import { backups } from '../shared/backups-option.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { machineOptions } from './parts/machine-options.ts'
+import { machineOptions, machineSystem } from './parts/machine-options.ts'
 
 /** One SVM. `places` are the positions of its coefficients in the table of all SVMs, and `unfinished` is 1 if it did not converge. */
 const solution = { intercept: 'float64', objective: 'float64', unfinished: 'int32', places: 'int32[]', coef: 'float64[]' } as const
@@ -25,11 +25,10 @@ const solution = { intercept: 'float64', objective: 'float64', unfinished: 'int3
  * So the decision function is the mean of those of the splits. The jobs follow the abstract, and the reducer is our reading.
  */
 export const svmMrsmo = defineRoleSystem({
+  ...machineSystem,
   id: 'svm-mrsmo',
   title: 'MRSMO: kernel SVMs by MapReduce',
-  family: 'svm',
   module: import.meta.url,
-  learns: 'kernel-machine',
   summary: 'Mappers train SVMs on splits of the rows. Reducers join their support vectors into one model.',
   reference: {
     authors: 'Alham, Li, Liu, Hammoud',
@@ -38,9 +37,7 @@ export const svmMrsmo = defineRoleSystem({
     year: 2011,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the dual objective, summed over the SVMs of all splits',
   bytesPerStep:
     'once, for all workers together: 24 per coefficient, 32·(S + 1) per pair of classes, and w·(48 + 12S + 4w) + 20S for the tasks, with S splits and w = p − 1',
@@ -68,7 +65,6 @@ export const svmMrsmo = defineRoleSystem({
     ),
     backups,
   },
-  metric: { name: 'dual objective', better: 'lower' },
   roles: {
     *site(site) {
       const { rows } = site

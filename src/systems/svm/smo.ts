@@ -2,7 +2,7 @@ import { kernelSpaceOf } from './parts/machine.ts'
 import { Machines } from './parts/machines.ts'
 import { planSvms } from './parts/svm-rows.ts'
 import { defineRoleSystem } from '../define.ts'
-import { machineOptions } from './parts/machine-options.ts'
+import { machineOptions, machineSystem } from './parts/machine-options.ts'
 
 /**
  * Use this system for kernel SVMs on up to about 50,000 rows, like SVC and SVR in scikit-learn.
@@ -12,11 +12,10 @@ import { machineOptions } from './parts/machine-options.ts'
  *   at the end:   one all-reduce of the coefficients
  */
 export const svmSmo = defineRoleSystem({
+  ...machineSystem,
   id: 'svm-smo',
   title: 'Kernel SVMs by sequential minimal optimisation',
-  family: 'svm',
   module: import.meta.url,
-  learns: 'kernel-machine',
   summary:
     'Kernel SVMs, one-vs-one. Each worker trains some pairs of classes, and all workers compute the kernel of a large pair together.',
   reference: {
@@ -25,13 +24,10 @@ export const svmSmo = defineRoleSystem({
     venue: 'JMLR 6',
     year: 2005,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the dual objective ½βᵀKβ − zᵀβ + ε·Σ|β|, summed over all SVMs',
   bytesPerStep: 'at most (8·n + 65536)·2(p−1)/p per working set, for a large SVM with n rows; once 8·n·(classes − 1)',
   recovery: { fixedWorkers: 'each worker has the multipliers of its part of the problem' },
-  faultOutcome: 2,
   workloads: ['svm/ringnorm', 'svm/a9a'],
   deviations: [
     'As in ThunderSVM, pairs of multipliers are chosen within working sets of at most 256 rows, and K is computed for several rows at a time.',
@@ -43,7 +39,6 @@ export const svmSmo = defineRoleSystem({
   takesWeights: true,
   takesSparse: true,
   options: machineOptions,
-  metric: { name: 'dual objective', better: 'lower' },
   roles: {
     *site(site) {
       const machines = new Machines(site, planSvms(site), kernelSpaceOf(site), site.resumed)

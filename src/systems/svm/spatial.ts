@@ -3,7 +3,7 @@ import { localFields, spatialState } from './parts/spatial-machine.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { machineOptions } from './parts/machine-options.ts'
+import { machineOptions, machineSystem } from './parts/machine-options.ts'
 
 const fit = { rows: 'int32', squaredErrors: 'float64', isUnfinished: 'boolean', ...localFields } as const
 const messages = defineMessages({ fit })
@@ -19,11 +19,10 @@ const table = defineRecord('local', fit)
  * Local SVRs and spatially weighted votes follow the abstract. The grid and the weights are our reading. A step is one line of the grid.
  */
 export const svmSpatial = defineRoleSystem({
+  ...machineSystem,
   id: 'svm-spatial',
   title: 'Spatially distributed SVMs',
-  family: 'svm',
   module: import.meta.url,
-  learns: 'kernel-machine',
   summary: 'Workers train an SVR around each point of a grid. A prediction is a vote of the nearby SVRs, weighted by distance.',
   reference: {
     authors: 'Wang, Liu, Su, Wang',
@@ -32,13 +31,10 @@ export const svmSpatial = defineRoleSystem({
     year: 2019,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the root mean squared error of the local SVRs on their own rows',
   bytesPerStep: '29 + 16d per local SVR and 8(d − 1) per support vector, to rank 0, for rows with d columns',
   lacks: ['maxIter'],
-  faultOutcome: 2,
   workloads: ['svr/bathymetry', 'svr/bathymetry-2', 'svr/bathymetry-3'],
   deviations: [
     'The grid covers the bounding box of the rows with equally many cells along both axes, so cells need not be square.',

@@ -2,7 +2,7 @@ import { forestFrom, forestMeans, GrowingForest } from './parts/forest.ts'
 import { anomalyScores, layOutIsolation, openIsolation } from './parts/isolation.ts'
 import { decodeTrees, encodeTree } from './parts/tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { collectTrees } from './parts/collect-trees.ts'
+import { collectTrees, forestSystem } from './parts/collect-trees.ts'
 
 /**
  * Use this system to find outliers in a table without labels.
@@ -11,33 +11,24 @@ import { collectTrees } from './parts/collect-trees.ts'
  *   score    2^(−h/c(ψ)), where h is the mean depth of a row and c the mean depth of an unsuccessful search
  */
 export const adIforest = defineRoleSystem({
+  ...forestSystem,
   id: 'ad-iforest',
   title: 'Distributed isolation forest',
-  family: 'ensembles',
   module: import.meta.url,
   learns: 'isolation',
   summary: 'Detects outliers: rows that a few random splits isolate.',
   reference: { authors: 'Liu, Ting, Zhou', title: 'Isolation forest', venue: 'ICDM', year: 2008 },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the mean anomaly score of up to 1000 rows in the last tree',
   bytesPerStep: '(12 + 16(L−1) + 4L + 8d)·(p−1)/p for trees with L leaves and d columns',
-  faultOutcome: 2,
   workloads: ['forest/waveform', 'kmeans/blobs'],
   deviations: ['Rows with weight 0 are never sampled. Other weights have no effect.'],
   tuning:
     'Each step adds a tree. Take more steps if the scores still depend on the seed. Raise `samples` if outliers are close to normal rows.',
-  replicated: true,
-  takesMissing: true,
-  takesWeights: true,
-  rows: 'all',
   options: {
     samples: option.integer({ default: 256, min: 1, doc: 'ψ, rows per tree' }),
     columns: option.integer({ default: 0, min: 0, doc: 'number of random columns per tree; 0: all' }),
   },
   epochsPerStep: ({ samples }, rows) => Math.min(1, samples / rows),
-  stateFrom: 'rank 0',
   metric: { name: 'score', better: 'lower' },
   layOut: ({ options, rows, width, featureDtype }, allocate) =>
     layOutIsolation(Math.min(rows, options.samples), { width: columnsOf(width, options), featureDtype }, allocate),

@@ -26,7 +26,6 @@ export const boostAdaboost = defineRoleSystem({
   rung: 'bit',
   evaluates: 'the weighted error of the last tree',
   bytesPerStep: '16·(11 + 2K + 2/p)·(p−1) for stumps of K classes, and otherwise 0',
-  faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/covtype'],
   deviations: ['A column is encoded with at most 4095 bins. Values in the same bin cannot be separated.'],
   tuning: 'Raise `depth` if the error stays near that of guessing. Lower `learningRate` if the error rises quickly from tree to tree.',

@@ -61,7 +61,6 @@ export const boostAdasampling = defineRoleSystem({
   bytesPerStep:
     '(44 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows',
   recovery: { fixedWorkers: 'each worker has chosen a sample of its rows' },
-  faultOutcome: 2,
   workloads: ['boosting/twonorm', 'boosting/waveform', 'boosting/covtype'],
   deviations: [
     'The abstract only says that the final classifier learns from a subsample. The choice of the rows is our reading, and it tries eight windows.',

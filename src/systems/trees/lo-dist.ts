@@ -32,7 +32,6 @@ export const boostLoDist = defineRoleSystem({
   rung: 'metric',
   evaluates: 'the weighted error of the trees of the last round',
   bytesPerStep: '(12 + 16(L−1) + 4KL)·(p−1) for trees with L leaves and K classes, plus two scalar sums',
-  faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/covtype'],
   deviations: [
     'Workers sum the pseudo-loss and the normaliser, so D is exactly that of AdaBoost.M2 on all rows. The paper estimates it from the sums of the weights.',

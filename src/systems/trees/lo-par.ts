@@ -43,7 +43,6 @@ export const boostLoPar = defineRoleSystem({
   rung: 'metric',
   evaluates: 'the weighted error of the trees of the last round',
   bytesPerStep: '(16 + 16(L−1) + 4KL)·(p−1) for trees with L leaves and K classes',
-  faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/led', 'boosting/covtype'],
   deviations: [
     'The abstract combines the classifiers by their confidence. The formula for the confidence is our reading.',

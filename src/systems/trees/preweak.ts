@@ -39,7 +39,6 @@ export const boostPreweak = defineRoleSystem({
   bytesPerStep:
     '16(pT + 2)·(p−1)/p for T local rounds; once before, (4 + T·(12 + 16(L−1) + 4KL))·(p−1) for trees with L leaves and K classes',
   recovery: { fixedWorkers: 'each worker has the weights of its rows' },
-  faultOutcome: 2,
   workloads: ['boosting/twonorm', 'boosting/waveform', 'boosting/covtype'],
   deviations: [
     'The steps are our reading of the abstract and of later descriptions. For more than two classes, the votes are those of SAMME.',

@@ -69,7 +69,6 @@ export const boostResilient = defineRoleSystem({
   bytesPerStep:
     '(r·(53 + m·(4d + 4)) + 32)·(p−1)/p for an attempt of r rounds on float32 rows; at the end, the removed rows that the stumps get wrong',
   recovery: { fixedWorkers: 'each worker has removed some of its rows' },
-  faultOutcome: 2,
   workloads: ['boosting/thresholds'],
   deviations: [
     'The hypotheses are stumps. The steps follow the abstract and the introduction, and the size of the samples is ours.',

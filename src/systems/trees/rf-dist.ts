@@ -1,7 +1,7 @@
 import { forestFrom, GrowingForest } from './parts/forest.ts'
 import { layOutForest, openForest } from './parts/forest-site.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { collectTrees } from './parts/collect-trees.ts'
+import { collectTrees, forestSystem } from './parts/collect-trees.ts'
 
 /**
  * Use this system for an accurate model of a table that needs little tuning. Every worker must have all rows.
@@ -11,19 +11,15 @@ import { collectTrees } from './parts/collect-trees.ts'
  *   the workers grow p trees at a time, and rank 0 collects them
  */
 export const rfDist = defineRoleSystem({
+  ...forestSystem,
   id: 'rf-dist',
   title: 'Distributed random forest',
-  family: 'ensembles',
   module: import.meta.url,
   learns: 'forest',
   summary: 'Each worker trains some of the trees on random rows. The forest averages their predictions.',
   reference: { authors: 'Breiman', title: 'Random forests', venue: 'Machine Learning 45', year: 2001, place: 'Forest-RI' },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the out-of-bag error of the trees of rank 0, on up to 1000 rows (error rate for classes, 1 − R² for values)',
   bytesPerStep: '(12 + 16(L−1) + 4KL + 8d)·(p−1)/p for trees with L leaves, K classes and d columns',
-  faultOutcome: 2,
   workloads: ['forest/waveform', 'boosting/covtype'],
   deviations: [
     'A column is encoded with at most 4095 quantile bins. Values in the same bin cannot be separated.',
@@ -32,10 +28,6 @@ export const rfDist = defineRoleSystem({
   tuning:
     'Each step adds a tree. Take more steps as long as the error falls. If the forest overfits, raise `minLeaf` or lower `features`. ' +
     'With `thresholds` set to `random`, trees grow faster, but you need more of them.',
-  replicated: true,
-  takesMissing: true,
-  takesWeights: true,
-  rows: 'all',
   options: {
     criterion: option.choice(['gini', 'entropy', 'squared_error', 'poisson'], {
       default: 'gini',
@@ -69,7 +61,6 @@ export const rfDist = defineRoleSystem({
     }),
     scoreAll: option.boolean({ default: false, doc: 'compute the out-of-bag error of the whole forest on all rows' }),
   },
-  stateFrom: 'rank 0',
   metric: { name: 'error', better: 'lower' },
   layOutShared: (shape, allocate) => layOutForest(shape, allocate, shape.options.leaves, true),
   roles: {

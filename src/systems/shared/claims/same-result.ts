@@ -25,13 +25,14 @@ export function sameResult({ own, other, baseline, atMost, absolute = false }: C
   }
 }
 
+/** The fields of a claim that follows from the algorithm, and depends on no clock. @param why - How it follows */
+export const derivedProperty = (why: string) => ({ source: `derived: ${why}`, isProperty: true, isCounted: true })
+
 /** The property that three workers learn the same `what` as one worker. @param why - How this follows from the algorithm */
 export function sameAsOneWorker(what: string, why: string, atMost: number, trial: Trial = {}): Claim {
   return {
     text: `the ${what} are the same as with one worker${atMost === 0 ? ', bit for bit' : `, to ${atMost.toExponential()}`}`,
-    source: `derived: ${why}`,
-    isProperty: true,
-    isCounted: true,
+    ...derivedProperty(why),
     measure: sameResult({ own: { ...trial, workers: 3 }, other: { ...trial, workers: 1 }, baseline: 'one worker with all rows', atMost }),
   }
 }
@@ -41,9 +42,7 @@ export function sameAsSolo(why: string, atMost: number, trial: Trial = {}): Clai
   const own = { steps: 40, ...trial }
   return {
     text: `the parameters are the same as with one worker${atMost === 0 ? ', bit for bit' : ''}`,
-    source: `derived: ${why}`,
-    isProperty: true,
-    isCounted: true,
+    ...derivedProperty(why),
     measure: sameResult({ own, other: { ...own, system: 'solo', workers: 1 }, baseline: 'solo', atMost, absolute: true }),
   }
 }
@@ -52,9 +51,7 @@ export function sameAsSolo(why: string, atMost: number, trial: Trial = {}): Clai
 export function sameTrees(why: string, trial: Trial): Claim {
   return {
     text: 'the trees are the same for any number of workers',
-    source: `derived: ${why}`,
-    isProperty: true,
-    isCounted: true,
+    ...derivedProperty(why),
     async measure({ run }) {
       const runs = await Promise.all([1, 2, 3].map((workers) => run({ fabric: 'virtual', workers, ...trial })))
       const trees = runs.map(({ learned }) => learned['trees']?.values as Uint8Array)

@@ -11,3 +11,13 @@ export const machineOptions = {
   epsilon: option.number({ default: 0.1, min: 0, doc: 'for regression: errors up to this size cost nothing' }),
   tolerance: option.number({ default: 1e-3, min: 1e-12, doc: 'tolerance for the optimality conditions' }),
 } as const
+
+/** The fields that the systems for kernel SVMs have in common. */
+export const machineSystem = {
+  family: 'svm',
+  learns: 'kernel-machine',
+  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  maxStaleness: '0',
+  faultOutcome: 2,
+  metric: { name: 'dual objective', better: 'lower' },
+} as const

@@ -35,3 +35,17 @@ function encode({ tree, gains }: Grown): Uint8Array {
 function decode(bytes: Grown['tree'], d: number): Grown {
   return { gains: new Float64Array(bytes.slice(0, 8 * d).buffer), tree: bytes.subarray(8 * d) }
 }
+
+/** The fields that the systems which collect a forest have in common. */
+export const forestSystem = {
+  family: 'ensembles',
+  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  rung: 'bit',
+  maxStaleness: '0',
+  faultOutcome: 2,
+  rows: 'all',
+  replicated: true,
+  stateFrom: 'rank 0',
+  takesMissing: true,
+  takesWeights: true,
+} as const

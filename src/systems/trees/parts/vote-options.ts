@@ -18,5 +18,6 @@ export const committeeSystem = {
   learns: 'committee',
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   maxStaleness: '0',
+  faultOutcome: 2,
   takesMissing: true,
 } as const
