@@ -5,8 +5,7 @@
 import type { F64 } from '../base/memory/dtype.ts'
 import type { Allocate } from '../base/memory/allocate.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
-import type { TakesPasses } from '../engine/rows/row-plan.ts'
-import type { RoleShape, Site } from '../engine/roles/role.ts'
+import type { RoleCode, RoleShape, Site } from '../engine/roles/role.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -41,7 +40,8 @@ export interface Learner {
 }
 
 /** The worker code of a statistic system. Workers load it from its file, so it can use its options and input but no other values of the driver. */
-export interface StatisticLearner<Memory = unknown, O extends Options = Options, Input = object> {
+export interface StatisticLearner<Memory = unknown, O extends Options = Options, Input = object>
+  extends Pick<RoleCode, 'metric' | 'takesWeights' | 'takesSparse' | 'takesPasses'> {
   /** The length of the statistic. */
   statisticLength(shape: LearnerShape<O, Input>): number
   /** Allocates arrays in the data segment, where kernels can use them together with the rows (default: none). */
@@ -52,12 +52,4 @@ export interface StatisticLearner<Memory = unknown, O extends Options = Options,
    * workers may have different numbers of rows (default: `all`).
    */
   readonly rows?: 'own' | 'all'
-  /** Whether it weights rows by `data.weight`. Otherwise weights are rejected (default: false). */
-  readonly takesWeights?: boolean
-  /** Whether it reads `data.sparse` if the rows are sparse. Otherwise they are made dense (default: false). */
-  readonly takesSparse?: boolean
-  /** Set it if the learner reads its rows with `partsOf` or `placeOf`, so that they can stay on the disk (default: they must fit into memory). */
-  readonly takesPasses?: TakesPasses
-  /** The name of `score`, and whether higher or lower values are better. */
-  readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
 }

@@ -5,7 +5,7 @@ import { provenLinks } from '../../engine/privacy/proven-links.ts'
 import { type Links, secretSum } from '../../engine/privacy/secret-sum.ts'
 import type { Outcome, RoleShape, Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
-import { lloydLearner, type LloydMemory } from './parts/lloyd-learner.ts'
+import { layOutLloyd, type LloydMemory } from './parts/lloyd-learner.ts'
 import { meansOptions, meansSystem } from './parts/clustering-system.ts'
 
 const options = {
@@ -65,7 +65,7 @@ export const kmPrivate = defineRoleSystem({
       throw new ConfigError(
         `km-private: too few rows — expected at least ${minRows} for each of ${k} clusters, got ${shape.rows} (lower k)`,
       )
-    return lloydLearner.layOut?.(shape, allocate) as LloydMemory
+    return layOutLloyd(shape, allocate)
   },
   roles: {
     *party(site) {

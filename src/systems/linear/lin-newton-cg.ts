@@ -1,6 +1,6 @@
 import { losses } from '../../base/kernels/linear.ts'
 import { outputsOf } from './parts/design.ts'
-import { largest, layOutObjective, type Objective, type ObjectiveMemory, openObjective, weightsOf } from './parts/objective.ts'
+import { largest, layOutObjective, type Objective, openObjective, weightsOf } from './parts/objective.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
@@ -8,17 +8,23 @@ import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
 import { linearSystem } from './parts/linear-system.ts'
 
-interface Memory extends ObjectiveMemory {
-  /** The second derivative of the loss for each local row, `[own rows, lanes]`. */
-  readonly bends: F64
-  /** This and the following vectors are `[d + 1, lanes]`. */
-  readonly point: F64
-  readonly origin: F64
-  readonly move: F64
-  readonly rest: F64
-  readonly direction: F64
-  readonly product: F64
-  readonly scaled: F64
+type Memory = ReturnType<typeof layOut>
+
+function layOut(shape: RoleShape, allocate: Allocate) {
+  const vector = (label: string): F64 => allocate('float64', weightsOf(shape), label)
+  return {
+    ...layOutObjective(shape, allocate, false),
+    /** The second derivative of the loss for each local row, `[own rows, lanes]`. */
+    bends: allocate('float64', shape.ownRows * outputsOf(shape).lanes, 'curvatures of rows'),
+    /** This and the following vectors are `[d + 1, lanes]`. */
+    point: vector('weights'),
+    origin: vector('weights before a step'),
+    move: vector('step'),
+    rest: vector('rest of the gradient'),
+    direction: vector('direction'),
+    product: vector('product'),
+    scaled: vector('scaled rest'),
+  }
 }
 
 /** Conjugate gradients stop when the residual is this fraction of the gradient, or after this number of products. */
@@ -71,20 +77,7 @@ export const linNewtonCg = defineRoleSystem({
     tol: shareOfGradient,
   },
   metric: { name: 'loss', better: 'lower' },
-  layOut(shape: RoleShape, allocate: Allocate): Memory {
-    const vector = (label: string): F64 => allocate('float64', weightsOf(shape), label)
-    return {
-      ...layOutObjective(shape, allocate, false),
-      bends: allocate('float64', shape.ownRows * outputsOf(shape).lanes, 'curvatures of rows'),
-      point: vector('weights'),
-      origin: vector('weights before a step'),
-      move: vector('step'),
-      rest: vector('rest of the gradient'),
-      direction: vector('direction'),
-      product: vector('product'),
-      scaled: vector('scaled rest'),
-    }
-  },
+  layOut,
   roles: {
     *site(site) {
       const { memory, options, kernels } = site

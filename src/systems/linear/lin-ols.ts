@@ -1,42 +1,36 @@
 import { placeOf, visibleRows } from '../../engine/rows/row-window.ts'
 import { packAboutMean, solveNormalEquations } from './parts/normal-equations.ts'
-import type { Learner, StatisticLearner } from '../statistic-learner.ts'
+import type { Learner, LearnerShape, StatisticLearner } from '../statistic-learner.ts'
 import { DataError } from '../../base/errors.ts'
 import { gramScratchBytes } from '../../base/kernels/scratch.ts'
 import { aboutMean, aboutZero } from '../shared/moments/about-zero.ts'
 import { copyFloats } from '../shared/float-rows.ts'
-import type { F64, U8 } from '../../base/memory/dtype.ts'
 import { option, defineStatisticSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/parts/all-reduce-option.ts'
 import { statisticProgram } from '../statistic-program.ts'
-
-interface Memory {
-  /** Σ w·[x, y][x, y]ᵀ, `[(d+1), (d+1)]`, upper triangle. */
-  readonly gram: F64
-  readonly sums: F64
-  readonly scratch: U8
-  /** A block of rows and its targets, minus the first row, times √w. */
-  readonly block: F64
-  readonly blockTargets: F64
-}
+import type { Allocate } from '../../base/memory/allocate.ts'
 
 /** Number of rows to read at a time. */
 const blockRows = 256
 
+const layOut = ({ width: d }: LearnerShape, allocate: Allocate) => ({
+  /** Σ w·[x, y][x, y]ᵀ, `[(d+1), (d+1)]`, upper triangle. */
+  gram: allocate('float64', (d + 1) * (d + 1), 'gram'),
+  sums: allocate('float64', d + 1, 'sums'),
+  scratch: allocate('uint8', gramScratchBytes(d), 'kernel scratch'),
+  /** A block of rows and its targets, minus the first row, times √w. */
+  block: allocate('float64', blockRows * d, 'block of rows'),
+  blockTargets: allocate('float64', blockRows, 'targets of a block'),
+})
+
 /** The statistic is the packed upper triangle of the (d+1)² products about the local mean, then the weight and the mean of each worker. */
-const learner: StatisticLearner<Memory> = {
+const learner: StatisticLearner<ReturnType<typeof layOut>> = {
   metric: { name: 'rmse', better: 'lower' },
   rows: 'own',
   takesWeights: true,
   takesPasses: 'ordered',
   statisticLength: ({ width: d, worldSize }) => ((d + 1) * (d + 2)) / 2 + worldSize * (d + 2),
-  layOut: ({ width: d }, allocate) => ({
-    gram: allocate('float64', (d + 1) * (d + 1), 'gram'),
-    sums: allocate('float64', d + 1, 'sums'),
-    scratch: allocate('uint8', gramScratchBytes(d), 'kernel scratch'),
-    block: allocate('float64', blockRows * d, 'block of rows'),
-    blockTargets: allocate('float64', blockRows, 'targets of a block'),
-  }),
+  layOut,
   open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d, owners }): Learner {
     const { features, targets, targetWidth, scale, shift } = visibleRows(data)
     const { weight: weights } = data

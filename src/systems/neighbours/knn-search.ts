@@ -10,19 +10,23 @@ import type { F64, I32, U8 } from '../../base/memory/dtype.ts'
 import { accuracyScore } from '../../data/metrics/classification.ts'
 import { r2Score } from '../../data/metrics/regression.ts'
 import type { RoleShape } from '../../engine/roles/role.ts'
-import { defineRoleSystem, option } from '../define.ts'
+import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 
-interface Options extends Readonly<Record<string, unknown>> {
-  readonly neighbours: number
-  readonly questions: number
-  readonly power: number
+const knnOptions = {
+  neighbours: option.integer({ default: 5, min: 1, doc: 'k, number of neighbours' }),
+  questions: option.integer({
+    default: 0,
+    min: 0,
+    doc: 'use this number of last rows as queries, and search only the other rows; 0: every row is a query',
+  }),
+  power: option.number({ default: 2, min: 1, doc: 'p of the Minkowski distance' }),
 }
 
 /**
  * The queries of one worker, and the rows that it searches. A worker prepares each of these rows, so the workers divide the rows if merging
  * their neighbours costs less than that.
  */
-function partOf({ rows, worldSize, options }: Pick<RoleShape<Options>, 'rows' | 'worldSize' | 'options'>, rank: number) {
+function partOf({ rows, worldSize, options }: RoleShape<OptionValues<typeof knnOptions>>, rank: number) {
   const questions = options.questions === 0 ? rows : Math.min(options.questions, rows)
   const references = options.questions === 0 ? rows : rows - questions
   const dividesRows = worldSize > 1 && questions * options.neighbours * worldSize < references
@@ -61,15 +65,7 @@ export const knnSearch = defineRoleSystem({
   tuning: 'There is nothing to tune. The time grows with rows × queries × columns. Columns that are mostly 0 cost little.',
   rows: 'all',
   replicated: true,
-  options: {
-    neighbours: option.integer({ default: 5, min: 1, doc: 'k, number of neighbours' }),
-    questions: option.integer({
-      default: 0,
-      min: 0,
-      doc: 'use this number of last rows as queries, and search only the other rows; 0: every row is a query',
-    }),
-    power: option.number({ default: 2, min: 1, doc: 'p of the Minkowski distance' }),
-  },
+  options: knnOptions,
   metric: { name: 'score', better: 'higher' },
   layOut(shape, allocate): SearchMemory {
     const { start, end } = partOf(shape, 0)

@@ -1,6 +1,5 @@
 import type { LocalMeans } from './local-means.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Consensus } from '../../../engine/roles/consensus.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
@@ -8,13 +7,7 @@ import type { Site, Task } from '../../../engine/roles/role.ts'
 const leastDistance = 1e-30
 
 /** The squared distance of each of a worker's rows from the nearest centre so far. */
-export interface ElectionMemory {
-  readonly distances: F64
-}
-
-export const layOutElection = (ownRows: number, allocate: Allocate): ElectionMemory => ({
-  distances: allocate('float64', ownRows, 'distances'),
-})
+export const layOutElection = (ownRows: number, allocate: Allocate) => ({ distances: allocate('float64', ownRows, 'distances') })
 
 /**
  * Elects k rows of all workers as centres, by min-consensus. Every row draws −ln U / w, and the least number wins, so a row wins with a
@@ -23,7 +16,7 @@ export const layOutElection = (ownRows: number, allocate: Allocate): ElectionMem
  * @param uniform - Draws U for a position in `data`, and the number of a centre
  */
 export function* electCentres(
-  { data, range, width: d, memory, kernels }: Pick<Site<ElectionMemory>, 'data' | 'range' | 'width' | 'memory' | 'kernels'>,
+  { data, range, width: d, memory, kernels }: Site<ReturnType<typeof layOutElection>>,
   all: Consensus,
   { centres, k }: LocalMeans,
   seeding: 'k-means++' | 'random',

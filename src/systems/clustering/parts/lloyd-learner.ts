@@ -1,24 +1,36 @@
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
 import { shifted } from './shifted.ts'
-import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import { u } from '../../../base/rng.ts'
-import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../statistic-learner.ts'
+import type { Learner, LearnerContext, LearnerShape, Stage, StatisticLearner } from '../../statistic-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
-import { type CentresInput, centresState, type LocalMeansMemory } from './local-means.ts'
+import { type CentresInput, centresState } from './local-means.ts'
+import type { Allocate } from '../../../base/memory/allocate.ts'
 
 /** The arrays of one worker in the data segment. */
-export interface LloydMemory extends Omit<LocalMeansMemory<F32>, 'labels'> {
-  /** Replaces `centers` for float64 or int32 rows, so that columns such as timestamps keep their precision. */
-  readonly exactCenters: F64
-  /** Sums and counts of this worker's rows after the last pass. */
-  readonly ownSums: F64
-  readonly ownCounts: F64
-  readonly losses: F32
-  /** Squared distance of each local row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
-  readonly distances: F64
-  /** For one block of rows: their distances, and their labels from the last pass. `survey` is that of the block, too. */
-  readonly blockDistances: F64
-  readonly previous: I32
+export type LloydMemory = ReturnType<typeof layOutLloyd>
+
+export function layOutLloyd(shape: LearnerShape<Options>, allocate: Allocate) {
+  const { ownRows, width, options } = shape
+  const blockRows = rowsPerBlock(shape)
+  const k = options.k
+  return {
+    centers: allocate('float32', k * width, 'centres'),
+    /** Replaces `centers` for float64 or int32 rows, so that columns such as timestamps keep their precision. */
+    exactCenters: allocate('float64', k * width, 'centres in float64'),
+    sums: allocate('float64', k * width, 'sums'),
+    counts: allocate('float64', k, 'counts'),
+    /** Sums and counts of this worker's rows after the last pass. */
+    ownSums: allocate('float64', k * width, 'sums of own rows'),
+    ownCounts: allocate('float64', k, 'counts of own rows'),
+    losses: allocate('float32', k, 'losses of margins'),
+    /** Squared distance of each local row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
+    distances: allocate('float64', ownRows, 'distances'),
+    /** For one block of rows: their distances, and their labels from the last pass. `survey` is that of the block, too. */
+    blockDistances: allocate('float64', blockRows, 'distances of a block'),
+    previous: allocate('int32', blockRows, 'labels of a block'),
+    survey: allocate('uint8', surveyBytes(blockRows, width), 'row survey'),
+    scratch: allocate('uint8', lloydScratchBytes(k, width), 'kernel scratch'),
+  }
 }
 
 type Options = { readonly k: number; readonly tol: number; readonly untilMaxSteps?: boolean }
@@ -276,24 +288,6 @@ export const lloydLearner: StatisticLearner<LloydMemory, Options, CentresInput> 
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
-  layOut: (shape, allocate) => {
-    const { ownRows, width, options } = shape
-    const blockRows = rowsPerBlock(shape)
-    const k = options.k
-    return {
-      centers: allocate('float32', k * width, 'centres'),
-      exactCenters: allocate('float64', k * width, 'centres in float64'),
-      sums: allocate('float64', k * width, 'sums'),
-      counts: allocate('float64', k, 'counts'),
-      ownSums: allocate('float64', k * width, 'sums of own rows'),
-      ownCounts: allocate('float64', k, 'counts of own rows'),
-      losses: allocate('float32', k, 'losses of margins'),
-      distances: allocate('float64', ownRows, 'distances'),
-      blockDistances: allocate('float64', blockRows, 'distances of a block'),
-      previous: allocate('int32', blockRows, 'labels of a block'),
-      survey: allocate('uint8', surveyBytes(blockRows, width), 'row survey'),
-      scratch: allocate('uint8', lloydScratchBytes(k, width), 'kernel scratch'),
-    }
-  },
+  layOut: layOutLloyd,
   open: (context) => new Lloyd(context),
 }

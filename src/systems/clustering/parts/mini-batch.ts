@@ -2,29 +2,23 @@
 import { countOf, numberAt, type RowNumbers } from '../../../data/rows/row-numbers.ts'
 import { kernelsFor } from '../../../base/kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
-import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
+import type { F32, F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 import type { Start } from './starting-centres.ts'
-import type { LocalMeansMemory } from './local-means.ts'
 import { middleOf } from './middle-of.ts'
 import { addSparseRow, SparseCentres } from './sparse-centres.ts'
 
-/** The arrays for one batch. All but `statistic` and `labels` are for the kernels of dense rows. */
-export interface BatchMemory extends Omit<LocalMeansMemory<F32>, 'counts'> {
-  /** k·d sums of rows, k counts, and one element for the inertia. */
-  readonly statistic: F64
-  readonly block: F32
-  readonly numbers: I32
-}
+/** `statistic` has k·d sums of rows, k counts, and one element for the inertia. */
+type BatchMemory = ReturnType<typeof layOutBatch> & { readonly statistic: F64 }
 
-/** Allocates the arrays for a batch of at most `batchRows` rows. */
+/** Allocates the arrays for a batch of at most `batchRows` rows. All but `labels` are for the kernels of dense rows. */
 export function layOutBatch(
   { k, width, batchRows, isSparse }: { readonly k: number; readonly width: number; readonly batchRows: number; readonly isSparse: boolean },
   allocate: Allocate,
-): Omit<BatchMemory, 'statistic'> {
+) {
   const denseWidth = isSparse ? 0 : width
   return {
     numbers: allocate('int32', batchRows, 'row numbers of a batch'),

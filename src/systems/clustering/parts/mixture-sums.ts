@@ -2,40 +2,29 @@
 import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { padded, scatterBytes } from '../../../base/kernels/products.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import type { F64, U8 } from '../../../base/memory/dtype.ts'
-import { blockRows, type CovarianceType, isDiagonal, layOutMixture, type Mixture, type MixtureMemory } from './mixture.ts'
+import { blockRows, type CovarianceType, isDiagonal, layOutMixture, type Mixture } from './mixture.ts'
 
 /** The arrays of one worker. */
-export interface SumsMemory extends MixtureMemory {
-  /** The log-likelihood, then for each component Σ r, Σ r·(x − mean) and the squares or products of these differences. */
-  readonly statistic: F64
-  readonly scratch: U8
-}
+export type SumsMemory = ReturnType<typeof layOutSums>
 
 const squaresOf = (type: CovarianceType, d: number): number => (isDiagonal(type) ? d : padded(d) ** 2)
 
-export function layOutSums(type: CovarianceType, k: number, d: number, allocate: Allocate): SumsMemory {
+export function layOutSums(type: CovarianceType, k: number, d: number, allocate: Allocate) {
   return {
     ...layOutMixture(type, k, d, allocate),
+    /** The log-likelihood, then for each component Σ r, Σ r·(x − mean) and the squares or products of these differences. */
     statistic: allocate('float64', 1 + k * (1 + d + squaresOf(type, d)), 'statistic'),
     scratch: allocate('uint8', Math.max(scatterBytes(d), 16 * blockRows), 'kernel scratch'),
   }
 }
 
 /** The statistic of one kind of covariance. */
-export interface MixtureSums {
-  /** The part of `memory.statistic` that is in use. */
-  readonly statistic: F64
-  /** Adds the first `count` rows of `block` to each component, with the weights in `shares`, and their `scores` to the log-likelihood. */
-  add(count: number): void
-  /** Moves the means, and replaces the weights and covariances. @returns the total weight of the rows */
-  maximise(into: Pick<Mixture, 'weights' | 'covariances'>, regCovar: number): number
-}
+export type MixtureSums = ReturnType<typeof mixtureSums>
 
 /** As in scikit-learn, a component without rows keeps this weight, so that nothing is divided by 0. */
 const leastWeight = 10 * Number.EPSILON
 
-export function mixtureSums(memory: SumsMemory, type: CovarianceType): MixtureSums {
+export function mixtureSums(memory: SumsMemory, type: CovarianceType) {
   const { block, means, shares, scores, scratch } = memory
   const k = memory.offsets.length
   const d = means.length / k
@@ -50,9 +39,12 @@ export function mixtureSums(memory: SumsMemory, type: CovarianceType): MixtureSu
     return { ...moments, mean: means.subarray(c * d, (c + 1) * d) }
   })
   return {
+    /** The part of `memory.statistic` that is in use. */
     statistic,
-    add: (count) => addRows(count, ...layout),
-    maximise({ weights, covariances }, regCovar) {
+    /** Adds the first `count` rows of `block` to each component, with the weights in `shares`, and their `scores` to the log-likelihood. */
+    add: (count: number): void => addRows(count, ...layout),
+    /** Moves the means, and replaces the weights and covariances. @returns the total weight of the rows */
+    maximise({ weights, covariances }: Pick<Mixture, 'weights' | 'covariances'>, regCovar: number): number {
       const total = components.reduce((sum, { counts }) => sum + counts[0] + leastWeight, 0)
       covariances.fill(0)
       for (const [c, { counts, sums, squares, mean }] of components.entries()) {

@@ -1,8 +1,8 @@
 /** One tree for each database, and clusters of the trees that agree. A row gets the majority vote of the cluster of its database. */
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from '../../trees/parts/tree.ts'
 import { TreeBytes } from '../../trees/parts/tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /** The trees of M databases. */
 export interface TreeClusters {
@@ -16,8 +16,6 @@ export interface TreeClusters {
   /** The fraction of rows on which two trees disagree, `[M, M]`. */
   readonly distances: F64
 }
-
-type State = Readonly<Record<string, NamedTensor>>
 
 /** The model as the learned state of a run. */
 export function treeClustersState({ column, databases, trees, clusters, distances }: TreeClusters): State {

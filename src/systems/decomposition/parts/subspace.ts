@@ -3,16 +3,14 @@
  * matrix. Centring needs no copy of the rows, because Σ x·((x − m)·Q) is already the centred product.
  */
 import { padded, powerBytes, productKernels } from '../../../base/kernels/products.ts'
-import type { F64, U8 } from '../../../base/memory/dtype.ts'
 import { rng } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import { dot } from '../../../base/sums.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
-import { layOutMoments, type MomentMemory, momentsOfAll } from '../../shared/moments/class-moments.ts'
+import { layOutMoments, momentsOfAll } from '../../shared/moments/class-moments.ts'
 import { asComponents, type Components, countOf } from './components.ts'
 import { fillZeroRows, straighten } from './straighten.ts'
-import { type EigenMemory, layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
+import { layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 
 /** The options of the systems that use subspace iteration. */
@@ -23,18 +21,7 @@ interface SubspaceOptions extends Readonly<Record<string, unknown>> {
   readonly whiten: boolean
 }
 
-interface SubspaceMemory {
-  /** Q, `[l, d]`, with orthonormal rows. */
-  readonly basis: F64
-  /** Q in the kernel's layout, `[d, padded(l)]`, and the offsets −m·Q. */
-  readonly weights: F64
-  readonly offsets: F64
-  /** Σ x·(x·Q)ᵀ, `[d, padded(l)]`. */
-  readonly products: F64
-  readonly scratch: U8
-  readonly moments: MomentMemory
-  readonly eigen: EigenMemory
-}
+type SubspaceMemory = ReturnType<typeof layOutSubspace>
 
 /** l, the dimension of the subspace. */
 function widthOf({ width, rows, options }: RoleShape<SubspaceOptions>): number {
@@ -42,13 +29,16 @@ function widthOf({ width, rows, options }: RoleShape<SubspaceOptions>): number {
   return options.components < 1 ? all : Math.min(width, options.components + options.oversamples)
 }
 
-export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allocate): SubspaceMemory {
+export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allocate) {
   const { width: d } = shape
   const l = widthOf(shape)
   return {
+    /** Q, `[l, d]`, with orthonormal rows. */
     basis: allocate('float64', l * d, 'basis'),
+    /** Q in the kernel's layout, `[d, padded(l)]`, and the offsets −m·Q. */
     weights: allocate('float64', d * padded(l), 'basis by column'),
     offsets: allocate('float64', padded(l), 'offsets'),
+    /** Σ x·(x·Q)ᵀ, `[d, padded(l)]`. */
     products: allocate('float64', d * padded(l), 'products'),
     scratch: allocate('uint8', powerBytes(d, l), 'kernel scratch'),
     moments: layOutMoments(shape, 1, allocate),
@@ -57,14 +47,7 @@ export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allo
 }
 
 /** Subspace iteration on one worker. */
-export interface Subspace {
-  /** Runs one iteration, with one all-reduce, and returns the current estimate of the components. */
-  turn(): Task<Components>
-  /** The state for a checkpoint. */
-  readonly basis: NamedTensor
-}
-
-export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task<Subspace> {
+export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>) {
   const { memory, data, range, width: d, options, resumed } = site
   const { basis, weights, offsets, products, moments, eigen } = memory
   const l = widthOf(site)
@@ -146,8 +129,10 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   }
 
   return {
+    /** The state for a checkpoint. */
     basis: { shape: [l, d], values: basis },
-    *turn() {
+    /** Runs one iteration, with one all-reduce, and returns the current estimate of the components. */
+    *turn(): Task<Components> {
       yield* multiply()
       const found = solve()
       for (let a = 0; a < l; a++) for (let j = 0; j < d; j++) basis[a * d + j] = products[j * wide + a]

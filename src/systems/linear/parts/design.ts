@@ -8,7 +8,7 @@ import {
   type OnlineLearner,
   type ScoredRows,
 } from '../../../base/kernels/linear.ts'
-import type { F64, I32, U8 } from '../../../base/memory/dtype.ts'
+import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
@@ -32,50 +32,34 @@ export interface LinearInput {
 }
 
 /** The arrays that a worker needs besides its rows to fit a linear model. */
-export interface DesignMemory {
-  /** Values or class numbers of a block. */
-  readonly targets: F64
-  readonly scores: F64
-  readonly curvatures: F64
-  /** A copy of rows that kernels cannot read in place, and the weights of a block. */
-  readonly block: F64
-  readonly weights: F64
-  /** Factors for the row weights; see {@link LinearInput}. */
-  readonly classWeights: F64
-  /** Per output: the offset of the scores, and the sum of the loss derivatives. */
-  readonly offsets: F64
-  readonly sums: F64
-  /** The value subtracted from each column: its mean, or, for products only, the origin of {@link FarColumns}. */
-  readonly means: F64
-  /** Σ h·x² of every column. */
-  readonly squares: F64
-  /** The position of each column in the Gram matrix. For dense rows, the column at each position. */
-  readonly places: I32
-  readonly products: F64
-  readonly factor: F64
-  readonly productSums: F64
-  readonly scratch: U8
-}
+export type DesignMemory = ReturnType<typeof layOutDesign>
 
 /** Number of rows that are processed at a time. */
 const blockRows = 256
 
 /** @param hasProducts - Whether the caller needs a Gram matrix */
-export function layOutDesign(shape: RoleShape, allocate: Allocate, hasProducts: boolean): DesignMemory {
+export function layOutDesign(shape: RoleShape, allocate: Allocate, hasProducts: boolean) {
   const { width: d } = shape
   const { lanes } = outputsOf(shape)
   const size = hasProducts ? Math.min(d, mostProducts) + 1 : 0
   return {
+    /** Values or class numbers of a block. */
     targets: allocate('float64', blockRows, 'targets'),
     scores: allocate('float64', blockRows * lanes, 'scores'),
     curvatures: allocate('float64', blockRows * lanes, 'curvatures'),
+    /** A copy of rows that kernels cannot read in place, and the weights of a block. */
     block: allocate('float64', shape.isSparse ? 0 : blockRows * d, 'block of rows'),
     weights: allocate('float64', blockRows, 'weights of a block'),
+    /** Factors for the row weights; see {@link LinearInput}. */
     classWeights: allocate('float64', lanes, 'weights of classes'),
+    /** Per output: the offset of the scores, and the sum of the loss derivatives. */
     offsets: allocate('float64', lanes, 'offsets'),
     sums: allocate('float64', lanes, 'sums of slopes'),
+    /** The value subtracted from each column: its mean, or, for products only, the origin of {@link FarColumns}. */
     means: allocate('float64', d, 'means'),
+    /** Σ h·x² of every column. */
     squares: allocate('float64', d, 'squares'),
+    /** The position of each column in the Gram matrix. For dense rows, the column at each position. */
     places: allocate('int32', d, 'places of columns'),
     products: allocate('float64', size * size, 'products'),
     factor: allocate('float64', size * size, 'factor'),

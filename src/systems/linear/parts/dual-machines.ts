@@ -1,31 +1,18 @@
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import { type DualMachine, dualWords } from '../../../base/kernels/dual-rows.ts'
 import { DataError } from '../../../base/errors.ts'
-import type { F64, I32 } from '../../../base/memory/dtype.ts'
+import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { type LinearInput, outputsOf } from './design.ts'
+import type { OptionValues } from '../../define.ts'
+import type { dualOptions } from './objective-options.ts'
 
 /** The arrays that a worker needs besides its rows to fit linear SVMs by dual coordinate descent. */
-export interface DualMemory {
-  /** The state of each of this worker's SVMs; see {@link DualMachine}. */
-  readonly kept: F64
-  readonly weights: F64
-  /** `counted` lists the rows with a weight. `order` lists the rows of the current SVM in the order of their visits. */
-  readonly counted: I32
-  readonly order: I32
-  readonly largest: F64
-  /** A copy of rows that the kernel cannot read in place. */
-  readonly copied: F64
-}
+export type DualMemory = ReturnType<typeof layOutDual>
 
 /** The options that determine the bounds of the multipliers. */
-export interface DualOptions extends Readonly<Record<string, unknown>> {
-  readonly loss: 'squaredHinge' | 'hinge'
-  readonly l2: number
-  readonly fitIntercept: boolean
-  readonly interceptL2: number
-}
+export type DualOptions = OptionValues<typeof dualOptions>
 
 /** The SVM of one class against all others. With two classes, the second is the positive one. */
 export interface ClassMachine extends DualMachine {
@@ -35,15 +22,18 @@ export interface ClassMachine extends DualMachine {
 /** Maximum number of SVMs per worker. */
 const mostMachines = (shape: RoleShape): number => Math.ceil(outputsOf(shape).outputs / shape.worldSize)
 
-export function layOutDual(shape: RoleShape, allocate: Allocate): DualMemory {
+export function layOutDual(shape: RoleShape, allocate: Allocate) {
   const { rows: n, width: d, isSparse } = shape
   const machines = mostMachines(shape)
   return {
+    /** The state of each of this worker's SVMs; see {@link DualMachine}. */
     kept: allocate('float64', machines * n * dualWords, 'multipliers'),
     weights: allocate('float64', machines * (d + 1), 'weights'),
+    /** `counted` lists the rows with a weight. `order` lists the rows of the current SVM in the order of their visits. */
     counted: allocate('int32', n, 'rows that count'),
     order: allocate('int32', n, 'order of rows'),
     largest: allocate('float64', 1, 'largest slope'),
+    /** A copy of rows that the kernel cannot read in place. */
     copied: allocate('float64', isSparse ? 0 : n * d, 'rows as numbers'),
   }
 }

@@ -52,16 +52,7 @@ export interface SplitResult {
 }
 
 /** The multipliers of the splits that a worker has solved. */
-export interface DualSplits {
-  /** Improves the multipliers of a split for the SVM of one class. @param w - The weights of all splits, with the intercept last */
-  improve(split: number, output: number, w: Float64Array, how: { readonly iteration: number; readonly momentum: number }): SplitResult
-  /** ½|w|², with the intercept as a weight. */
-  penaltyOf(w: Float64Array): number
-  /** The multipliers, for a checkpoint. */
-  saved(): State
-}
-
-export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOptions>): DualSplits {
+export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOptions>) {
   const { data, rows: n, width: d, seed, memory, options, resumed } = site
   const { splits, sweeps, l2 } = options
   const { weights, scores, order, copied } = memory
@@ -80,7 +71,13 @@ export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOpti
   }
 
   return {
-    improve(split, output, w, { iteration, momentum }) {
+    /** Improves the multipliers of a split for the SVM of one class. @param w - The weights of all splits, with the intercept last */
+    improve(
+      split: number,
+      output: number,
+      w: Float64Array,
+      { iteration, momentum }: Record<'iteration' | 'momentum', number>,
+    ): SplitResult {
       const range = blockRange(n, splits, split)
       const { start, end } = range
       const kept = memory.kept.subarray(output * n * dualWords, (output + 1) * n * dualWords)
@@ -122,7 +119,9 @@ export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOpti
       for (let j = 0; j <= d; j++) proposal[j] = weights[j] - proposal[j]
       return { primal: primal / splits, dual: dualObjective({ kept: own, weights: nothing, share: 0 }) / splits, weights: proposal }
     },
-    penaltyOf: (w) => dualObjective({ kept: nothing, weights: w, share }),
-    saved: () => opened,
+    /** ½|w|², with the intercept as a weight. */
+    penaltyOf: (w: Float64Array): number => dualObjective({ kept: nothing, weights: w, share }),
+    /** The multipliers, for a checkpoint. */
+    saved: (): State => opened,
   }
 }

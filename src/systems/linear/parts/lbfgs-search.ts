@@ -2,15 +2,12 @@ import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../../engine/parameters/lbfgs.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
-import { layOutObjective, type Objective, type ObjectiveMemory, weightsOf } from './objective.ts'
+import { layOutObjective, type Objective, weightsOf } from './objective.ts'
 import type { Preconditioner } from './precondition.ts'
+import type { OptionValues } from '../../define.ts'
+import type { searchOptions } from './objective-options.ts'
 
 const rule = { kind: 'lbfgs', learningRate: 1, history: 10, sufficientDecrease: 1e-4, curvature: 0.9, weightDecay: 0 } as const
-
-export interface SearchMemory extends ObjectiveMemory {
-  /** The state of L-BFGS: its scalars, the weights `[d + 1, lanes]`, and its other vectors. */
-  readonly search: F64
-}
 
 /** The numbers of scalars and vectors in `search`. The vectors are the weights, the origin, its gradient, the direction and the history. */
 const words = 16
@@ -23,36 +20,16 @@ const word = { phase: 0, value: 1, slope: 2, scale: words - 1 } as const
 const separated = 0.01
 
 /** @param hasProducts - Whether the caller needs a Gram matrix */
-export function layOutSearch(shape: RoleShape, allocate: Allocate, hasProducts: boolean): SearchMemory {
+export function layOutSearch(shape: RoleShape, allocate: Allocate, hasProducts: boolean) {
+  /** The state of L-BFGS: its scalars, the weights `[d + 1, lanes]`, and its other vectors. */
   const search = allocate('float64', words + vectors * weightsOf(shape), 'search')
   return { ...layOutObjective(shape, allocate, hasProducts), search }
 }
 
-interface SearchOptions extends Readonly<Record<string, unknown>> {
-  readonly bend: number
-  readonly tol: number
-  readonly relative: boolean
-}
+type SearchSite = Site<ReturnType<typeof layOutSearch>, OptionValues<typeof searchOptions>>
 
 /** Minimises the objective of a linear model by L-BFGS. All workers take the same steps. */
-export interface Search {
-  /** Sets the first point (default: 0). */
-  startAt(w: F64): void
-  /** Evaluates the next point, with one pass over the rows and one all-reduce. @returns whether the line search accepts it */
-  tryPoint(): Task<boolean>
-  /** The objective at the last accepted point. It is infinite before the first evaluation. */
-  value(): number
-  /** Whether the objective is below an earlier value by more than rounding. */
-  isBelow(before: number): boolean
-  /** Whether the gradient at the last accepted point, or the expected gain of the next step, exceeds the tolerance. */
-  isSteep(): boolean
-  /** The learned arrays. */
-  state(): State
-  /** The learned arrays, and what a resumed run needs. */
-  saved(): State
-}
-
-export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: Objective, precondition: Preconditioner): Search {
+export function openSearch(site: SearchSite, objective: Objective, precondition: Preconditioner) {
   const { memory, options, kernels, resumed } = site
   const length = weightsOf(site)
   const scalars = memory.search.subarray(0, words)
@@ -72,22 +49,29 @@ export function openSearch(site: Site<SearchMemory, SearchOptions>, objective: O
     isPenalisedLogistic && value() < separated && kernels.dot(others[1], others[1]) / (2 * objective.l2) > 10 * options.tol * value()
   if (resumed) memory.search.set(resumed['search:points'].values as F64)
   return {
-    startAt(point) {
+    /** Sets the first point (default: 0). */
+    startAt(point: F64): void {
       w.set(point)
       lbfgsAccepted(slots).set(point)
     },
-    *tryPoint() {
+    /** Evaluates the next point, with one pass over the rows and one all-reduce. @returns whether the line search accepts it */
+    *tryPoint(): Task<boolean> {
       const isFirst = scalars[word.phase] === 0
       lbfgsUpdate(kernels, rule, w, objective.gradient, slots, yield* objective.evaluate(w, options.bend), precondition as never)
       if (isFirst) scalars[word.scale] = options.relative ? steepest() : 1
       return lbfgsHasMoved(slots)
     },
+    /** The objective at the last accepted point. It is infinite before the first evaluation. */
     value,
-    isBelow: (before) => before - value() > 64 * Number.EPSILON * Math.max(isPenalisedLogistic ? 0 : 1, Math.abs(value())),
+    /** Whether the objective is below an earlier value by more than rounding. */
+    isBelow: (before: number) => before - value() > 64 * Number.EPSILON * Math.max(isPenalisedLogistic ? 0 : 1, Math.abs(value())),
     // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
+    /** Whether the gradient at the last accepted point, or the expected gain of the next step, exceeds the tolerance. */
     isSteep: () =>
       steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1) || promisesGain() || mayHideGain(),
+    /** The learned arrays. */
     state,
-    saved: () => ({ ...state(), 'search:points': { shape: [memory.search.length], values: memory.search } }),
+    /** The learned arrays, and what a resumed run needs. */
+    saved: (): State => ({ ...state(), 'search:points': { shape: [memory.search.length], values: memory.search } }),
   }
 }

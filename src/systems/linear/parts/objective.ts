@@ -3,16 +3,8 @@ import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
-
-/** The options of a system that define the objective of a linear model. */
-export interface ObjectiveOptions {
-  readonly loss: LinearLoss | 'auto'
-  readonly l2: number
-  readonly fitIntercept: boolean
-  readonly interceptL2: number
-  readonly epsilon: number
-  readonly meanLoss: boolean
-}
+import type { OptionValues } from '../../define.ts'
+import type { objectiveOptions } from './objective-options.ts'
 
 export interface ObjectiveMemory extends DesignMemory {
   /** The gradient of the weights `[d + 1, lanes]`, followed by the loss. */
@@ -50,7 +42,7 @@ export interface Objective {
   state(w: F64): State
 }
 
-export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Readonly<Record<string, unknown>>>): Task<Objective> {
+export function* openObjective(site: Site<ObjectiveMemory, OptionValues<typeof objectiveOptions>>): Task<Objective> {
   const { width: d, classes, memory, options, kernels } = site
   const { fitIntercept, epsilon } = options
   const { outputs, lanes } = outputsOf(site)

@@ -1,87 +1,52 @@
 import { drawnOrder } from '../../../data/rows/order.ts'
 import { type SgdKernels, type SgdOutput, settingWords, sgdKernels, sgdState } from '../../../base/kernels/sgd-rows.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import type { F64, I32 } from '../../../base/memory/dtype.ts'
+import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { RoleShape, Site, State } from '../../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { ShuffledPasses } from '../../../engine/rows/shuffled-passes.ts'
 import { copyFloats, rowsInPlace } from '../../shared/float-rows.ts'
 import { type LinearInput, outputsOf } from './design.ts'
-import {
-  objectiveOf,
-  orderStream,
-  outputLength,
-  positiveClass,
-  type SgdOptions,
-  sgdSettings,
-  startOutputs,
-  stateOfOutputs,
-} from './sgd-models.ts'
+import { objectiveOf, orderStream, outputLength, positiveClass, sgdSettings, startOutputs, stateOfOutputs } from './sgd-models.ts'
+import type { OptionValues } from '../../define.ts'
+import type { sgdOptions } from './sgd-options.ts'
 
-export interface SgdMemory {
-  readonly settings: F64
-  readonly targets: F64
-  readonly order: I32
-  /** The row weights for one output. Empty without class weights. */
-  readonly weights: F64
-  /** A buffer for rows that the kernel cannot read in place. */
-  readonly block: { readonly values: F64; readonly targets: F64; readonly weights: F64; readonly order: I32 }
-  /** For each output: its state, then its weights. */
-  readonly outputs: F64
-}
+export type SgdMemory = ReturnType<typeof layOutSgd>
 
 const blockRows = 256
 /** Indexes in the state of an output, after those of the kernel: the best objective, epochs without improvement, and a finished flag. */
 const [best, idle, ended] = [8, 9, 10] as const
 
 /** @param rows - The number of rows that a worker visits at a time */
-export function layOutSgd(shape: RoleShape<RoleShape['options'], LinearInput>, allocate: Allocate, rows: number): SgdMemory {
+export function layOutSgd(shape: RoleShape<RoleShape['options'], LinearInput>, allocate: Allocate, rows: number) {
   const { width: d, input } = shape
   return {
     settings: allocate('float64', settingWords, 'settings'),
     targets: allocate('float64', rows, 'targets'),
     order: allocate('int32', rows, 'order of rows'),
+    /** The row weights for one output. Empty without class weights. */
     weights: allocate('float64', input.classWeights ? rows : 0, 'weights for an output'),
+    /** A buffer for rows that the kernel cannot read in place. */
     block: {
       values: allocate('float64', shape.isSparse ? 0 : blockRows * d, 'block of rows'),
       targets: allocate('float64', blockRows, 'targets of a block'),
       weights: allocate('float64', blockRows, 'weights of a block'),
       order: allocate('int32', blockRows, 'rows of a block'),
     },
+    /** For each output: its state, then its weights. */
     outputs: allocate('float64', outputsOf(shape).outputs * outputLength(d), 'models'),
   }
 }
 
-interface EpochOptions extends Omit<SgdOptions, 'loss'>, Readonly<Record<string, unknown>> {
-  readonly loss: SgdOptions['loss'] | 'auto'
-  readonly tol: number
-  readonly patience: number
-}
-
 /** The part of a `site` that SGD uses. It visits the first `rows` rows of `data`. */
 type SgdSite = Pick<
-  Site<SgdMemory, EpochOptions, LinearInput>,
+  Site<SgdMemory, OptionValues<typeof sgdOptions>, LinearInput>,
   'data' | 'rows' | 'width' | 'classes' | 'seed' | 'memory' | 'options' | 'input' | 'resumed'
 >
 
 /** The one-vs-rest models of a worker, which SGD trains epoch by epoch. They are stored in `memory.outputs`. */
-export interface SgdEpochs {
-  /** The indexes of the models that have not stopped. */
-  left(): number[]
-  /** Trains some models for one epoch. They share each window, so that the rows are read only once. */
-  learn(own: readonly number[], epoch: number): void
-  /** The lowest objective of an epoch, averaged over the models. */
-  score(): number
-  /** The objective of other weights on the same rows, averaged over the models. */
-  scoreOf(state: State): number
-  /** The learned arrays. */
-  state(): State
-  /** The learned arrays, and what a resumed run needs. */
-  saved(): State
-}
-
-export function openSgd(site: SgdSite): SgdEpochs {
+export function openSgd(site: SgdSite) {
   const { data, rows: n, width: d, classes, memory } = site
   const { loss, average, learningRate, eta0 } = site.options
   const options = { ...site.options, loss: loss === 'auto' ? (classes > 0 ? 'hinge' : 'squaredError') : loss } as const
@@ -124,12 +89,16 @@ export function openSgd(site: SgdSite): SgdEpochs {
 
   const state = (): State => stateOfOutputs(models, d, average)
   return {
+    /** The indexes of the models that have not stopped. */
     left: () => [...models.keys()].filter((k) => models[k].state[ended] === 0),
-    learn(own, epoch) {
+    /** Trains some models for one epoch. They share each window, so that the rows are read only once. */
+    learn(own: readonly number[], epoch: number): void {
       if (own.length > 0) for (const [at, objective] of epochOf(own, epoch).entries()) judge(models[own[at]], objective)
     },
+    /** The lowest objective of an epoch, averaged over the models. */
     score: () => models.reduce((sum, model) => sum + model.state[best], 0) / outputs,
-    scoreOf({ coef, intercept, nextStep }) {
+    /** The objective of other weights on the same rows, averaged over the models. */
+    scoreOf({ coef, intercept, nextStep }: State): number {
       const before = memory.outputs.slice()
       // An epoch with a learning rate of 0 only adds up the losses.
       startOutputs(memory.outputs, d, 0, { coef, intercept, nextStep })
@@ -139,8 +108,10 @@ export function openSgd(site: SgdSite): SgdEpochs {
       memory.settings.set(sgdSettings(options))
       return objectives.reduce((a, b) => a + b) / outputs
     },
+    /** The learned arrays. */
     state,
-    saved: () => ({ ...state(), 'sgd:models': { shape: [outputs, outputLength(d)], values: memory.outputs } }),
+    /** The learned arrays, and what a resumed run needs. */
+    saved: (): State => ({ ...state(), 'sgd:models': { shape: [outputs, outputLength(d)], values: memory.outputs } }),
   }
 }
 

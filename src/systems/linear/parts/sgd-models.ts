@@ -2,20 +2,12 @@
 import { DataError } from '../../../base/errors.ts'
 import { type SgdOutput, schedules, sgdLosses, sgdState } from '../../../base/kernels/sgd-rows.ts'
 import type { State } from '../../../engine/roles/role.ts'
+import type { OptionValues } from '../../define.ts'
+import type { sgdOptions } from './sgd-options.ts'
 
 /** The options of `lin-sgd` that decide its steps. */
-export interface SgdOptions {
+export interface SgdOptions extends Omit<OptionValues<typeof sgdOptions>, 'loss' | 'tol' | 'patience'> {
   readonly loss: (typeof sgdLosses)[number]
-  readonly epsilon: number
-  readonly alpha: number
-  readonly penalised: boolean
-  readonly l1Ratio: number
-  readonly fitIntercept: boolean
-  readonly learningRate: (typeof schedules)[number]
-  readonly eta0: number
-  readonly powerT: number
-  readonly average: number
-  readonly shuffle: boolean
 }
 
 /** The random stream for the order of the rows. */

@@ -1,7 +1,7 @@
 import { kernelsFor } from '../../../base/kernels/load.ts'
 import { askRows, type Nearest, tableBytes, tableRows } from '../../../base/kernels/neighbours.ts'
 import { surveyBytes } from '../../../base/kernels/scratch.ts'
-import type { F32, F64, U8 } from '../../../base/memory/dtype.ts'
+import type { F32, F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
@@ -9,21 +9,11 @@ import { setOrigin } from '../../shared/moments/origin.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 
 /** The arrays that a search needs besides its rows. */
-export interface SearchMemory extends Nearest {
-  /** The query rows, and one block of reference rows. */
-  readonly questions: F32
-  readonly block: F32
-  readonly mean: F64
-  readonly apart: F64
-  readonly records: U8
-  readonly table: U8
-}
+export type SearchMemory = ReturnType<typeof layOutSearch>
 
-export function layOutSearch(
-  { questions, width: d, k }: { questions: number; width: number; k: number },
-  allocate: Allocate,
-): SearchMemory {
+export function layOutSearch({ questions, width: d, k }: { questions: number; width: number; k: number }, allocate: Allocate) {
   return {
+    /** The query rows, and one block of reference rows. */
     questions: allocate('float32', questions * d, 'questions'),
     block: allocate('float32', tableRows(d) * d, 'block of rows'),
     mean: allocate('float64', d, 'mean'),

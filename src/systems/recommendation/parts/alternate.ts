@@ -1,6 +1,5 @@
 import { addressesOf } from '../../../base/kernels/kernel-memory.ts'
 import { exportsFor } from '../../../base/kernels/load.ts'
-import type { F32 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import type { Grouped } from './ratings.ts'
@@ -19,35 +18,14 @@ export interface AlternateOptions extends Readonly<Record<string, unknown>> {
   readonly steps: number
 }
 
-/** The ratings by user and by item, and both factor tables, in the kernel's memory. */
-export interface Alternation {
-  /** `[users, f + 1]` and `[items, f + 1]`: factors, then the bias. */
-  readonly users: F32
-  readonly items: F32
-  /** Initialises the factors of each item with small random numbers. */
-  drawItems(seed: number): void
-  /**
-   * Replaces the factors of a range of users (or items) by their ridge regression on the other side's factors. The rest become 0:
-   *
-   *   explicit   u = argmin Σ_i w_i (r_i − mean − b_i − [v_i, 1]·u)² + λ·Σ_i w_i·|u|²
-   *   implicit   u = argmin Σ_i c_i (p_i − v_i·u)² + λ·|u|²            over all i, p_i = 1 for a rating above 0, else 0 with c_i = 1
-   *
-   * Implicit factors take `steps` conjugate gradient steps from their current values.
-   *
-   * @returns for items, the sum of the squared errors of their ratings (for implicit ratings, relative to 1)
-   * @see Hu, Koren, Volinsky, Collaborative filtering for implicit feedback datasets, ICDM 2008
-   * @see Takács, Pilászy, Tikk, Applications of the conjugate gradient method for implicit feedback collaborative filtering, RecSys 2011
-   */
-  regress(side: 'users' | 'items', range: RowRange): number
-}
-
 /**
  * Groups per kernel call. Calls are short because the Wasm engine switches to optimised code only between calls, and so that the factors
  * are still in the cache when the errors are summed.
  */
 const groupsOfCall = 64
 
-export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, options: AlternateOptions): Alternation {
+/** Copies the ratings by user and by item to the kernel's memory, and allocates both factor tables there. */
+export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, options: AlternateOptions) {
   const { factors: f, decay, implicit, confidence, steps } = options
   const goesAll = !implicit || steps === 0
   const n = f + 1
@@ -61,7 +39,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   const padded = Math.ceil(f / 4) * 4
   const floats = new Float32Array(scratch.buffer, scratch.byteOffset, padded * (f + 4))
 
-  const sides = [byUser, byItem].map(({ starts, other, value, weight }) => {
+  const [users, items] = [byUser, byItem].map(({ starts, other, value, weight }) => {
     const place = <T extends 'int32' | 'float32'>(dtype: T, length: number) => segment.allocate(dtype, length)
     const [counts, aims] = [place('float32', other.length), place('float32', other.length)]
     aims.set(value)
@@ -80,16 +58,29 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       table: place('float32', (starts.length - 1) * n),
     }
   })
-  const [users, items] = sides as [(typeof sides)[0], (typeof sides)[0]]
   return {
+    /** `[users, f + 1]` and `[items, f + 1]`: factors, then the bias. */
     users: users.table,
     items: items.table,
-    drawItems(seed) {
+    /** Initialises the factors of each item with small random numbers. */
+    drawItems(seed: number): void {
       for (let first = 0, end = items.table.length / n; first < end; first += groupsOfCall)
         wasm.normalRows(first, Math.min(end, first + groupsOfCall), items.table.byteOffset, n, f, 0.1, seed, 1, scratch.byteOffset)
       scratch.fill(0)
     },
-    regress(side, { start, end }) {
+    /**
+     * Replaces the factors of a range of users (or items) by their ridge regression on the other side's factors. The rest become 0:
+     *
+     *   explicit   u = argmin Σ_i w_i (r_i − mean − b_i − [v_i, 1]·u)² + λ·Σ_i w_i·|u|²
+     *   implicit   u = argmin Σ_i c_i (p_i − v_i·u)² + λ·|u|²            over all i, p_i = 1 for a rating above 0, else 0 with c_i = 1
+     *
+     * Implicit factors take `steps` conjugate gradient steps from their current values.
+     *
+     * @returns for items, the sum of the squared errors of their ratings (for implicit ratings, relative to 1)
+     * @see Hu, Koren, Volinsky, Collaborative filtering for implicit feedback datasets, ICDM 2008
+     * @see Takács, Pilászy, Tikk, Applications of the conjugate gradient method for implicit feedback collaborative filtering, RecSys 2011
+     */
+    regress(side: 'users' | 'items', { start, end }: RowRange): number {
       const [{ entries, weights, table: into }, { table: from }] = side === 'users' ? [users, items] : [items, users]
       into.fill(0, 0, start * n).fill(0, (goesAll ? start : end) * n)
       // With implicit ratings, the unrated pairs count too.

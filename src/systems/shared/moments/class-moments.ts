@@ -1,7 +1,7 @@
 /**
  * The weight, mean and sum of squared deviations of every column, per class or for all rows. Like `scatter.ts`, it needs one all-reduce.
  */
-import { type Moments, productKernels } from '../../../base/kernels/products.ts'
+import { productKernels } from '../../../base/kernels/products.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
@@ -10,22 +10,15 @@ import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 
-export interface MomentMemory extends Moments {
-  readonly origin: F64
-  /** The array to all-reduce: `[squared deviations, classes × d | weight and mean for each class and worker]`. */
-  readonly statistic: F64
-}
+export type MomentMemory = ReturnType<typeof layOutMoments>
 
-export function layOutMoments(
-  { width: d, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>,
-  classes: number,
-  allocate: Allocate,
-): MomentMemory {
+export function layOutMoments({ width: d, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>, classes: number, allocate: Allocate) {
   return {
     counts: allocate('float64', classes, 'weights of classes'),
     sums: allocate('float64', classes * d, 'sums by class'),
     squares: allocate('float64', classes * d, 'squares by class'),
     origin: allocate('float64', d, 'origins of columns'),
+    /** The array to all-reduce: `[squared deviations, classes × d | weight and mean for each class and worker]`. */
     statistic: allocate('float64', classes * d + worldSize * classes * (d + 1), 'statistic'),
   }
 }

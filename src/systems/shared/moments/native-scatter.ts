@@ -5,7 +5,7 @@
  */
 import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { kindOf, padded } from '../../../base/kernels/products.ts'
-import type { F32, I32 } from '../../../base/memory/dtype.ts'
+import type { F32 } from '../../../base/memory/dtype.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { OrtSession } from '../../../nn/runtime/ort.ts'
 import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
@@ -29,25 +29,19 @@ interface Strip {
 const mostBlockRows = 512
 
 /** A transposed block of rows and the products of its columns, in the segment of the rows. */
-export interface ColumnMemory {
-  /** The origin of each column, in the units of the stored rows, `[padded(d)]`. */
-  readonly origin: F32
-  /** `[padded(d), rows]` */
-  readonly columns: F32
-  /** The index of each of these columns, `[padded(d)]`. */
-  readonly numbers: I32
-  /** `[padded(d)]` */
-  readonly scratch: I32
-  /** The products of one strip of columns with all columns up to the end of that strip. */
-  readonly products: F32
-}
+export type ColumnMemory = ReturnType<typeof layOutBlocks>
 
-export function layOutBlocks(d: number, allocate: Allocate): ColumnMemory {
+export function layOutBlocks(d: number, allocate: Allocate) {
   return {
+    /** The origin of each column, in the units of the stored rows, `[padded(d)]`. */
     origin: allocate('float32', padded(d), 'origins of columns'),
+    /** `[padded(d), rows]` */
     columns: allocate('float32', padded(d) * mostBlockRows, 'columns of a block'),
+    /** The index of each of these columns, `[padded(d)]`. */
     numbers: allocate('int32', padded(d), 'columns that hold something'),
+    /** `[padded(d)]` */
     scratch: allocate('int32', padded(d), 'counts of columns'),
+    /** The products of one strip of columns with all columns up to the end of that strip. */
     products: allocate('float32', Math.max(2 * mostBlockRows, stripColumns * padded(d)), 'products of a block'),
   }
 }

@@ -5,40 +5,32 @@
 import { copySparse } from '../../../data/sparse.ts'
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { padded, productKernels, scatterBytes } from '../../../base/kernels/products.ts'
-import type { F64, U8 } from '../../../base/memory/dtype.ts'
+import type { F64 } from '../../../base/memory/dtype.ts'
 import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { aboutMean, aboutZero } from './about-zero.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
-import { addBlocks, type ColumnMemory, layOutBlocks } from './native-scatter.ts'
+import { addBlocks, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 
 /** The arrays that a worker needs besides its rows. */
-export interface ScatterMemory {
-  readonly gram: F64
-  readonly sums: F64
-  readonly origin: F64
-  /** A dense copy of some sparse rows. */
-  readonly block: F64
-  readonly scratch: U8
-  readonly blocks: ColumnMemory
-  /** The array to all-reduce: `[packed upper triangle of the products | weight and mean of each worker]`. */
-  readonly statistic: F64
-}
+export type ScatterMemory = ReturnType<typeof layOutScatter>
 
 /** Sparse rows that are made dense at a time. */
 const blockRows = 256
 
-export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>, allocate: Allocate): ScatterMemory {
+export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>, allocate: Allocate) {
   return {
     gram: allocate('float64', padded(width) ** 2, 'products of columns'),
     sums: allocate('float64', padded(width), 'sums of columns'),
     origin: allocate('float64', padded(width), 'origins of columns'),
+    /** A dense copy of some sparse rows. */
     block: allocate('float64', blockRows * width, 'block of rows'),
     scratch: allocate('uint8', scatterBytes(width), 'kernel scratch'),
     blocks: layOutBlocks(width, allocate),
+    /** The array to all-reduce: `[packed upper triangle of the products | weight and mean of each worker]`. */
     statistic: allocate('float64', (width * (width + 1)) / 2 + worldSize * (width + 1), 'statistic'),
   }
 }

@@ -5,7 +5,7 @@ import { rowsAs } from '../../shared/float-rows.ts'
 import { machineFrom } from './kernel-machine.ts'
 import { interceptsIn, kernelSpaceOf, type MachineOptions, solveAlone } from './machine.ts'
 import { learnedMachines } from './machines.ts'
-import { type Grid, type LocalMachine, otherColumns, squaredDistance, standardised } from './spatial-machine.ts'
+import { type LocalMachine, otherColumns, squaredDistance, standardised } from './spatial-machine.ts'
 import { svmRowsOf } from './svm-rows.ts'
 
 interface SceneOptions extends MachineOptions {
@@ -24,18 +24,8 @@ export interface LocalFit extends LocalMachine {
   readonly isUnfinished: boolean
 }
 
-/** Training rows with coordinates. */
-export interface Scene {
-  /** The grid that covers all rows. */
-  readonly grid: Grid
-  /** The rows within the radius of a centre, or the nearest ones if those are too few. */
-  rowsNear(centre: Float64Array): Int32Array
-  /** Trains an SVR on some rows, which it standardises. */
-  train(centre: Float64Array, rows: Int32Array): LocalFit
-}
-
-/** @throws if the rows do not have a value as their target, two coordinates and another column */
-export function openScene(site: Site<unknown, SceneOptions>): Scene {
+/** Training rows with coordinates. @throws if the rows do not have a value as their target, two coordinates and another column */
+export function openScene(site: Site<unknown, SceneOptions>) {
   const { data, width, options } = site
   const columns = [options.xColumn, options.yColumn]
   if (site.classes > 0)
@@ -54,14 +44,17 @@ export function openScene(site: Site<unknown, SceneOptions>): Scene {
   const grid = { columns, low, scale: spans.map((span) => options.grid / (span || 1)) }
 
   return {
+    /** The grid that covers all rows. */
     grid,
-    rowsNear(centre) {
+    /** The rows within the radius of a centre, or the nearest ones if those are too few. */
+    rowsNear(centre: Float64Array): Int32Array {
       const distances = Float64Array.from(all, (row) => squaredDistance(grid, x, width, row, centre))
       const within = (most: number): Int32Array => all.filter((_, at) => distances[at] <= most)
       const near = within(options.radius ** 2)
       return near.length >= options.leastRows ? near : within(distances.slice().sort()[Math.min(options.leastRows, all.length) - 1])
     },
-    train(centre, rows) {
+    /** Trains an SVR on some rows, which it standardises. */
+    train(centre: Float64Array, rows: Int32Array): LocalFit {
       const moments = otherColumns(grid, width).map((column) => momentsOf(valuesOf(column, rows)))
       const scaling = { means: Float64Array.from(moments, ([mean]) => mean), scales: Float64Array.from(moments, ([, scale]) => scale) }
       const own = {

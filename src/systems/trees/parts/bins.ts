@@ -1,7 +1,6 @@
 /** Binning of rows. A feature has at most 255 bins, so a split search reads only 255 sums, and a value takes one byte instead of four. */
 import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
-import { type Bins, numBins, type Places } from '../../../base/kernels/trees.ts'
-import type { I32 } from '../../../base/memory/dtype.ts'
+import { type Bins, numBins } from '../../../base/kernels/trees.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows, windowStep } from '../../../engine/rows/row-window.ts'
@@ -28,32 +27,24 @@ export function narrowed({ values, columns, width }: Bins, count: number): Bins 
 }
 
 /** The binned rows of one worker, and the cuts between the bins. */
-export interface BinMemory {
-  readonly bins: Bins
-  /** `[d, 256]`, ascending, padded with +∞. */
-  readonly cuts: Values
-  /** Room for {@link BinEnds}, if thresholds are moved midway between the rows of their leaf. */
-  readonly ends: Values | undefined
-  readonly places: Places & { readonly clashes: I32 }
-  /** One random word for each row of the sample. */
-  readonly draws: I32
-  readonly cutting: CutMemory
-  /** A buffer for some rows, with the element type of the cuts. */
-  readonly block: Values
-}
+export type BinMemory = ReturnType<typeof layOutBins>
 
 /** Allocates the bins of one worker, which has at most `ownColumns` of the columns. */
-export function layOutBins(shape: RoleShape, ownColumns: number, needsEnds: boolean, allocate: Allocate): BinMemory {
+export function layOutBins(shape: RoleShape, ownColumns: number, needsEnds: boolean, allocate: Allocate) {
   const { rows, ownRows, width: d, featureDtype: dtype, windowRows } = shape
   const width = Math.ceil(ownColumns / 4) * 4
   const copiedRows = windowRows && rows * width > mostCopiedBytes ? 0 : ownRows
   return {
     bins: { values: allocate('uint8', ownRows * width, 'bins'), width, columns: allocate('uint8', copiedRows * width, 'columns of bins') },
+    /** `[d, 256]`, ascending, padded with +∞. */
     cuts: allocate(widestKind(dtype), d * numBins, 'cuts'),
+    /** Room for {@link BinEnds}, if thresholds are moved midway between the rows of their leaf. */
     ends: needsEnds ? allocate(widestKind(dtype), 2 * d * numBins, 'ends of bins') : undefined,
     places: { of: allocate('int32', d, 'places of features'), clashes: allocate('int32', width, 'clashes') },
+    /** One random word for each row of the sample. */
     draws: allocate('int32', Math.min(rows, sampleRows), 'random words'),
     cutting: layOutCutting(Math.min(rows, sampleRows), allocate),
+    /** A buffer for some rows, with the element type of the cuts. */
     block: allocate(widestKind(dtype), blockRows * ownColumns, 'block of rows'),
   }
 }

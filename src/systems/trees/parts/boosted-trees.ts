@@ -1,8 +1,8 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
 import { groupScores, suitsGroups } from './group-scores.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /** A gradient-boosted model. Each score is a prior plus a sum of trees, and tree i adds to score i mod outputs. */
 export interface BoostedTrees {
@@ -43,7 +43,7 @@ export function addTrees(trees: readonly Tree[], x: ArrayLike<number>, d: number
 }
 
 /** The model in the learned state of a run. */
-export function boostedTreesFrom(state: Readonly<Record<string, NamedTensor>>): BoostedTrees {
+export function boostedTreesFrom(state: State): BoostedTrees {
   const valuesOf = (name: string) => state[name].values
   return {
     trees: decodeTrees(valuesOf('trees') as Uint8Array),
@@ -106,7 +106,7 @@ export class GrowingTrees {
   }
 
   /** The model as the learned state of a run. */
-  get state(): Record<string, NamedTensor> {
+  get state(): State {
     const { values } = this.#trees
     return {
       trees: { shape: [values.length], values },

@@ -1,8 +1,8 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
 import { sharesOfSum } from './forest.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /**
  * An ensemble of trees that vote in groups. The members of a group, for example one tree per worker, predict together and have one vote.
@@ -69,7 +69,7 @@ export function committeeMedians({ groups, votes, centre = 0 }: Committee, x: Ar
 }
 
 /** The committee in the learned state of a run. */
-export function committeeFrom(state: Readonly<Record<string, NamedTensor>>): Committee {
+export function committeeFrom(state: State): Committee {
   const valuesOf = (name: string) => state[name].values
   const trees = decodeTrees(valuesOf('trees') as Uint8Array)
   return {
@@ -113,7 +113,7 @@ export class GrowingCommittee {
   }
 
   /** The committee as the learned state of a run. */
-  get state(): Record<string, NamedTensor> {
+  get state(): State {
     const { values } = this.#trees
     return {
       trees: { shape: [values.length], values },

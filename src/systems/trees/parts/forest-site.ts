@@ -1,12 +1,12 @@
-import { type Growth, growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
-import type { F64, U8 } from '../../../base/memory/dtype.ts'
+import { growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
+import type { U8 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { balanceClasses } from '../../shared/balance-classes.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { type CodedRows, codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
+import { codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
 import { addAnswers } from './forest.ts'
 import { growTree, sharesOf } from './grow-impurity.ts'
 import { pruneTree } from './prune-tree.ts'
@@ -24,23 +24,19 @@ export interface ForestOptions extends Omit<ImpurityLimits, 'isRandom' | 'column
 }
 
 /** The rows that all workers of a process share, and each worker's memory for growing trees. */
-export interface ForestMemory {
-  readonly rows: CodedRows
-  readonly growth: readonly Growth[]
-  /** For each worker, the cumulative row weights. */
-  readonly sums: readonly F64[]
-}
+export type ForestMemory = ReturnType<typeof layOutForest>
 
 /**
  * @param leaves - The maximum number of leaves per tree; 0: no limit
  * @param drawsRows - Whether the trees learn from samples of the rows
  */
-export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean): ForestMemory {
+export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean) {
   const { rows, worldSize } = shape
   const ofRanks = <T>(one: () => T): T[] => Array.from({ length: worldSize }, one)
   return {
     rows: layOutCodes(rows, shape, allocate),
     growth: ofRanks(() => layOutGrowth(rows, leaves, shape, allocate)),
+    /** For each worker, the cumulative row weights. */
     sums: ofRanks(() => allocate('float64', drawsRows ? rows : 0, 'sums of weights')),
   }
 }
@@ -51,27 +47,14 @@ export interface Grown {
   readonly gains: Float64Array
 }
 
-/** Grows the trees of a forest. Each tree depends only on its number. */
-export interface ForestSite {
-  /** The offset of the values in the leaves. */
-  readonly centre: number
-  grow(t: number): Grown
-  /** Includes a tree from a checkpoint in the error. */
-  count(t: number, tree: Tree): void
-  /** The out-of-bag error of this worker's trees. */
-  error(): number
-  /** The out-of-bag error of the trees of all workers. */
-  errorOfAll(): Task<number>
-}
-
 /** Maximum number of rows for the error, unless `scoreAll` is set. */
 const scoredRows = 1000
 
 /** The random stream for growing trees. */
 const treeStream = 9
 
-/** Encodes the rows together with the other workers of the process. */
-export function* openForest(site: Site<unknown, ForestOptions, { readonly classWeights?: readonly number[] }>): Task<ForestSite> {
+/** Encodes the rows together with the other workers of the process, and grows the trees of a forest. Each tree depends only on its number. */
+export function* openForest(site: Site<unknown, ForestOptions, { readonly classWeights?: readonly number[] }>) {
   const { data, rank, rows: n, width: d, classes: K, options, seed, sum } = site
   const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
   const growth = ofRanks[rank]
@@ -132,8 +115,9 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
   const centre = rows.origin[0]
   const truth = (i: number): number => data.targets[numberOf(i)] - centre
   return {
+    /** The offset of the values in the leaves. */
     centre,
-    grow(t) {
+    grow(t: number): Grown {
       draw(t)
       const all = options.minLeafWeight > 0 ? weights.reduce((a, b) => a + b, 0) : 0
       const whole = growTree(kernels, rows, K, growth, { ...limits, minLeafWeight: options.minLeafWeight * all })
@@ -142,12 +126,15 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
       add(tree)
       return { tree: encodeTree(tree), gains }
     },
-    count(t, tree) {
+    /** Includes a tree from a checkpoint in the error. */
+    count(t: number, tree: Tree): void {
       draw(t)
       add(tree)
     },
+    /** The out-of-bag error of this worker's trees. */
     error: () => errorOf(answers, times, truth, outputs),
-    *errorOfAll() {
+    /** The out-of-bag error of the trees of all workers. */
+    *errorOfAll(): Task<number> {
       yield* sum(answers)
       yield* sum(times)
       return errorOf(answers, times, truth, outputs)

@@ -1,7 +1,7 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /** An ensemble that predicts the mean of its trees. */
 export interface Forest {
@@ -33,9 +33,8 @@ export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Fl
 }
 
 /** The forest in the learned state of a run. */
-export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest {
-  const { trees, importances, error, centre } = state as Record<'trees' | 'importances', NamedTensor> &
-    Record<string, NamedTensor | undefined>
+export function forestFrom(state: State): Forest {
+  const { trees, importances, error, centre } = state
   return {
     // The result of a run has its own buffer, and may be too large for a quick copy.
     trees: (trees.values.byteLength === trees.values.buffer.byteLength ? treesIn : decodeTrees)(trees.values as Uint8Array),
@@ -68,7 +67,7 @@ export class GrowingForest {
   }
 
   /** The forest as the learned state of a run. */
-  get state(): Record<string, NamedTensor> {
+  get state(): State {
     const { values } = this.#trees
     return {
       trees: { shape: [values.length], values },

@@ -13,23 +13,7 @@ import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 
 /** The scores of a worker's rows, and the other inputs of the loss. */
-export interface LossMemory {
-  /** `[outputs, stride]` */
-  readonly scores: F32
-  /** `[outputs, stride, 2]` */
-  readonly pairs: I32
-  /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
-  readonly learned: F32
-  /** Row numbers, and a buffer to reorder them. Code that uses them must list the rows again first. */
-  readonly rows: I32
-  readonly spare: I32
-  /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
-  readonly targets: I32 | F64 | undefined
-  /** The number of training rows of each class. */
-  readonly classRows: F64
-  /** A buffer for a block of held-out rows. */
-  readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
-}
+export type LossMemory = ReturnType<typeof layOutLoss>
 
 /** Held-out rows that are scored at a time. */
 const blockRows = 512
@@ -40,20 +24,27 @@ export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
 }
 
 /** Allocates the arrays for one worker's rows. */
-export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate): LossMemory {
+export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate) {
   const { ownRows: rows, classes, windowRows, options } = shape
   const outputs = outputsOf(shape)
   const readsTargets = classes > 0 || options.loss === 'poisson' || options.loss === 'gamma'
   // Kernels process four rows at a time.
   const stride = Math.ceil(rows / 4) * 4
   return {
+    /** `[outputs, stride]` */
     scores: allocate('float32', outputs * stride, 'scores'),
+    /** `[outputs, stride, 2]` */
     pairs: allocate('int32', 2 * outputs * stride, 'gradients'),
+    /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
     learned: allocate('float32', stride, 'weights'),
+    /** Row numbers, and a buffer to reorder them. Code that uses them must list the rows again first. */
     rows: allocate('int32', rows, 'row numbers'),
     spare: allocate('int32', rows, 'spare row numbers'),
+    /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
     targets: windowRows && readsTargets ? allocate(classes > 0 ? 'int32' : 'float64', stride, 'targets') : undefined,
+    /** The number of training rows of each class. */
     classRows: allocate('float64', classes, 'rows of classes'),
+    /** A buffer for a block of held-out rows. */
     heldOut: {
       scores: allocate('float32', outputs * blockRows, 'scores of held-out rows'),
       targets: allocate('int32', blockRows, 'classes of held-out rows'),

@@ -2,7 +2,6 @@ import { CheckpointError } from '../../../base/errors.ts'
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
 import { type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
 import { treeKernels } from '../../../base/kernels/trees.ts'
-import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -13,7 +12,7 @@ import { layOutClasses, openClassTrees } from './class-trees.ts'
 import { togetherOf } from './gbt-together.ts'
 import { ByteExchange } from './byte-exchange.ts'
 import { PairTrees } from './grow-pairs.ts'
-import { type Loss, type LossOptions, layOutLoss, openLoss, outputsOf, targetsOf } from './losses.ts'
+import { type LossOptions, layOutLoss, openLoss, outputsOf, targetsOf } from './losses.ts'
 import { describeColumns, layOutColumns } from './pair-columns.ts'
 import type { Tree } from './tree.ts'
 import { TreeRecords } from './tree-records.ts'
@@ -75,17 +74,6 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
   }
 }
 
-/** One worker's part of growing trees on the rows of all workers. */
-export interface PairSite extends Pick<Loss, 'prior' | 'gradients'> {
-  readonly isLog: boolean
-  /** The loss reduction of each column. */
-  readonly gains: F64
-  /** The arrays that a checkpoint needs besides the trees. */
-  readonly saved: State
-  /** Grows a tree for each score from the latest gradients, and adds it to that score. The next call overwrites the encoded trees. */
-  grow(): Task<Uint8Array[]>
-}
-
 /** Collectives for workers that all have the same rows, so that there is nothing to add. */
 const sameRows: Pick<Site, 'sum' | 'sumStatistic' | 'gather'> = {
   *sum() {},
@@ -100,8 +88,8 @@ const sameRows: Pick<Site, 'sum' | 'sumStatistic' | 'gather'> = {
 /** The columns that are categories, and the direction in which the prediction must change with each column. */
 export type PairInput = { readonly categorical?: readonly number[]; readonly monotonic?: readonly number[] }
 
-/** Bins this worker's rows, and initialises their scores with the trees `before`. */
-export function* openPairs(site: GbtSite, before: readonly Tree[] = []): Task<PairSite> {
+/** One worker's part of growing trees on the rows of all workers. Bins its rows, and initialises their scores with the trees `before`. */
+export function* openPairs(site: GbtSite, before: readonly Tree[] = []) {
   const { data, memory, width: d, options } = site
   const kernels = treeKernels(Segment.of(data.features) as Segment)
   const { categorical = [], monotonic } = site.input
@@ -132,14 +120,17 @@ export function* openPairs(site: GbtSite, before: readonly Tree[] = []): Task<Pa
   return {
     prior: loss.prior,
     isLog: loss.isLog === true,
-    *gradients() {
+    *gradients(): Task<number> {
       const mean = yield* loss.gradients()
       if (whole) yield* whole.sharePairs()
       return mean
     },
+    /** The loss reduction of each column. */
     gains,
+    /** The arrays that a checkpoint needs besides the trees. */
     saved,
-    *grow() {
+    /** Grows a tree for each score from the latest gradients, and adds it to that score. The next call overwrites the encoded trees. */
+    *grow(): Task<Uint8Array[]> {
       if (whole) yield* whole.grow(round)
       for (let k = whole?.numTrees ?? 0; together && k < outputs; k++)
         yield* trees.grow(round, k, memory.pairs.subarray(2 * k * stride, 2 * (k + 1) * stride), scores[k], together)
