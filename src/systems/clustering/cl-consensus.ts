@@ -1,8 +1,15 @@
 import { ConfigError } from '../../base/errors.ts'
 import { CoOccurrence, sampledRows } from './parts/co-occurrence.ts'
 import { cutDendrogram } from './parts/dendrogram.ts'
-import { type CentresInput, centresState, knownCentres, layOutLocalMeans, LocalMeans, type LocalMeansMemory } from './parts/local-means.ts'
-import { meansOfLabels } from './parts/means-of-labels.ts'
+import {
+  type CentresInput,
+  centresState,
+  knownCentres,
+  layOutLocalMeans,
+  LocalMeans,
+  type LocalMeansMemory,
+  meansOfLabels,
+} from './parts/local-means.ts'
 import { packLabels } from './parts/packed-labels.ts'
 import { seedOnAllRows } from './parts/seed-centres.ts'
 import type { F64 } from '../../base/memory/dtype.ts'

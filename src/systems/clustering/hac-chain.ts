@@ -66,7 +66,7 @@ export const hacChain = defineRoleSystem({
       const { rows, memory, options } = site
       const { linkage, distance } = options
       const points = pointsOf(site.data, distance)
-      const merges = { rows: new Int32Array(2 * (rows - 1)), distances: new Float64Array(rows - 1) }
+      const merges = roomForMerges(rows)
       if (linkage === 'single') yield* growTree(site, spanningLinks(points, memory, site), merges)
       else if (!storesPairs(linkage, rows, site.width)) yield* followChains(site, wardLinks(points, memory, site), merges)
       else yield* followChains(site, site.rank === 0 ? storedLinks(points, memory, linkage) : noLinks, merges)
@@ -99,16 +99,14 @@ export function requireLinkable(who: string, linkage: Linkage, metric: Metric, r
 
 /** Average linkage of `count` items with any distance, on the calling worker alone. @param distance - Is called with b < a */
 export function* averageLinkage({ sum }: Workers, count: number, distance: (a: number, b: number) => number): Task<Dendrogram> {
-  const merges = { rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) }
+  const merges = roomForMerges(count)
   yield* followChains({ rank: 0, worldSize: 1, sum }, linksByDistance(count, distance, 'average'), merges)
   return dendrogramOf(merges.rows, merges.distances, true)
 }
 
 /** The merges in the order in which they are found: a row from each of the two clusters, and their distance. */
-interface Merges {
-  readonly rows: Int32Array
-  readonly distances: Float64Array
-}
+const roomForMerges = (count: number) => ({ rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) })
+type Merges = ReturnType<typeof roomForMerges>
 
 /** The view of a worker without clusters. */
 const noLinks: Links = {

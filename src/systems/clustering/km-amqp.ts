@@ -3,13 +3,13 @@ import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { joined } from '../../data/rows/row-numbers.ts'
 import { knownCentres, layOutLocalMeans, LocalMeans, type LocalMeansMemory } from './parts/local-means.ts'
 import { packLabels, unpackLabels } from './parts/packed-labels.ts'
-import { add } from './parts/peer-means.ts'
 import { seedCentres } from './parts/seed-centres.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { type AnswerInSlices, serveTasks, TaskQueue } from './parts/task-queue.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { meansOptions, meansSystem } from './parts/clustering-system.ts'
+import { addTo } from '../shared/vectors.ts'
 
 const task = defineRecord('chunk', { chunk: 'int32', wantsLabels: 'boolean', centres: 'float64[]' })
 const reply = defineRecord('sums of a chunk', { sums: 'float64[]', labels: 'uint8[]' })
@@ -79,7 +79,7 @@ export const kmAmqp = defineRoleSystem({
           const tasks = Array.from({ length: chunksOf(site) }, (_, chunk) => task.encode({ chunk, wantsLabels, centres }))
           const replies = (yield* queue.all(tasks)).map(reply.decode)
           const sums = new Float64Array(k * (width + 1) + 1)
-          for (const each of replies) add(sums, each.sums)
+          for (const each of replies) addTo(sums, each.sums)
           return { sums, inertia: sums[sums.length - 1], replies }
         }
 
@@ -126,7 +126,7 @@ function sumsOfChunk(site: MeansSite): AnswerInSlices {
     const labels = new Int32Array(wantsLabels ? range.end - range.start : 0)
     for (const slice of cutRange(range, sliceRows)) {
       if (slice.start > range.start) yield
-      add(sums, means.assign(slice))
+      addTo(sums, means.assign(slice))
       if (wantsLabels) labels.set(means.labels, slice.start - range.start)
     }
     return reply.encode({ sums, labels: packLabels(labels, means.k) })

@@ -1,9 +1,10 @@
-import { add, layOutMeans, PeerMeans } from './parts/peer-means.ts'
+import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import type { Task } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { links, peerSystem } from './parts/clustering-system.ts'
+import { addTo } from '../shared/vectors.ts'
 
 const messages = defineMessages({
   start: { centres: 'float32[]' },
@@ -81,7 +82,7 @@ export const kmLsp2p = defineRoleSystem({
           const message = yield* receive(['poll', 'answer'])
           if (message.kind === 'poll') yield* answer(message.from, message.l)
           else {
-            add(merged, message.sums)
+            addTo(merged, message.sums)
             missing--
           }
         }

@@ -1,8 +1,9 @@
-import { add, layOutMeans, PeerMeans } from './parts/peer-means.ts'
+import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { links, peerSystem } from './parts/clustering-system.ts'
+import { addTo } from '../shared/vectors.ts'
 
 const messages = defineMessages({
   walk: { left: 'float64' },
@@ -78,7 +79,6 @@ export const kmUsp2p = defineRoleSystem({
         last = { centres: centres.slice(), sums: means.assign().slice() }
         return last.sums
       }
-      const isOver = (moved: number): boolean => moved < options.tolerance
 
       if (rank === 0) means.centres.set(means.start)
       let merged: Float64Array | undefined
@@ -91,7 +91,7 @@ export const kmUsp2p = defineRoleSystem({
             site.report(++step, means.inertia(merged))
             goesOn = yield* site.save(() => means.state)
           }
-          if (!goesOn || isOver(moved)) {
+          if (!goesOn || moved < options.tolerance) {
             for (let peer = 1; peer < worldSize; peer++) yield* send(peer, 'end', { centres: means.centres })
             return means.result()
           }
@@ -114,7 +114,7 @@ export const kmUsp2p = defineRoleSystem({
           means.centres.set(message.centres)
           return means.result()
         } else {
-          if (merged) add(merged, message.sums)
+          if (merged) addTo(merged, message.sums)
           else merged = message.sums
           missing--
         }

@@ -46,7 +46,7 @@ export const linLbfgs = defineRoleSystem({
   roles: {
     *site(site) {
       const objective = yield* openObjective(site)
-      const search = openSearch(site, objective, yield* preconditioner(site, objective, objective.curvature, objective.loss === 'squared'))
+      const search = openSearch(site, objective, yield* preconditioner(site, objective))
       /** Evaluates points until the line search accepts one. */
       function* move() {
         while (!(yield* search.tryPoint()));

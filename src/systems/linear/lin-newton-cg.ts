@@ -1,12 +1,13 @@
 import { losses } from '../../base/kernels/linear.ts'
 import { outputsOf } from './parts/design.ts'
-import { largest, layOutObjective, type Objective, openObjective, weightsOf } from './parts/objective.ts'
+import { layOutObjective, type Objective, openObjective, weightsOf } from './parts/objective.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
 import { linearSystem } from './parts/linear-system.ts'
+import { largest } from '../shared/vectors.ts'
 
 type Memory = ReturnType<typeof layOut>
 

@@ -1,13 +1,12 @@
 import { mostProducts, outputsOf } from './parts/design.ts'
-import { largest, layOutObjective, type Objective, type ObjectiveMemory, openObjective, weightsOf } from './parts/objective.ts'
+import { layOutObjective, type Objective, type ObjectiveMemory, openObjective, weightsOf } from './parts/objective.ts'
 import { descendCoordinates } from './parts/penalised-quadratic.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
-import type { Allocate } from '../../base/memory/allocate.ts'
-import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
+import type { Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
 import { linearSystem } from './parts/linear-system.ts'
-import { centreClasses } from './parts/centre-classes.ts'
+import { largest } from '../shared/vectors.ts'
 
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
@@ -69,14 +68,11 @@ export const linNewton = defineRoleSystem({
     tol: shareOfGradient,
   },
   metric: { name: 'loss', better: 'lower' },
-  layOut(shape: RoleShape, allocate: Allocate): Memory {
-    const size = Math.min(shape.width, mostProducts) + 1
-    return {
-      ...layOutObjective(shape, allocate),
-      point: allocate('float64', weightsOf(shape), 'weights'),
-      solution: allocate('float64', size, 'solution'),
-    }
-  },
+  layOut: (shape, allocate): Memory => ({
+    ...layOutObjective(shape, allocate),
+    point: allocate('float64', weightsOf(shape), 'weights'),
+    solution: allocate('float64', Math.min(shape.width, mostProducts) + 1, 'solution'),
+  }),
   roles: {
     *site(site) {
       const { memory, options } = site
@@ -228,4 +224,28 @@ function columnsToMove(w: F64, broken: F64, d: number, lanes: number, k: number)
     .sort((a, b) => pressing(b) - pressing(a))
     .slice(0, mostProducts)
     .sort()
+}
+
+/**
+ * Subtracts from the weights of one column, one per class, the number that makes their penalty smallest. Softmax does not change with it,
+ * and steps for single classes need hundreds of iterations to find it.
+ * @see Friedman, Hastie, Tibshirani, Journal of Statistical Software 33, 2010, section 4.1
+ */
+function centreClasses(weights: F64, l1: number, l2: number): void {
+  if (weights.every((weight) => weight === 0)) return
+  const shift = bestShift(weights.toSorted(), l1, l2)
+  for (let k = 0; k < weights.length; k++) weights[k] -= shift
+}
+
+/** The c that minimises l1·Σ|w − c| + ½·l2·Σ(w − c)². */
+function bestShift(sorted: Float64Array, l1: number, l2: number): number {
+  const count = sorted.length
+  // Any median is optimal, so the one nearest to 0 is taken.
+  if (l2 === 0) return Math.min(Math.max(0, sorted[(count - 1) >> 1]), sorted[count >> 1])
+  const mean = sorted.reduce((a, b) => a + b) / count
+  for (let below = 1; below < count; below++) {
+    const level = mean + (l1 * (count - 2 * below)) / (l2 * count)
+    if (level <= sorted[below]) return Math.max(level, sorted[below - 1])
+  }
+  return sorted[count - 1]
 }

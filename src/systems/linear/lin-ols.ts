@@ -70,15 +70,9 @@ const learner: StatisticLearner<ReturnType<typeof layOut>> = {
      */
     function addRows(): { readonly origin: Float64Array; readonly sums: Float64Array } {
       const { gram, scratch, block, blockTargets } = memory
-      const first =
-        weights === undefined
-          ? range.start
-          : Math.max(
-              range.start,
-              weights.findIndex((w, row) => row >= range.start && w > 0),
-            )
+      const firstWeighted = weights?.findIndex((w, row) => row >= range.start && w > 0) ?? -1
       const origin = new Float64Array(d + 1)
-      const ofOrigin = placeOf(data, first)
+      const ofOrigin = placeOf(data, Math.max(range.start, firstWeighted))
       copyFloats(features.subarray(ofOrigin * d, (ofOrigin + 1) * d), scale, shift, origin)
       origin[d] = targets[ofOrigin]
       const sums = new Float64Array(d + 1)

@@ -46,10 +46,10 @@ export const sgdAvg = defineRoleSystem({
   layOut: (shape, allocate) => layOutSgd(shape, allocate, shape.ownRows),
   roles: {
     *site(site) {
-      const { width, classes, seed, memory, options, input, resumed, worldSize } = site
+      const { options, worldSize } = site
       const data = rowsIn(site.data, site.range)
       const share = data.rows / site.rows
-      const sgd = openSgd({ data, rows: data.rows, width, classes, seed, memory, options, input, resumed })
+      const sgd = openSgd({ ...site, data, rows: data.rows })
 
       const sums = new Float64Array(2)
       for (let epoch = site.firstStep, goesOn = epoch < site.maxSteps; goesOn; epoch++) {

@@ -5,6 +5,7 @@ import { defineRoleSystem, option } from '../define.ts'
 import { GridWorker, layOutBlocks, productSystem } from './parts/grid-worker.ts'
 import { squares } from './parts/grid.ts'
 import { leftRows } from './parts/operands.ts'
+import { addTo } from '../shared/vectors.ts'
 
 /**
  * Use this system to multiply matrices on hundreds of workers that have memory for several copies of them. For your own matrices,
@@ -92,8 +93,4 @@ function* sumLayers(worker: GridWorker, layers: number): Task {
   const { i, j, layer, c } = worker
   if (layer > 0) return yield* worker.send('c', c, i, j, 0)
   for (let other = 1; other < layers; other++) addTo(c, yield* worker.receive('c', i, j, other))
-}
-
-function addTo(sum: Block, block: Block): void {
-  for (let at = 0; at < sum.length; at++) sum[at] += block[at]
 }

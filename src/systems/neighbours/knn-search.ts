@@ -78,7 +78,7 @@ export const knnSearch = defineRoleSystem({
       const { neighbours: k, power } = options
       const part = partOf(site, site.rank)
       const own = searchWithoutRoots(data, { ...part, k, power }, memory)
-      const all = (yield* site.gather(encode(own))).map(nearestIn)
+      const all = (yield* site.gather(concatenate(Uint8Array, [bytesOf(own.distances), bytesOf(own.places)]))).map(nearestIn)
       const { places, distances } = withRoots(part.dividesRows ? all.reduce((a, b) => merged(a, b, k)) : appended(all), power)
       const shape = [places.length / k, k]
       const state = { neighbours: { shape, values: places as I32 }, distances: { shape, values: distances as F64 } }
@@ -112,11 +112,7 @@ function scoreOf(nearest: Nearest, k: number, classes: number, targets: ArrayLik
   return accuracyScore(truth, highestClass(sharesOf(nearest, k, classes, 'uniform', targets), classes))
 }
 
-/** Serialises the distances, followed by the indexes. */
-function encode({ distances, places }: Nearest): Uint8Array {
-  return concatenate(Uint8Array, [bytesOf(distances), bytesOf(places)])
-}
-
+/** Reads the distances, which are followed by the indexes. */
 function nearestIn({ buffer, length }: U8): Nearest {
   const count = length / 12
   return { distances: new Float64Array(buffer, 0, count), places: new Int32Array(buffer, 8 * count, count) }

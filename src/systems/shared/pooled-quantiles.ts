@@ -16,7 +16,6 @@ interface Range {
   readonly column: number
   /** The lowest key in the range. Keys have the order of the values. */
   readonly key: number
-  readonly count: number
 }
 
 /**
@@ -31,7 +30,7 @@ export function* pooledQuantiles(
 ): Generator<Int32Array<ArrayBuffer>, ValueRange[][], void> {
   const bits = new Uint32Array(values.buffer, values.byteOffset, values.length)
   const found = Array.from({ length: width }, (): ValueRange[] => [])
-  let open: Range[] = found.map((_, column) => ({ column, key: 0, count: rows }))
+  let open: Range[] = found.map((_, column) => ({ column, key: 0 }))
   for (let shift = 28; shift >= 0; shift -= 4) {
     const places = found.map(() => new Map<number, number>())
     for (const [at, { column, key }] of open.entries()) places[column].set((key >>> shift) >>> 4, at)
@@ -47,7 +46,7 @@ export function* pooledQuantiles(
     for (const [at, count] of counts.entries()) {
       const { column, key: first } = divided[at >> 4]
       const key = first + (at & 15) * 2 ** shift
-      if (shift > 0 && count >= Math.max(leastCount, leastShare * rows)) open.push({ column, key, count })
+      if (shift > 0 && count >= Math.max(leastCount, leastShare * rows)) open.push({ column, key })
       else if (count > 0) found[column].push({ value: valueOfKey(key < 2 ** 31 ? key + 2 ** shift - 1 : key), count })
     }
   }

@@ -48,12 +48,12 @@ export const boostAdaboost = defineRoleSystem({
   roles: {
     *site(site) {
       const rounds = yield* openRounds(site)
-      for (let goesOn = site.firstStep < site.maxSteps && rounds.goesOn; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps && rounds.goesOn(); goesOn; ) {
         const error = yield* rounds.next()
-        site.endIf(!rounds.goesOn)
-        goesOn = yield* site.step(error, () => rounds.state)
+        site.endIf(!rounds.goesOn())
+        goesOn = yield* site.step(error, rounds.state)
       }
-      return { state: rounds.state }
+      return { state: rounds.state() }
     },
   },
 })

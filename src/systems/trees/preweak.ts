@@ -1,9 +1,9 @@
-import { classesOf, classRows, type ClassRows } from './parts/class-rows.ts'
+import { classesOf, classRows } from './parts/class-rows.ts'
 import { type ClassMemory, layOutClasses, treeLearner } from './parts/class-site.ts'
 import { committeeFrom, GrowingCommittee } from './parts/committee.ts'
 import { noBetterThanGuessing, reweigh, samme, voteOf } from './parts/samme.ts'
 import { Tally } from './parts/tally.ts'
-import { decodeTrees, encodeTree, type Tree } from './parts/tree.ts'
+import { decodeTrees, encodeTree } from './parts/tree.ts'
 import { TreeBytes } from './parts/tree-bytes.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem } from '../define.ts'
@@ -60,18 +60,19 @@ export const boostPreweak = defineRoleSystem({
         const own = new TreeBytes()
         const local = samme(treeLearner(site, rows, options.depth), rows.weights.slice(), options.learningRate, options.localRounds)
         for (const { hypothesis } of local) own.add(encodeTree(hypothesis))
-        for (const trees of yield* site.gather(own.values)) pool.add(trees)
+        for (const trees of yield* site.gather(own.tensor.values)) pool.add(trees)
       }
-      const P = decodeTrees(pool.values)
-      const misses = new TreeMisses(P, rows)
+      const P = decodeTrees(pool.tensor.values)
+      const predicted = new Int32Array(rows.labels.length)
+      const misses = P.map((tree) => missesOf(classesOf(tree, rows, predicted), rows.labels))
 
       const before = resumed && committeeFrom(resumed)
       const [committee, tally] = [new GrowingCommittee(before), Tally.of(rows, before)]
       const w = Float64Array.from((resumed?.['weights'].values as Float64Array | undefined) ?? rows.weights)
-      const [e, predicted] = [new Float64Array(P.length + 1), new Int32Array(w.length)]
-      const learned = (): State => ({ ...committee.state, pool: { shape: [pool.values.length], values: pool.values } })
+      const e = new Float64Array(P.length + 1)
+      const learned = (): State => ({ ...committee.state, pool: pool.tensor })
       for (let goesOn = site.firstStep < site.maxSteps && P.length > 0; goesOn; ) {
-        misses.weigh(w, e)
+        for (let h = 0; h < P.length; h++) e[h] = weightOf(misses[h], w)
         e[P.length] = w.reduce((a, b) => a + b, 0)
         yield* site.sum(e)
         let best = 0
@@ -91,28 +92,17 @@ export const boostPreweak = defineRoleSystem({
   },
 })
 
-/** The rows that each tree of a fixed list gets wrong, as one bit per tree and row. */
-class TreeMisses {
-  readonly #bits: readonly Int32Array[]
+/** The rows that a tree gets wrong, as one bit per row. @param predicted - The tree's class for each row */
+function missesOf(predicted: Int32Array, labels: Int32Array): Int32Array {
+  const bits = new Int32Array(Math.ceil(labels.length / 32))
+  for (let row = 0; row < labels.length; row++) bits[row >> 5] |= Number(predicted[row] !== labels[row]) << (row & 31)
+  return bits
+}
 
-  constructor(trees: readonly Tree[], rows: ClassRows) {
-    const { labels } = rows
-    const predicted = new Int32Array(labels.length)
-    this.#bits = trees.map((tree) => {
-      classesOf(tree, rows, predicted)
-      const bits = new Int32Array(Math.ceil(labels.length / 32))
-      for (let row = 0; row < labels.length; row++) bits[row >> 5] |= Number(predicted[row] !== labels[row]) << (row & 31)
-      return bits
-    })
-  }
-
-  /** Writes the weight of the wrong rows of each tree. */
-  weigh(weights: Float64Array, into: Float64Array): void {
-    for (const [tree, bits] of this.#bits.entries()) {
-      let sum = 0
-      for (let word = 0; word < bits.length; word++)
-        for (let left = bits[word]; left !== 0; left &= left - 1) sum += weights[32 * word + 31 - Math.clz32(left & -left)]
-      into[tree] = sum
-    }
-  }
+/** The total weight of the rows in a set of bits. */
+function weightOf(bits: Int32Array, weights: Float64Array): number {
+  let sum = 0
+  for (let word = 0; word < bits.length; word++)
+    for (let left = bits[word]; left !== 0; left &= left - 1) sum += weights[32 * word + 31 - Math.clz32(left & -left)]
+  return sum
 }

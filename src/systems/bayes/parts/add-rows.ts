@@ -2,7 +2,7 @@
 import type { Dataset } from '../../../data/dataset.ts'
 import { denseValues, tensorBlocks, valueReader } from '../../../data/disk/blocks.ts'
 import { sparseOf, widthOf } from '../../../data/sparse.ts'
-import { type ClassScores, negativeCount, priorOf, scoresOfVariances } from './class-scores.ts'
+import { type ClassScores, negativeCount, scoresOfCounts, scoresOfVariances } from './class-scores.ts'
 
 /** The same options as `nb-sums`. */
 interface BlockOptions {
@@ -84,7 +84,5 @@ export function addCounts(data: Dataset, before: ClassScores | undefined, option
     for (let at = c * d; at < (c + 1) * d; at++)
       slope[at] = slope[at] === 0 ? oldSlope[at] + change : Math.log(Math.exp(oldSlope[at] + change) + slope[at] / totals[c])
   }
-  const prior = priorOf(counts, options.prior, fitPrior)
-  const none = new Float64Array(0)
-  return { prior, counts, offset: prior.map((share) => Math.log(share)), slope, center: none, curve: none, totals }
+  return scoresOfCounts({ counts, slope, totals }, options.prior, fitPrior)
 }

@@ -42,7 +42,7 @@ export function classScoresFrom(state: State): ClassScores {
 }
 
 /** The class priors: as given, from the row counts, or uniform. */
-export function priorOf(counts: Float64Array, given: ArrayLike<number>, fromRows: boolean): Float64Array {
+function priorOf(counts: Float64Array, given: ArrayLike<number>, fromRows: boolean): Float64Array {
   const all = counts.reduce((a, b) => a + b, 0)
   return counts.map((count, c) => given[c] ?? (fromRows ? count / all : 1 / counts.length))
 }
@@ -101,19 +101,20 @@ export function scoresOfVariances(
 /** The multinomial model, for features that are counts. @param alpha - Added to the count of every column */
 export function countScores({ all }: ClassMoments, alpha: number, given: ArrayLike<number>, fitPrior: boolean): ClassScores {
   const counts = Float64Array.from(all, ({ weight }) => weight)
-  const prior = priorOf(counts, given, fitPrior)
   const totals = Float64Array.from(all, ({ weight, mean }) => mean.reduce((a, b) => a + b, 0) * weight + alpha * mean.length)
   const slope = all.flatMap(({ weight, mean }, c) => Array.from(mean, (value) => Math.log((value * weight + alpha) / totals[c])))
+  return scoresOfCounts({ counts, slope: Float64Array.from(slope), totals }, given, fitPrior)
+}
+
+/** Completes a multinomial model with its priors. */
+export function scoresOfCounts(
+  learned: Required<Pick<ClassScores, 'counts' | 'slope' | 'totals'>>,
+  given: ArrayLike<number>,
+  fitPrior: boolean,
+): ClassScores {
+  const prior = priorOf(learned.counts, given, fitPrior)
   const none = new Float64Array(0)
-  return {
-    prior,
-    counts,
-    offset: prior.map((share) => Math.log(share)),
-    slope: Float64Array.from(slope),
-    center: none,
-    curve: none,
-    totals,
-  }
+  return { ...learned, prior, offset: prior.map((share) => Math.log(share)), center: none, curve: none }
 }
 
 /** The error for a negative count. */

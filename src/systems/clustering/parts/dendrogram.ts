@@ -1,5 +1,4 @@
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
-import { rootOf } from './root-of.ts'
 
 /** The merges of n rows, by ascending distance. Node i is row i if i < n, and otherwise the result of merge i − n. */
 export interface Dendrogram {
@@ -24,6 +23,15 @@ export function dendrogramOf(rows: I32, distances: F64, lowerFirst: boolean): De
     parents[a] = parents[b] = n + at
   }
   return { children, distances: Float64Array.from(order, (merge) => distances[merge]) }
+}
+
+/** The root of an element in a union-find forest, where a root is its own parent. It halves the path for later calls. */
+function rootOf(parents: Int32Array, element: number): number {
+  while (parents[element] !== element) {
+    parents[element] = parents[parents[element]]
+    element = parents[element]
+  }
+  return element
 }
 
 /** The cluster of each row if the last `k` − 1 merges are undone. As in scikit-learn, a cluster's number is its place in a heap of nodes. */

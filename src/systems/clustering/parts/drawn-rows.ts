@@ -15,22 +15,17 @@ export interface Drawn {
 export const sampleWords = (seed: number, step: number, count: number): I32 =>
   new Int32Array(count).map((_, place) => word(seed, drawStream, step, place))
 
+type DrawingSite = Pick<Site, 'range' | 'blocks' | 'rank'> & { readonly data: { readonly weight?: Float64Array | undefined } }
+
 /** Returns a function that finds this worker's part of a sample, from one random word for each row of the whole sample. */
-export function drawing({
-  data,
-  range,
-  blocks,
-  rank,
-}: Pick<Site, 'range' | 'blocks' | 'rank'> & { readonly data: { readonly weight?: Float64Array | undefined } }): (words: I32) => Drawn {
+export function drawing({ data, range, blocks, rank }: DrawingSite): (words: I32) => Drawn {
   const own = range.end - range.start
   const weights = data.weight?.subarray(range.start, range.end)
   /** Cumulative weight at the end of each group of rows. */
   const ends = new Float64Array(weights ? Math.ceil(own / groupRows) : 0)
   for (let row = 0, sum = 0; weights && row < own; row++) ends[Math.floor(row / groupRows)] = sum += weights[row]
-  const [all, before] = [
-    blocks.reduce((sum, { weight }) => sum + weight, 0),
-    blocks.slice(0, rank).reduce((sum, { weight }) => sum + weight, 0),
-  ]
+  const all = blocks.reduce((sum, { weight }) => sum + weight, 0)
+  const before = blocks.slice(0, rank).reduce((sum, { weight }) => sum + weight, 0)
   const here = blocks[rank].weight
   /** The row whose interval of cumulative weight contains `target`. */
   const rowAt = (target: number): number => {

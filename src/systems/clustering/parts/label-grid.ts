@@ -77,11 +77,8 @@ export class LabelGrid {
     this.#move(mean, new Int32Array(this.#weights.length))
     const scatter = this.#distances(mean, this.#weights.slice()).reduce((sum, distance, cell) => sum + this.#weights[cell] * distance, 0)
     let clusters = this.#nearest(centres)
-    for (
-      let iteration = 0, movement = Infinity;
-      iteration < iterations && movement > (tol * scatter) / (total * this.#width);
-      iteration++
-    ) {
+    const leastMovement = (tol * scatter) / (total * this.#width)
+    for (let iteration = 0, movement = Infinity; iteration < iterations && movement > leastMovement; iteration++) {
       movement = this.#move(centres, clusters)
       clusters = this.#nearest(centres)
     }

@@ -3,7 +3,7 @@ import { shifted } from './shifted.ts'
 import { u } from '../../../base/rng.ts'
 import type { Learner, LearnerContext, LearnerShape, Stage, StatisticLearner } from '../../statistic-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
-import { type CentresInput, centresState } from './local-means.ts'
+import { type CentresInput, centresState, knownCentres } from './local-means.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 
 /** The arrays of one worker in the data segment. */
@@ -142,7 +142,7 @@ class Lloyd implements Learner {
   }
 
   restore(state: Learner['state']): void {
-    shifted((state['exactCenters'] ?? state.centers)?.values as Centers, -this.#c.data.shift, this.#centers)
+    shifted(knownCentres(state)!, -this.#c.data.shift, this.#centers)
     this.#hasCenters = true
     this.#phase = this.#tol > 0 ? { kind: 'variance' } : { kind: 'lloyd' }
   }

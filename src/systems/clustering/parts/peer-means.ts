@@ -57,8 +57,3 @@ export class PeerMeans extends LocalMeans<F32> {
     return { state: this.state, ofRows: { labels: this.labels.slice() } }
   }
 }
-
-/** into += other */
-export function add(into: Float64Array, other: Float64Array): void {
-  for (let i = 0; i < into.length; i++) into[i] = into[i] + other[i]
-}

@@ -5,7 +5,7 @@ import type { Outcome, Site, State, Task } from '../../../engine/roles/role.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks } from './lloyd-rows.ts'
-import { type CentresInput, centresState } from './local-means.ts'
+import { type CentresInput, centresState, knownCentres } from './local-means.ts'
 
 type MeansSite = Site<LloydMemory, { readonly k: number; readonly tol: number; readonly minRows: number }, CentresInput>
 
@@ -45,7 +45,7 @@ export class SecretMeans {
   *start(): Task {
     const { resumed, options, data, rows, width } = this.#site
     if (resumed) {
-      shifted((resumed['exactCenters'] ?? resumed['centers']).values as Centers, -data.shift, this.#centers)
+      shifted(knownCentres(resumed)!, -data.shift, this.#centers)
       const [variance, hasConverged] = resumed[progressName].values
       this.#variance = variance
       this.hasConverged = hasConverged === 1

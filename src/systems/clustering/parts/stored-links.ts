@@ -15,10 +15,6 @@ interface Pairs {
   readonly nearest: Int32Array
 }
 
-export function storedLinks(points: Points, memory: LinkMemory, linkage: Linkage): Links {
-  return linksOf(allPairs(points, memory), linkage)
-}
-
 /** The links of `count` items with any distance. @param distance - Is called once for each pair, with b < a */
 export function linksByDistance(count: number, distance: (a: number, b: number) => number, linkage: Linkage): Links {
   const pairs = emptyPairs(count)
@@ -106,7 +102,8 @@ function emptyPairs(count: number): Pairs {
   }
 }
 
-function allPairs(points: Points, memory: LinkMemory): Pairs {
+/** The links of points, whose distances the kernels compute. */
+export function storedLinks(points: Points, memory: LinkMemory, linkage: Linkage): Links {
   const { count, width } = points
   const { tiles, queries, into } = memory
   const { values, starts, nearest } = emptyPairs(count)
@@ -138,5 +135,5 @@ function allPairs(points: Points, memory: LinkMemory): Pairs {
     measure(end, end - first)
     for (let point = first; point < end; point++) keep(point, (point - first) * inWholeTiles(end))
   }
-  return { values, starts, nearest }
+  return linksOf({ values, starts, nearest }, linkage)
 }

@@ -25,7 +25,7 @@ export function treeClustersState({ column, databases, trees, clusters, distance
   return {
     column: { shape: [1], values: Int32Array.of(column) },
     databases: { shape: [M], values: databases },
-    trees: { shape: [bytes.values.length], values: bytes.values },
+    trees: bytes.tensor,
     clusters: { shape: [M], values: clusters },
     distances: { shape: [M, M], values: distances },
   }

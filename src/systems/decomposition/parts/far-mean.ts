@@ -26,15 +26,14 @@ export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: nu
   const squares = mean.reduce((sum, value) => sum + value ** 2, 0)
   const isFar = weight * squares > far * spread
   const first = isFar ? mean.map((value) => value / Math.sqrt(squares)) : new Float64Array(d)
-  let turned = new Float64Array(d)
   // Power iteration: each round shrinks the error by a factor of at least `far`.
   for (let round = 0; isFar && round < 5; round++) {
-    turned = times(matrix, first)
+    const turned = times(matrix, first)
     const next = first.map((_, j) => turned[j] + weight * mean[j] * dot(mean, first))
     const length = Math.sqrt(dot(next, next))
     for (let j = 0; j < d; j++) first[j] = next[j] / length
   }
-  turned = times(matrix, first)
+  const turned = times(matrix, first)
   const [own, along] = [dot(first, turned), dot(first, mean)]
   const rest = mean.map((value, j) => value - along * first[j])
   for (let i = 0; i < d; i++)

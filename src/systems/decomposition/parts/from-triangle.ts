@@ -1,6 +1,6 @@
 /** Least squares and principal components from the triangle R. Both have the condition number of the rows, not its square. */
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { dot } from '../../../base/sums.ts'
+import { dot, sumOf } from '../../../base/sums.ts'
 import { type CentredQr, uncentred } from './centred-qr.ts'
 import { asComponents, type Components, countOf } from './components.ts'
 import { jacobiSvd } from './jacobi-svd.ts'
@@ -77,14 +77,7 @@ export function componentsOf(
   const values = jacobiSvd(rows, d)
   const order = Array.from(values.keys()).sort((i, j) => values[j] - values[i] || i - j)
   const all = order.slice(0, options.rows).map((i) => values[i] ** 2)
-  const squares = all.slice(
-    0,
-    countOf(
-      options.components,
-      all,
-      all.reduce((sum, square) => sum + square, 0),
-    ),
-  )
+  const squares = all.slice(0, countOf(options.components, all, sumOf(all)))
   const vectors = Float64Array.from({ length: squares.length * d }, (_, at) => {
     const i = order[Math.floor(at / d)]
     return values[i] > 0 ? rows[i * d + (at % d)] / values[i] : 0

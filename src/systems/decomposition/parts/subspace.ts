@@ -25,8 +25,7 @@ type SubspaceMemory = ReturnType<typeof layOutSubspace>
 
 /** l, the dimension of the subspace. */
 function widthOf({ width, rows, options }: RoleShape<SubspaceOptions>): number {
-  const all = Math.min(width, rows)
-  return options.components < 1 ? all : Math.min(width, options.components + options.oversamples)
+  return Math.min(width, options.components < 1 ? rows : options.components + options.oversamples)
 }
 
 export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allocate) {
@@ -91,7 +90,12 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>) {
   /** Z(QᵀZ)⁻¹Zᵀ = F·Fᵀ, whose largest eigenvectors are those of FᵀF times F. */
   function solve(): Components {
     const { matrix } = eigen
-    for (let a = 0; a < l; a++) for (let b = 0; b <= a; b++) matrix[a * l + b] = along(b, (j) => basis[a * d + j])
+    for (let a = 0; a < l; a++)
+      for (let b = 0; b <= a; b++) {
+        let sum = 0
+        for (let j = 0; j < d; j++) sum += products[j * wide + b] * basis[a * d + j]
+        matrix[a * l + b] = sum
+      }
     const inner = symmetricEigen(eigen, l, () => l)
     const factors = new Float64Array(d * l)
     for (let v = 0; v < l && inner.values[v] > 1e-13 * inner.values[0]; v++) {
@@ -120,12 +124,6 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>) {
       return square - mean.weight * from ** 2
     })
     return asComponents({ vectors, squares, inner: aboutMean, spread }, mean, options)
-  }
-
-  function along(column: number, of: (j: number) => number): number {
-    let sum = 0
-    for (let j = 0; j < d; j++) sum += products[j * wide + column] * of(j)
-    return sum
   }
 
   return {

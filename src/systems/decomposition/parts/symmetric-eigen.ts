@@ -93,15 +93,8 @@ export function turn(vector: Float64Array): void {
   if (most < 0) for (let j = 0; j < vector.length; j++) vector[j] = -vector[j]
 }
 
-interface Tridiagonal {
-  readonly diagonal: Float64Array
-  /** The off-diagonal. Element i couples i − 1 and i. */
-  readonly beside: Float64Array
-  /** |u|²/2 of the reflection whose u is row i of `a`. */
-  readonly lengths: Float64Array
-}
-
-function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: EigenKernels): Tridiagonal {
+/** Element i of the off-diagonal `beside` couples i − 1 and i. `lengths` has |u|²/2 of the reflection whose u is row i of `a`. */
+function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: EigenKernels) {
   const [diagonal, beside, lengths] = [new Float64Array(n), new Float64Array(n), new Float64Array(n)]
   const room = scratch.length / 2
   let before: Reflection = { u: a.subarray((n - 1) * n, n * n), p: scratch.subarray(0, room).fill(0) }

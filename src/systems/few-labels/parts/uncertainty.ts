@@ -1,3 +1,5 @@
+import { highestAt } from '../../shared/highest-class.ts'
+
 /** The ways in which active learning ranks rows. */
 export const strategies = ['margin', 'least-confidence', 'entropy', 'committee', 'random'] as const
 
@@ -18,12 +20,8 @@ export function doubtOf(strategy: Strategy, members: readonly Float64Array[], ro
   const p = new Array<number>(classes).fill(0)
   const votes = new Array<number>(classes).fill(0)
   for (const all of members) {
-    let best = 0
-    for (let c = 0, first = row * classes; c < classes; c++) {
-      p[c] += all[first + c] / members.length
-      if (all[first + c] > all[first + best]) best = c
-    }
-    votes[best]++
+    for (let c = 0; c < classes; c++) p[c] += all[row * classes + c] / members.length
+    votes[highestAt(all, row * classes, classes)]++
   }
   const certainty = Math.max(...p)
   const guess = p.indexOf(certainty)

@@ -205,8 +205,7 @@ export function* openDesign(
     adapt(shape, learner) {
       let loss = 0
       eachBlock((rows, at, start, count) => {
-        const scored = scoredRows(start, count)
-        loss += kernels.adapt(shape, rows, at, at + count, scored, lanes, outputs, learner)
+        loss += kernels.adapt(shape, rows, at, at + count, scoredRows(start, count), lanes, outputs, learner)
       })
       return loss
     },

@@ -64,7 +64,10 @@ export function solveNormalEquations(
     for (let j = 0; j < d; j++) a[i * d + j] = full[i * size + j] + (i === j ? options.lambda : 0)
     b[i] = full[i * size + d]
   }
-  const coefficients = (options.fitIntercept ? undefined : solveFar(products(mean), mean, count, options.lambda)) ?? solve(a, b, d)
+  const far = options.fitIntercept ? undefined : solveFar(products(mean), mean, count, options.lambda)
+  const x = b.slice()
+  // If columns are linearly dependent, the solution is the one with the minimum norm, as in scikit-learn.
+  const coefficients = far ?? (solvePositive(a.slice(), d, [x], leastShare) ? x : solveSmallest(a, b, d))
   let intercept = 0
   if (options.fitIntercept) {
     intercept = mean[d]
@@ -108,16 +111,6 @@ function solveFar(products: F64, mean: Float64Array, weight: number, lambda: num
   for (const [i, j] of kept.entries()) unknowns[j] = x[i]
   far.weights(unknowns, 1)
   return unknowns.subarray(0, d)
-}
-
-/**
- * Solves a·x = b for a symmetric positive semidefinite `[d, d]` matrix, and overwrites `a`. If columns are linearly dependent, it returns
- * the minimum-norm solution, as scikit-learn does.
- */
-function solve(a: Float64Array, b: Float64Array, d: number): Float64Array {
-  const whole = a.slice()
-  const x = Float64Array.from(b)
-  return solvePositive(a, d, [x], leastShare) ? x : solveSmallest(whole, b, d)
 }
 
 /** The minimum-norm solution, by eigendecomposition. The matrix is scaled to a unit diagonal, so its rank does not depend on the units. */

@@ -5,6 +5,7 @@ import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
 import type { OptionValues } from '../../define.ts'
 import type { objectiveOptions } from './objective-options.ts'
+import { largest } from '../../shared/vectors.ts'
 
 export interface ObjectiveMemory extends DesignMemory {
   /** The gradient of the weights `[d + 1, lanes]`, followed by the loss. */
@@ -94,11 +95,4 @@ export function* openObjective(site: Site<ObjectiveMemory, OptionValues<typeof o
       return { coef: { shape: [outputs, d], values: coef }, intercept: { shape: [outputs], values: intercept } }
     },
   }
-}
-
-/** The largest absolute value. */
-export function largest(values: F64): number {
-  let most = 0
-  for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i]))
-  return most
 }

@@ -10,10 +10,8 @@ const leastPivot = 1e-14
 /** Divides a direction `[d + 1, lanes]` by an estimate of the Hessian, in place. */
 export type Preconditioner = (direction: Float64Array) => void
 
-type Penalised = Pick<Objective, 'design' | 'l2' | 'interceptL2'>
-
 /** The curvature of each row in the mean loss, if only one in `every` rows is used. */
-function sampledCurvature({ data }: Site, { design }: Penalised, curvature: number, every: number): CurvatureOf {
+function sampledCurvature({ data }: Site, { design, curvature }: Objective, every: number): CurvatureOf {
   const { firstRow = 0 } = data
   return (start, end, into) => {
     for (let row = start; row < end; row++)
@@ -22,14 +20,15 @@ function sampledCurvature({ data }: Site, { design }: Penalised, curvature: numb
 }
 
 /** The diagonal of the initial Hessian over all workers, `[d + 1]`. */
-function* diagonalOf(site: Site<DesignMemory>, objective: Penalised, curvature: number): Task<Float64Array> {
+function* diagonalOf(site: Site<DesignMemory>, objective: Objective): Task<Float64Array> {
+  const { design, curvature, l2, interceptL2 = 0 } = objective
   const { width: d, memory } = site
   const own = memory.squares.fill(0)
-  objective.design.squares(sampledCurvature(site, objective, curvature, 1), own)
+  design.squares(sampledCurvature(site, objective, 1), own)
   yield* site.sum(own)
   const squares = new Float64Array(d + 1)
-  for (let j = 0; j < d; j++) squares[j] = Math.max(0, own[j] - curvature * memory.means[j] ** 2) + objective.l2
-  squares[d] = curvature + (objective.interceptL2 ?? 0)
+  for (let j = 0; j < d; j++) squares[j] = Math.max(0, own[j] - curvature * memory.means[j] ** 2) + l2
+  squares[d] = curvature + interceptL2
   return squares
 }
 
@@ -43,7 +42,7 @@ function scaledBy(factors: Float64Array): Preconditioner {
 
 /** The Jacobi preconditioner, which divides by the diagonal of the initial Hessian. */
 export function* jacobi(site: Site<DesignMemory>, objective: Objective): Task<Preconditioner> {
-  const diagonal = yield* diagonalOf(site, objective, objective.curvature)
+  const diagonal = yield* diagonalOf(site, objective)
   // The variance of a constant column is only the rounding error of its squares.
   const least = (j: number): number => leastPivot * (site.memory.squares[j] ?? 0)
   return scaledBy(diagonal.map((square, j) => (square > 0 ? 1 / Math.max(square, least(j)) : 0)))
@@ -52,31 +51,28 @@ export function* jacobi(site: Site<DesignMemory>, objective: Objective): Task<Pr
 /**
  * Returns a function that divides a direction `[d + 1, lanes]` by the initial Hessian of the mean loss, in place. It uses a Cholesky factor
  * of the Gram matrix over all workers, or only its diagonal if there are too many columns.
- * @param curvature - The initial second derivative of each row's loss
- * @param isExact - Use all rows, even if a sample would do
  */
-export function* preconditioner(site: Site<DesignMemory>, objective: Penalised, curvature: number, isExact: boolean): Task<Preconditioner> {
+export function* preconditioner(site: Site<DesignMemory>, objective: Objective): Task<Preconditioner> {
   const { width: d, rows: n, data, memory } = site
   const { design, l2, interceptL2 } = objective
-  const { kernels } = design
+  const { kernels, farColumns } = design
   const { sparse } = visibleRows(data)
   let ownEntries = 0
   if (sparse) for (const { start, end } of partsOf(data, site.range)) ownEntries += sparse.starts[end] - sparse.starts[start]
   const entries = yield* site.sumOf(ownEntries)
   const perRow = data.sparse ? entries / n : d
   // A sample of the rows is enough if there are many per column. It is used only for wide rows, whose products are slow.
-  const { farColumns } = design
-  const every = isExact || farColumns || perRow < 32 ? 1 : Math.max(1, Math.floor(n / (4 * d)))
+  const every = objective.loss === 'squared' || farColumns || perRow < 32 ? 1 : Math.max(1, Math.floor(n / (4 * d)))
   const isWide = d > mostProducts
 
-  const squares = isWide || every > 1 ? yield* diagonalOf(site, objective, curvature) : new Float64Array(0)
+  const squares = isWide || every > 1 ? yield* diagonalOf(site, objective) : new Float64Array(0)
   if (isWide) {
     const mean = squares.reduce((a, b) => a + b) / (d + 1)
     return scaledBy(squares.map((square) => 1 / Math.max(mean, square)))
   }
 
   const columns = Int32Array.from({ length: d }, (_, j) => j)
-  const size = design.products(sampledCurvature(site, objective, curvature, every), columns)
+  const size = design.products(sampledCurvature(site, objective, every), columns)
   const products = memory.products.subarray(0, size * size)
   yield* site.sum(products)
   design.centred(products, columns)

@@ -39,11 +39,8 @@ export function layOutSgd(shape: RoleShape<RoleShape['options'], LinearInput>, a
   }
 }
 
-/** The part of a `site` that SGD uses. It visits the first `rows` rows of `data`. */
-type SgdSite = Pick<
-  Site<SgdMemory, OptionValues<typeof sgdOptions>, LinearInput>,
-  'data' | 'rows' | 'width' | 'classes' | 'seed' | 'memory' | 'options' | 'input' | 'resumed'
->
+/** SGD visits the first `rows` rows of `data`. */
+type SgdSite = Site<SgdMemory, OptionValues<typeof sgdOptions>, LinearInput>
 
 /** The one-vs-rest models of a worker, which SGD trains epoch by epoch. They are stored in `memory.outputs`. */
 export function openSgd(site: SgdSite) {
@@ -81,10 +78,10 @@ export function openSgd(site: SgdSite) {
     state[idle] = objective > state[best] - options.tol ? state[idle] + 1 : 0
     state[best] = Math.min(state[best], objective)
     if (state[idle] < options.patience) return
-    const isSmall = learningRate !== 'adaptive' || state[sgdState.rate] <= 1e-6
-    if (isSmall) state[ended] = 1
-    else state.set([state[sgdState.rate] / 5], sgdState.rate)
-    state[idle] = isSmall ? state[idle] : 0
+    if (learningRate === 'adaptive' && state[sgdState.rate] > 1e-6) {
+      state[sgdState.rate] /= 5
+      state[idle] = 0
+    } else state[ended] = 1
   }
 
   const state = (): State => stateOfOutputs(models, d, average)

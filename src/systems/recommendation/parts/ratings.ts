@@ -16,8 +16,8 @@ export interface Grouped {
   readonly weight?: Float32Array
 }
 
-/** One worker's ratings grouped by item, and statistics over all workers. */
-export interface Ratings {
+/** One worker's ratings grouped by item, and statistics over all workers. No weight is 0, and their mean over all workers is 1. */
+export interface Ratings extends Omit<Grouped, 'other'> {
   /** One more than the largest user number, and than the largest item number. */
   readonly users: number
   readonly items: number
@@ -25,12 +25,7 @@ export interface Ratings {
   readonly mean: number
   /** The number of ratings of each item, over all workers. */
   readonly ofItem: F64
-  /** The offset of each item's ratings on this worker, followed by the total. */
-  readonly starts: Int32Array
   readonly user: Int32Array
-  readonly value: Float32Array
-  /** The weight of each rating (default: 1). No weight is 0, and the mean over all workers is 1. */
-  readonly weight?: Float32Array
 }
 
 /** Limit for user and item numbers. The tables have a row for every number up to the largest, and float32 must represent it exactly. */

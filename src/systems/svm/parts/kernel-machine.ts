@@ -27,7 +27,7 @@ export interface KernelMachine extends Kernel {
   readonly sigmoids?: Float64Array
 }
 
-function asRows(values: Float32Array | Float64Array, width: number): HeldRows {
+export function asRows(values: Float32Array | Float64Array, width: number): HeldRows {
   const rows = values.length / width
   const features = { dtype: values instanceof Float64Array ? 'float64' : 'float32', shape: [rows, width], values } as never
   return { features, rows, normalize: { scale: 1, shift: 0 } }

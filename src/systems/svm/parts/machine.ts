@@ -16,7 +16,7 @@ export interface MachineOptions extends Kernel, Readonly<Record<string, unknown>
 export type MachineSite = Site<unknown, MachineOptions>
 
 /** The SVM for one pair of classes, or for a regression. */
-export interface Machine extends Omit<SvmRows, 'positive'> {
+export interface Machine extends SvmRows {
   readonly smo: Smo
   /** Whether all workers solve it together. */
   readonly isShared: boolean
@@ -29,7 +29,7 @@ export function kernelSpaceOf({ data, options }: MachineSite): ComparedRows {
 
 /** An SVM whose multipliers are 0. */
 export function startMachine({ data: { targets, weight }, options }: MachineSite, svm: SvmRows, isShared = false): Machine {
-  const { number, rows, places, positive } = svm
+  const { rows, positive } = svm
   const isRegression = positive === undefined
   const target = new Float64Array(rows.length)
   const low = target.slice()
@@ -40,13 +40,8 @@ export function startMachine({ data: { targets, weight }, options }: MachineSite
     if (isRegression || target[t] < 0) low[t] = -bound
     if (isRegression || target[t] > 0) high[t] = bound
   }
-  return {
-    number,
-    rows,
-    places,
-    smo: new Smo({ target, epsilon: isRegression ? (options.epsilon ?? 0) : 0, low, high }, options.tolerance),
-    isShared,
-  }
+  const smo = new Smo({ target, epsilon: isRegression ? (options.epsilon ?? 0) : 0, low, high }, options.tolerance)
+  return { ...svm, smo, isShared }
 }
 
 /** Trains an SVM to its optimum, on this worker alone. @param start - Feasible multipliers (default: 0) */

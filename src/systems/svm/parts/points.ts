@@ -3,6 +3,7 @@ import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import type { Site, State } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
 
 /** The training points of a kernel SVM, with their multipliers. SMO solves for them, and workers send them to each other. */
 export interface Points {
@@ -76,12 +77,7 @@ export function pick({ ids, y, alphas, x, width }: Points, keep: (i: number) => 
 
 /** Encodes points for a message as `[points | ids | y | x]`, 32 bits each. Multipliers are not sent. */
 export function encodePoints({ ids, y, x }: Points): Uint8Array {
-  const words = new Int32Array(1 + 2 * ids.length + x.length)
-  words[0] = ids.length
-  words.set(ids, 1)
-  words.set(y, 1 + ids.length)
-  new Float32Array(words.buffer).set(x, 1 + 2 * ids.length)
-  return new Uint8Array(words.buffer)
+  return concatenate(Uint8Array, [Int32Array.of(ids.length), ids, y, x].map(bytesOf))
 }
 
 /** @param width - Columns of a point */
@@ -110,13 +106,6 @@ export function pointsState({ ids, y, alphas, x, width }: Points): State {
 }
 
 /** The points of {@link pointsState}. */
-export function pointsFrom(state: State): Points {
-  const valuesOf = (name: string) => state[name].values
-  return {
-    ids: valuesOf('ids') as Points['ids'],
-    y: valuesOf('y') as Points['y'],
-    alphas: valuesOf('alphas') as Points['alphas'],
-    x: valuesOf('x') as Points['x'],
-    width: state['x'].shape[1],
-  }
+export function pointsFrom({ ids, y, alphas, x }: State): Points {
+  return { ids: ids.values, y: y.values, alphas: alphas.values, x: x.values, width: x.shape[1] } as Points
 }

@@ -4,6 +4,7 @@ import type { Task } from '../../../engine/roles/role.ts'
 import type { KernelValues } from './kernel.ts'
 import type { KernelRows } from './kernel-rows.ts'
 import { findViolators, solveWithin } from './working-set.ts'
+import { largest } from '../../shared/vectors.ts'
 
 /**
  * min ½βᵀKβ − zᵀβ + ε·Σ|β_t|, Σβ_t = 0, low ≤ β ≤ high. For classes, z is 1 or −1, and β_t has its sign. For a regression, z is the target.
@@ -200,7 +201,7 @@ export class Smo {
   /** The largest possible multiplier. */
   get largest(): number {
     const { low, high } = this.problem
-    return Math.max(largestOf(low), largestOf(high))
+    return Math.max(largest(low), largest(high))
   }
 
   /** Whether no pair violates the optimality conditions by more than the tolerance. */
@@ -210,7 +211,7 @@ export class Smo {
 
   /** Whether the search has stopped before the optimum, and rounding is not the reason. */
   get isUnfinished(): boolean {
-    return !this.isOptimal && this.#look(1).gap > 1e-6 * largestOf(this.problem.target)
+    return !this.isOptimal && this.#look(1).gap > 1e-6 * largest(this.problem.target)
   }
 
   /** ½βᵀKβ − zᵀβ + ε·Σ|β| */
@@ -255,11 +256,4 @@ export class Smo {
     const { coef, errors, problem } = this
     return findViolators([coef, errors, problem.low, problem.high], problem.epsilon, count)
   }
-}
-
-/** The largest absolute value. */
-function largestOf(values: F64): number {
-  let most = 0
-  for (let t = 0; t < values.length; t++) if (Math.abs(values[t]) > most) most = Math.abs(values[t])
-  return most
 }

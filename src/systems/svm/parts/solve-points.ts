@@ -4,6 +4,7 @@ import { ComparedRows } from './kernel.ts'
 import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'
 import { Smo } from './smo.ts'
+import { asRows } from './kernel-machine.ts'
 
 /** Options of {@link solvePoints}. */
 export interface PointsOptions {
@@ -28,18 +29,14 @@ export interface Solution {
 
 /** Trains an RBF SVM on some points. @param points - Their `alphas` are the starting point, and must be feasible */
 export function* solvePoints({ y, alphas, x, width }: Points, { C, gamma, tolerance = 1e-3 }: PointsOptions): Task<Solution> {
-  const n = y.length
-  const rows = { features: { dtype: 'float32', shape: [n, width], values: x }, rows: n, normalize: { scale: 1, shift: 0 } } as const
-  const compared = new ComparedRows(rows, { kernel: 'rbf', gamma, coef0: 0, degree: 0 })
+  const compared = new ComparedRows(asRows(x, width), { kernel: 'rbf', gamma, coef0: 0, degree: 0 })
   const kernel = new KernelRows(compared, Int32Array.from(y.keys()), { largest: C })
   const target = Float64Array.from(y)
   const low = target.map((side) => Math.min(0, side * C))
   const high = target.map((side) => Math.max(0, side * C))
   const smo = new Smo({ target, epsilon: 0, low, high }, tolerance)
-  yield* smo.start(
-    alphas.map((alpha, i) => alpha * y[i]),
-    kernel,
-  )
+  const start = alphas.map((alpha, i) => alpha * y[i])
+  yield* smo.start(start, kernel)
   while (yield* smo.improve(kernel));
   kernel.close()
   const { coef, intercept, objective, turns } = smo

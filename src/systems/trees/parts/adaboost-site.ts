@@ -1,7 +1,6 @@
-import { growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
+import type { ImpurityLimits } from '../../../base/kernels/impurity.ts'
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
-import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
@@ -9,28 +8,19 @@ import { sumOf } from '../../../base/sums.ts'
 import { ownAllReduce } from '../../../engine/program/parts.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { codeRows, placeIn } from './coded-rows.ts'
+import { placeIn } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
-import { layOutForest } from './forest-site.ts'
+import { codeTogether, layOutForest } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
 import { noBetterThanGuessing } from './samme.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
-import { valueKindOf, type Values } from './value-kind.ts'
+import type { Values } from './value-kind.ts'
 
 /** Options of AdaBoost, as its system declares them. */
 export interface RoundOptions extends Readonly<Record<string, unknown>> {
   readonly depth: number
   readonly learningRate: number
   readonly power: 'linear' | 'square' | 'exponential'
-}
-
-/** AdaBoost, a round at a time. */
-export interface Rounds {
-  /** Trains a tree, reweights the rows, and returns the tree's error. */
-  next(): Task<number>
-  /** Whether another round can help. */
-  readonly goesOn: boolean
-  readonly state: State
 }
 
 /** The random stream for sampling rows. */
@@ -49,15 +39,11 @@ export function layOutRounds(shape: RoleShape, allocate: Allocate) {
 /** Each worker fills its own part of a sum with its best stump: the score, the gain, the number of words, and the words. */
 export const offersLength = ({ classes, worldSize }: RoleShape): number => (11 + 2 * classes) * worldSize
 
-/** Encodes the rows together with the other workers of the process. When resuming, restores the row weights from the saved trees. */
-export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
+/** AdaBoost, a round at a time. When resuming, it restores the row weights from the saved trees. */
+export function* openRounds(site: Site<unknown, RoundOptions>) {
   const { data, rank, worldSize: p, rows: n, width: d, classes: K, options, seed, firstStep } = site
-  const { rows: ofProcess, growth: ofRanks, sums: ofSums, ownWeights, taken } = site.shared.memory as ReturnType<typeof layOutRounds>
-  const [growth, sums] = [ofRanks[rank], ofSums[rank]]
-  const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
-  const Kind = valueKindOf(data, 0, n)
-  const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind)
-  yield* site.sumOf(0) // Wait until all columns are encoded.
+  const { ownWeights, taken } = site.shared.memory as ReturnType<typeof layOutRounds>
+  const { kernels, Kind, rows, growth, sums } = yield* codeTogether(site)
 
   let x: Values | undefined
   const { targets } = data
@@ -68,38 +54,29 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   else w.fill(1)
   // The loss of each row is needed only while no tree grows.
   const off = growth.records
-  const committee = new GrowingCommittee(undefined, centre)
   let goesOn = true
   kernels.raiseWrong(w, off, 1)
 
   const before = site.resumed && committeeFrom(site.resumed)
   for (const [tree] of before?.groups ?? []) vote(tree)
-  if (before) return rounds(new GrowingCommittee(before))
-  return rounds(committee)
-
-  function rounds(learned: GrowingCommittee): Rounds {
-    let t = firstStep
-    return {
-      *next() {
-        const { tree, gains } = K > 0 ? yield* classTree(t) : valueTree(t)
-        t++
-        const { error, alpha } = vote(tree)
-        // A tree that is no better than guessing has no vote.
-        if (alpha === undefined) {
-          if (learned.size === 0) {
-            if (K > 0) throw noBetterThanGuessing('boost-adaboost')
-            learned.add([tree], 1, gains)
-          }
-        } else learned.add([tree], alpha, gains)
-        return error
-      },
-      get goesOn() {
-        return goesOn
-      },
-      get state() {
-        return learned.state
-      },
-    }
+  const learned = new GrowingCommittee(before, before ? undefined : centre)
+  let round = firstStep
+  return {
+    /** Trains a tree, reweights the rows, and returns the tree's error. */
+    *next(): Task<number> {
+      const { tree, gains } = K > 0 ? yield* classTree(round++) : valueTree(round++)
+      const { error, alpha } = vote(tree)
+      // A tree that is no better than guessing has no vote.
+      if (alpha !== undefined) learned.add([tree], alpha, gains)
+      else if (learned.size === 0) {
+        if (K > 0) throw noBetterThanGuessing('boost-adaboost')
+        learned.add([tree], 1, gains)
+      }
+      return error
+    },
+    /** Whether another round can help. */
+    goesOn: () => goesOn,
+    state: (): State => learned.state,
   }
 
   /** Threads take one column after the other, so none waits for an interrupted one. Other workers have fixed columns. */

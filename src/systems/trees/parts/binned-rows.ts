@@ -14,7 +14,7 @@ import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { pooledQuantiles, sampleOfRanges } from '../../shared/pooled-quantiles.ts'
 import { type BinEnds, type BinMemory, cutFeature, narrowed, sampleRows, valueBlocks } from './bins.ts'
-import { ByteExchange } from './byte-exchange.ts'
+import { allToAll } from './byte-exchange.ts'
 import { type Groups, groupsOf, inColumnOrder, meet, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
 import { type ValueKind, valueKindOf, type Values, valuesIn } from './value-kind.ts'
 
@@ -159,7 +159,7 @@ function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, isDivided: boole
   const sent = blocks.map((block) => picked.subarray(block.start * rows.length, block.end * rows.length))
   const parts = Array.from(counts, (count, from) => (from === rank ? sent[rank] : new Stored(count * width)))
   const longest = Math.max(...counts) * Math.ceil(data.width / worldSize) * Stored.BYTES_PER_ELEMENT
-  yield* new ByteExchange(site).allToAll(sent.map(bytesOf), parts.map(bytesOf), longest)
+  yield* allToAll(site, sent.map(bytesOf), parts.map(bytesOf), longest)
   const piecesOf = (f: number): Values[] => parts.map((part) => columnOf(part, f))
   return upTo(width).map((f) => concatenate<Values>(Stored, piecesOf(f)))
 }

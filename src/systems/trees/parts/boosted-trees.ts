@@ -107,9 +107,8 @@ export class GrowingTrees {
 
   /** The model as the learned state of a run. */
   get state(): State {
-    const { values } = this.#trees
     return {
-      trees: { shape: [values.length], values },
+      trees: this.#trees.tensor,
       prior: { shape: [this.#prior.length], values: this.#prior as F64 },
       losses: { shape: [this.#losses.length], values: Float64Array.from(this.#losses) },
       gains: { shape: [this.#gains.length], values: this.#gains },

@@ -13,7 +13,7 @@ import { upTo } from '../../../base/up-to.ts'
 import type { Task } from '../../../engine/roles/role.ts'
 import { mostBins, narrowed } from './bins.ts'
 import { alone, byOwnColumns } from './gbt-together.ts'
-import { ByteExchange } from './byte-exchange.ts'
+import { allToAll, joinRows } from './byte-exchange.ts'
 import { type Boosting, type PairRows, PairTrees } from './grow-pairs.ts'
 import type { GbtShape } from './pair-site.ts'
 import { outputsOf } from './losses.ts'
@@ -84,10 +84,9 @@ export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory
   const last = isCheap && !prefersRows ? memory.last : undefined
   const numDealt = last ? loss.prior.length - 1 : memory.numDealt
   if (numDealt === 0 && !last) return undefined
-  const others = new ByteExchange(site)
   const bins = narrowed(memory.bins, of.columns.numColumns)
-  yield* others.joinRows(ownBins.values, bins.values, bins.width)()
-  yield* others.joinRows(site.memory.learned, memory.learned, 4)()
+  yield* joinRows(site, ownBins.values, bins.values, bins.width)()
+  yield* joinRows(site, site.memory.learned, memory.learned, 4)()
   kernels.transpose(bins, 0, site.rows)
   const dealt = numDealt > 0 ? dealtTrees(of, { ...memory, bins, numDealt }) : undefined
   if (!last) return dealt
@@ -97,7 +96,7 @@ export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory
   const [scores, values] = [site.memory.scores.subarray(first, first + end - start), memory.values.subarray(start, end)]
   const trees = new PairTrees(of, { ...memory, grower: last, bins, joint: undefined }, 0, site.rows)
   const together = byOwnColumns(site, trees.grower)
-  const joinPairs = others.joinRows(site.memory.pairs.subarray(2 * first), memory.pairs, 8)
+  const joinPairs = joinRows(site, site.memory.pairs.subarray(2 * first), memory.pairs, 8)
   return {
     numTrees: numDealt + 1,
     *sharePairs() {
@@ -123,7 +122,6 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
   const trees = new PairTrees(of, memory, 0, site.rows)
   const together = alone(trees.grower)
   const { copyBytes, axpyFloat32 } = trees.grower.wasm
-  const others = new ByteExchange(site)
   const valueBytes = site.memory.scores.byteLength / loss.prior.length
   const treeBytes = recordBytes(memory.grower.maxLeaves)
   const [pairBytes, resultBytes] = [2 * valueBytes, valueBytes + treeBytes]
@@ -145,7 +143,7 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
     numTrees: numDealt,
     *sharePairs() {
       if (inPlace) inPlace.meet(most * pairBytes, 1)
-      else yield* others.allToAll(sentPairs, inboxes, most * pairBytes)
+      else yield* allToAll(site, sentPairs, inboxes, most * pairBytes)
     },
     *grow(round) {
       for (let k = next(first); k < numDealt; k = next(k + 1)) {
@@ -157,7 +155,7 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
         }
       }
       if (inPlace) inPlace.meet(most * resultBytes, 1)
-      else yield* others.allToAll(sentResults, receivedResults, most * resultBytes)
+      else yield* allToAll(site, sentResults, receivedResults, most * resultBytes)
       for (let k = 0, at = results.byteOffset; k < numDealt; k++, at += resultBytes) {
         axpyFloat32(1, at, site.memory.scores.byteOffset + k * valueBytes, counts[rank])
         copyBytes(at + valueBytes, records.addressOf(k), treeBytes)

@@ -19,7 +19,7 @@ export function collectTrees(
     if (left === 0) {
       left = Math.min(p, maxSteps - t)
       const own = rank < left ? grow(t + rank) : undefined
-      if (own && rank > 0) yield* send(0, treeTag, encode(own))
+      if (own && rank > 0) yield* send(0, treeTag, concatenate(Uint8Array, [bytesOf(own.gains), own.tree]))
       else if (own) round.push(own)
       for (let from = 1; rank === 0 && from < left; from++) round.push(decode((yield* receive([treeTag], from)).bytes, d))
     }
@@ -28,10 +28,7 @@ export function collectTrees(
   }
 }
 
-function encode({ tree, gains }: Grown): Uint8Array {
-  return concatenate(Uint8Array, [bytesOf(gains), tree])
-}
-
+/** Reads the gains, which are followed by the tree. */
 function decode(bytes: Grown['tree'], d: number): Grown {
   return { gains: new Float64Array(bytes.slice(0, 8 * d).buffer), tree: bytes.subarray(8 * d) }
 }

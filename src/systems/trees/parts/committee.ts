@@ -1,5 +1,5 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { sharesOfSum } from './forest.ts'
+import { addAnswers, sharesOfSum } from './forest.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 import type { State } from '../../../engine/roles/role.ts'
@@ -23,12 +23,7 @@ export interface Committee {
 export function groupShares(group: readonly Tree[], x: ArrayLike<number>, d: number, into: Float64Array): void {
   const classes = into.length / (x.length / d)
   into.fill(0)
-  for (const tree of group) {
-    for (let row = 0, at = 0; at < into.length; row++, at += classes) {
-      const leaf = leafOf(tree, x, row * d) * classes
-      for (let c = 0; c < classes; c++) into[at + c] = into[at + c] + tree.leaves[leaf + c]
-    }
-  }
+  for (const tree of group) addAnswers(tree, x, d, into)
   for (let at = 0; at < into.length; at += classes) {
     let sum = 0
     for (let c = 0; c < classes; c++) sum += into[at + c]
@@ -114,9 +109,8 @@ export class GrowingCommittee {
 
   /** The committee as the learned state of a run. */
   get state(): State {
-    const { values } = this.#trees
     return {
-      trees: { shape: [values.length], values },
+      trees: this.#trees.tensor,
       members: { shape: [this.#members.length], values: Int32Array.from(this.#members) },
       votes: { shape: [this.#votes.length], values: Float64Array.from(this.#votes) },
       importances: { shape: [this.#importances.length], values: this.#importances },

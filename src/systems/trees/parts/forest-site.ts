@@ -12,6 +12,7 @@ import { growTree, sharesOf } from './grow-impurity.ts'
 import { pruneTree } from './prune-tree.ts'
 import { encodeTree, leafOf, type Tree } from './tree.ts'
 import { valueKindOf, type Values } from './value-kind.ts'
+import { highestAt } from '../../shared/highest-class.ts'
 
 /** Options of the trees of a forest, as a system declares them. */
 export interface ForestOptions extends Omit<ImpurityLimits, 'isRandom' | 'columns'>, Readonly<Record<string, unknown>> {
@@ -41,6 +42,17 @@ export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: numbe
   }
 }
 
+/** Encodes all rows together with the other workers of the process. @param areCounts - See {@link codeRows} */
+export function* codeTogether({ data, rank, rows: n, shared, sumOf }: Site, areCounts = false) {
+  const memory = shared.memory as ForestMemory
+  const growth = memory.growth[rank]
+  const kernels = growthKernels(Segment.of(memory.rows.codes) as Segment)
+  const Kind = valueKindOf(data, 0, n)
+  const rows = codeRows(kernels, data, { start: 0, end: n }, memory.rows, growth, Kind, areCounts)
+  yield* sumOf(0) // Wait until all columns are encoded.
+  return { kernels, Kind, rows, growth, sums: memory.sums[rank] }
+}
+
 /** An encoded tree, and the gain of each column. */
 export interface Grown {
   readonly tree: U8
@@ -53,16 +65,11 @@ const scoredRows = 1000
 /** The random stream for growing trees. */
 const treeStream = 9
 
-/** Encodes the rows together with the other workers of the process, and grows the trees of a forest. Each tree depends only on its number. */
+/** Grows the trees of a forest. Each tree depends only on its number. */
 export function* openForest(site: Site<unknown, ForestOptions, { readonly classWeights?: readonly number[] }>) {
-  const { data, rank, rows: n, width: d, classes: K, options, seed, sum } = site
-  const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
-  const growth = ofRanks[rank]
-  const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
+  const { data, rows: n, width: d, classes: K, options, seed, sum } = site
   const { criterion, bootstrap } = options
-  const Kind = valueKindOf(data, 0, n)
-  const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind, criterion === 'poisson')
-  yield* site.sumOf(0) // Wait until all columns are encoded.
+  const { kernels, Kind, rows, growth, sums: ownSums } = yield* codeTogether(site, criterion === 'poisson')
 
   const { weights } = growth
   const labels = rows.targets
@@ -73,7 +80,7 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
   // Without bootstrap, every tree uses all rows, so `subsample` equals `balanced`.
   if (options.classWeight === 'balanced' || (options.classWeight === 'subsample' && !bootstrap)) balanceClasses(weights, labels, K)
   const isWeighted = weights.some((each) => each !== 1)
-  const sums = isWeighted && bootstrap ? ofSums[rank] : undefined
+  const sums = isWeighted && bootstrap ? ownSums : undefined
   for (let i = 0, all = 0; sums && i < n; i++) sums[i] = all += weights[i]
   const drawn = Math.max(1, options.drawn <= 1 ? Math.round(options.drawn * n) : Math.min(n, options.drawn))
 
@@ -103,10 +110,7 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
     const held = K > 0 ? tree.leaves : new Float64Array(tree.leaves.length)
     for (let start = 0; K === 0 && start < n; start += scoredRows) {
       const some = rowsAs<Values>(Kind, data, start, Math.min(n, start + scoredRows))
-      for (let i = 0, at = 0; at < some.length; i++, at += d) {
-        const leaf = leafOf(tree, some, at)
-        held[leaf] = held[leaf] + weights[start + i]
-      }
+      for (let i = 0, at = 0; at < some.length; i++, at += d) held[leafOf(tree, some, at)] += weights[start + i]
     }
     return pruneTree(tree, held, { criterion: limits.criterion, alpha: options.pruning, columns: d })
   }
@@ -165,9 +169,7 @@ function errorOf(answers: Float64Array, times: Float64Array, truth: (i: number) 
     count++
     const at = i * outputs
     if (outputs > 1) {
-      let most = 0
-      for (let c = 1; c < outputs; c++) if (answers[at + c] > answers[at + most]) most = c
-      if (most !== y) wrong++
+      if (highestAt(answers, at, outputs) !== y) wrong++
       continue
     }
     wrong += (y - answers[at] / times[i]) ** 2

@@ -23,10 +23,10 @@ export function forestMeans({ trees, centre = 0 }: Pick<Forest, 'trees' | 'centr
 }
 
 /** Adds a tree's prediction for every row of `x` `[n, d]` to `into` `[n, outputs]`. */
-export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Float64Array, counts = (_row: number) => true): void {
+export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Float64Array, counts?: (row: number) => boolean): void {
   const { leaves, outputs } = tree
   for (let row = 0, at = 0; at < into.length; row++, at += outputs) {
-    if (!counts(row)) continue
+    if (counts && !counts(row)) continue
     const leaf = leafOf(tree, x, row * d) * outputs
     for (let c = 0; c < outputs; c++) into[at + c] = into[at + c] + leaves[leaf + c]
   }
@@ -68,9 +68,8 @@ export class GrowingForest {
 
   /** The forest as the learned state of a run. */
   get state(): State {
-    const { values } = this.#trees
     return {
-      trees: { shape: [values.length], values },
+      trees: this.#trees.tensor,
       importances: { shape: [this.#importances.length], values: this.#importances },
       ...(this.error !== undefined && { error: { shape: [1], values: Float64Array.of(this.error) } }),
       ...(this.centre !== 0 && { centre: { shape: [1], values: Float64Array.of(this.centre) } }),

@@ -77,10 +77,7 @@ export function openIsolation(site: Site<ClassMemory>, samples: number, columns:
 /** Replaces each leaf's value by its path length: its depth, plus the expected splits to isolate its rows. */
 function withPaths(tree: Tree, x: Values, d: number): Tree {
   const leaves = new Float32Array(tree.leaves.length)
-  for (let at = 0; at < x.length; at += d) {
-    const leaf = leafOf(tree, x, at)
-    leaves[leaf] = leaves[leaf] + 1
-  }
+  for (let at = 0; at < x.length; at += d) leaves[leafOf(tree, x, at)]++
   for (const [leaf, rows] of leaves.entries()) leaves[leaf] = meanPath(rows)
   const open: (readonly [number, number])[] = [[tree.feature.length === 0 ? -1 : 0, 0]]
   for (let next = open.pop(); next; next = open.pop()) {

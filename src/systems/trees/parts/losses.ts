@@ -117,6 +117,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const { data, range, classes, rows: n } = site
   const { scores, learned, heldOut, pairs } = memory
   const rows = range.end - range.start
+  const stride = scores.length / outputsOf(site)
   const targets = targetsOf(site, memory)
   const { weightUnit, areEqual } = yield* weightsOfAll(site)
   const weightOf = (i: number): number => Math.fround((data.weight?.[range.start + i] ?? 1) * weightUnit)
@@ -196,7 +197,6 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
 
   const start = classes > 0 ? yield* startClasses() : yield* startValues()
   let units = start.units
-  const stride = scores.length / start.prior.length
   const own = isEven && classes > 0
   // The scores of K classes have K − 1 degrees of freedom, so Friedman scales the steps by (K − 1)/K.
   const freedom = own && classes > 2 ? (classes - 1) / classes : 1
@@ -242,7 +242,6 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     // A class without rows needs a finite score too.
     const logs = Float64Array.from(sums, (sum) => Math.log(Math.max(sum / sumLearned, 1e-9)))
     const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - logs[0])
-    const stride = scores.length / prior.length
     for (const [k, score] of prior.entries()) scores.fill(score, k * stride, (k + 1) * stride)
     const gradient = finest(sumLearned)
     return { prior, units: { gradient, hessian: 4 * gradient, loss: 2 ** 16 } }

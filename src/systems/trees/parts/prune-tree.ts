@@ -1,17 +1,14 @@
 import type { Criterion } from '../../../base/kernels/impurity.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { type Tree, TreeBuilder } from './tree.ts'
+import { sumOf } from '../../../base/sums.ts'
 
 /** The impurity of a node times its weight, up to a term that does not depend on the splits. */
 const costs: Readonly<Record<Criterion, (sums: Float64Array) => number>> = {
-  gini: (of) => weightOf(of) - of.reduce((sum, each) => sum + each ** 2, 0) / weightOf(of),
-  entropy: (of) => of.reduce((sum, each) => (each > 0 ? sum - each * Math.log2(each / weightOf(of)) : sum), 0),
+  gini: (of) => sumOf(of) - of.reduce((sum, each) => sum + each ** 2, 0) / sumOf(of),
+  entropy: (of) => of.reduce((sum, each) => (each > 0 ? sum - each * Math.log2(each / sumOf(of)) : sum), 0),
   squared_error: ([weight, sum]) => -(sum ** 2) / weight,
   poisson: ([weight, sum]) => (sum > 0 ? -sum * Math.log(sum / weight) : 0),
-}
-
-function weightOf(classes: Float64Array): number {
-  return classes.reduce((a, b) => a + b, 0)
 }
 
 /**
@@ -37,7 +34,7 @@ export function pruneTree(
   const sums: Float64Array[] = []
   const total = new Float64Array(areValues ? 2 : outputs)
   for (let leaf = 0; leaf <= inner; leaf++) for (const [i, each] of ofLeaf(leaf).entries()) total[i] = total[i] + each
-  const leafCost = alpha * (areValues ? total[0] : weightOf(total))
+  const leafCost = alpha * (areValues ? total[0] : sumOf(total))
 
   // Parents come before their children.
   const order = inner > 0 ? [0] : []

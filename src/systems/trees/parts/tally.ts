@@ -1,5 +1,6 @@
 import { type ClassRows, classesOf } from './class-rows.ts'
 import type { Committee } from './committee.ts'
+import { highestAt } from '../../shared/highest-class.ts'
 
 /** Counts the votes for each class of each row, to find the error of a growing ensemble. */
 export class Tally {
@@ -27,10 +28,7 @@ export class Tally {
   /** Whether another class wins. The lowest class wins a tie. */
   isWrong(row: number): boolean {
     const { labels, classes } = this.#rows
-    const first = row * classes
-    let best = 0
-    for (let c = 1; c < classes; c++) if (this.#votes[first + c] > this.#votes[first + best]) best = c
-    return best !== labels[row]
+    return highestAt(this.#votes, row * classes, classes) !== labels[row]
   }
 
   /** The total weight of the wrong rows. */

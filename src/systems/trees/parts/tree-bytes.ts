@@ -19,7 +19,8 @@ export class TreeBytes {
     this.#length = length
   }
 
-  get values(): U8 {
-    return this.#bytes.subarray(0, this.#length)
+  /** The trees as an array of a state. */
+  get tensor(): { readonly shape: readonly number[]; readonly values: U8 } {
+    return { shape: [this.#length], values: this.#bytes.subarray(0, this.#length) }
   }
 }
