@@ -18,7 +18,7 @@ import { copyFloats, rowsInPlace } from '../../shared/float-rows.ts'
 import { outputsOf } from './design.ts'
 import { type DualOptions, dualObjective, startMultipliers } from './dual-machines.ts'
 
-interface SplitOptions extends DualOptions {
+interface SplitOptions extends DualOptions, Readonly<Record<string, unknown>> {
   readonly splits: number
   /** The number of visits to each row per iteration. */
   readonly sweeps: number

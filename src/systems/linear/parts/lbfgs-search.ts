@@ -65,9 +65,9 @@ export function openSearch(site: SearchSite, objective: Objective, precondition:
     value,
     /** Whether the objective is below an earlier value by more than rounding. */
     isBelow: (before: number) => before - value() > 64 * Number.EPSILON * Math.max(isPenalisedLogistic ? 0 : 1, Math.abs(value())),
-    // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
     /** Whether the gradient at the last accepted point, or the expected gain of the next step, exceeds the tolerance. */
     isSteep: () =>
+      // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
       steepest() > options.tol * scalars[word.scale] * (objective.design.farColumns ? 1e-8 : 1) || promisesGain() || mayHideGain(),
     /** The learned arrays. */
     state,

@@ -62,6 +62,7 @@ export function* preconditioner(site: Site<DesignMemory>, objective: Objective):
   const entries = yield* site.sumOf(ownEntries)
   const perRow = data.sparse ? entries / n : d
   // A sample of the rows is enough if there are many per column. It is used only for wide rows, whose products are slow.
+  // The squared loss uses all rows, because its Hessian is then exact.
   const every = objective.loss === 'squared' || farColumns || perRow < 32 ? 1 : Math.max(1, Math.floor(n / (4 * d)))
   const isWide = d > mostProducts
 
