@@ -18,6 +18,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { clusteringSystem } from './parts/clustering-system.ts'
 
 /**
  * Use this system for a hierarchy of clusters, which you can cut at any number of clusters or at any distance.
@@ -28,9 +29,9 @@ import { defineRoleSystem, option } from '../define.ts'
  * Single linkage grows a minimum spanning tree instead, with the same search.
  */
 export const hacChain = defineRoleSystem({
+  ...clusteringSystem,
   id: 'hac-chain',
   title: 'Agglomerative clustering by nearest-neighbour chains',
-  family: 'clustering',
   module: import.meta.url,
   learns: 'dendrogram',
   summary: 'Each worker searches its own clusters for the nearest neighbour. Two clusters merge if each is the nearest of the other.',
@@ -40,12 +41,9 @@ export const hacChain = defineRoleSystem({
     venue: 'The Computer Journal; Parallel Computing',
     year: 1983,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the mean distance of a merge',
   bytesPerStep: 'at most 3n·2p·8·2(p−1)/p, once',
-  faultOutcome: 2,
   workloads: ['hac/blobs'],
   deviations: [
     'Complete and average linkage store the distances between all pairs, as does Ward’s linkage for few rows. Rank 0 then searches alone.',
@@ -68,7 +66,7 @@ export const hacChain = defineRoleSystem({
       const { rows, memory, options } = site
       const { linkage, distance } = options
       const points = pointsOf(site.data, distance)
-      const merges = { rows: new Int32Array(2 * (rows - 1)), distances: new Float64Array(rows - 1) }
+      const merges = roomForMerges(rows)
       if (linkage === 'single') yield* growTree(site, spanningLinks(points, memory, site), merges)
       else if (!storesPairs(linkage, rows, site.width)) yield* followChains(site, wardLinks(points, memory, site), merges)
       else yield* followChains(site, site.rank === 0 ? storedLinks(points, memory, linkage) : noLinks, merges)
@@ -101,16 +99,14 @@ export function requireLinkable(who: string, linkage: Linkage, metric: Metric, r
 
 /** Average linkage of `count` items with any distance, on the calling worker alone. @param distance - Is called with b < a */
 export function* averageLinkage({ sum }: Workers, count: number, distance: (a: number, b: number) => number): Task<Dendrogram> {
-  const merges = { rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) }
+  const merges = roomForMerges(count)
   yield* followChains({ rank: 0, worldSize: 1, sum }, linksByDistance(count, distance, 'average'), merges)
   return dendrogramOf(merges.rows, merges.distances, true)
 }
 
 /** The merges in the order in which they are found: a row from each of the two clusters, and their distance. */
-interface Merges {
-  readonly rows: Int32Array
-  readonly distances: Float64Array
-}
+const roomForMerges = (count: number) => ({ rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) })
+type Merges = ReturnType<typeof roomForMerges>
 
 /** The view of a worker without clusters. */
 const noLinks: Links = {

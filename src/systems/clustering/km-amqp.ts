@@ -3,13 +3,13 @@ import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { joined } from '../../data/rows/row-numbers.ts'
 import { knownCentres, layOutLocalMeans, LocalMeans, type LocalMeansMemory } from './parts/local-means.ts'
 import { packLabels, unpackLabels } from './parts/packed-labels.ts'
-import { add } from './parts/peer-means.ts'
 import { seedCentres } from './parts/seed-centres.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { type AnswerInSlices, serveTasks, TaskQueue } from './parts/task-queue.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
-import { meansOptions } from './parts/means-options.ts'
+import { meansOptions, meansSystem } from './parts/clustering-system.ts'
+import { addTo } from '../shared/vectors.ts'
 
 const task = defineRecord('chunk', { chunk: 'int32', wantsLabels: 'boolean', centres: 'float64[]' })
 const reply = defineRecord('sums of a chunk', { sums: 'float64[]', labels: 'uint8[]' })
@@ -34,10 +34,9 @@ type MeansSite = Site<LocalMeansMemory, OptionValues<typeof options> & Readonly<
  * The broker delivers a task again if its worker is lost before the acknowledgement.
  */
 export const kmAmqp = defineRoleSystem({
+  ...meansSystem,
   id: 'km-amqp',
   title: 'K-means by services with a message broker',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'A leader publishes the centres as tasks in a queue. Any worker takes a task and replies with the sums of a chunk of the rows.',
   reference: {
@@ -47,9 +46,7 @@ export const kmAmqp = defineRoleSystem({
     year: 2021,
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows',
   bytesPerStep: 'C·(35 + 8k(2d+1)) from all workers together, for C chunks, plus the headers of 2C messages; one more step adds the labels',
   faultOutcome: 3,
@@ -64,7 +61,6 @@ export const kmAmqp = defineRoleSystem({
   rows: 'all',
   mayLose: true,
   options,
-  metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) =>
     layOutLocalMeans({ ...shape, rows: Math.ceil(shape.rows / shape.options.chunks) }, shape.options.k, allocate),
   roleOf: (rank) => (rank === 0 ? 'leader' : 'worker'),
@@ -83,7 +79,7 @@ export const kmAmqp = defineRoleSystem({
           const tasks = Array.from({ length: chunksOf(site) }, (_, chunk) => task.encode({ chunk, wantsLabels, centres }))
           const replies = (yield* queue.all(tasks)).map(reply.decode)
           const sums = new Float64Array(k * (width + 1) + 1)
-          for (const each of replies) add(sums, each.sums)
+          for (const each of replies) addTo(sums, each.sums)
           return { sums, inertia: sums[sums.length - 1], replies }
         }
 
@@ -130,7 +126,7 @@ function sumsOfChunk(site: MeansSite): AnswerInSlices {
     const labels = new Int32Array(wantsLabels ? range.end - range.start : 0)
     for (const slice of cutRange(range, sliceRows)) {
       if (slice.start > range.start) yield
-      add(sums, means.assign(slice))
+      addTo(sums, means.assign(slice))
       if (wantsLabels) labels.set(means.labels, slice.start - range.start)
     }
     return reply.encode({ sums, labels: packLabels(labels, means.k) })

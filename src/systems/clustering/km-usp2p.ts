@@ -1,7 +1,9 @@
-import { add, layOutMeans, PeerMeans } from './parts/peer-means.ts'
+import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { links, peerSystem } from './parts/clustering-system.ts'
+import { addTo } from '../shared/vectors.ts'
 
 const messages = defineMessages({
   walk: { left: 'float64' },
@@ -21,10 +23,9 @@ const messages = defineMessages({
  *   until the centres move less than γ;  then all workers get them
  */
 export const kmUsp2p = defineRoleSystem({
+  ...peerSystem,
   id: 'km-usp2p',
   title: 'K-means with uniformly sampled peers',
-  family: 'clustering',
-  learns: 'centres',
   module: import.meta.url,
   summary: 'K-means on one worker, which asks a random sample of the others in each iteration.',
   reference: {
@@ -35,14 +36,10 @@ export const kmUsp2p = defineRoleSystem({
     place: 'USP2P',
   },
   isFromAbstract: true,
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   repeats: 'no, because random walks arrive in any order',
-  maxStaleness: '0',
   evaluates: 'the inertia of all rows, estimated from the sampled workers',
   bytesPerStep: 's·(8L + 4kd + 8(k(d+1)+1)) / p',
-  faultOutcome: 2,
-  workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
   tuning: 'Raise `sample` if the inertia jumps from step to step. Communication grows with it.',
   options: {
@@ -53,10 +50,8 @@ export const kmUsp2p = defineRoleSystem({
       doc: 'γ, stop when no centre moves farther than this; sampling noise always moves the centres a little',
     }),
     sample: option.integer({ default: 50, min: 1, doc: 's, number of random walks per iteration' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
+    links,
   },
-  stateFrom: 'rank 0',
-  metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
   roles: {
     *peer(site) {
@@ -84,7 +79,6 @@ export const kmUsp2p = defineRoleSystem({
         last = { centres: centres.slice(), sums: means.assign().slice() }
         return last.sums
       }
-      const isOver = (moved: number): boolean => moved < options.tolerance
 
       if (rank === 0) means.centres.set(means.start)
       let merged: Float64Array | undefined
@@ -97,7 +91,7 @@ export const kmUsp2p = defineRoleSystem({
             site.report(++step, means.inertia(merged))
             goesOn = yield* site.save(() => means.state)
           }
-          if (!goesOn || isOver(moved)) {
+          if (!goesOn || moved < options.tolerance) {
             for (let peer = 1; peer < worldSize; peer++) yield* send(peer, 'end', { centres: means.centres })
             return means.result()
           }
@@ -120,7 +114,7 @@ export const kmUsp2p = defineRoleSystem({
           means.centres.set(message.centres)
           return means.result()
         } else {
-          if (merged) add(merged, message.sums)
+          if (merged) addTo(merged, message.sums)
           else merged = message.sums
           missing--
         }

@@ -3,16 +3,9 @@ import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
-
-/** The options of a system that define the objective of a linear model. */
-export interface ObjectiveOptions {
-  readonly loss: LinearLoss | 'auto'
-  readonly l2: number
-  readonly fitIntercept: boolean
-  readonly interceptL2: number
-  readonly epsilon: number
-  readonly meanLoss: boolean
-}
+import type { OptionValues } from '../../define.ts'
+import type { objectiveOptions } from './objective-options.ts'
+import { largest } from '../../shared/vectors.ts'
 
 export interface ObjectiveMemory extends DesignMemory {
   /** The gradient of the weights `[d + 1, lanes]`, followed by the loss. */
@@ -50,7 +43,7 @@ export interface Objective {
   state(w: F64): State
 }
 
-export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Readonly<Record<string, unknown>>>): Task<Objective> {
+export function* openObjective(site: Site<ObjectiveMemory, OptionValues<typeof objectiveOptions>>): Task<Objective> {
   const { width: d, classes, memory, options, kernels } = site
   const { fitIntercept, epsilon } = options
   const { outputs, lanes } = outputsOf(site)
@@ -102,11 +95,4 @@ export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Re
       return { coef: { shape: [outputs, d], values: coef }, intercept: { shape: [outputs], values: intercept } }
     },
   }
-}
-
-/** The largest absolute value. */
-export function largest(values: F64): number {
-  let most = 0
-  for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i]))
-  return most
 }

@@ -1,8 +1,8 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
-import { sharesOfSum } from './forest.ts'
+import { addAnswers, sharesOfSum } from './forest.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /**
  * An ensemble of trees that vote in groups. The members of a group, for example one tree per worker, predict together and have one vote.
@@ -23,12 +23,7 @@ export interface Committee {
 export function groupShares(group: readonly Tree[], x: ArrayLike<number>, d: number, into: Float64Array): void {
   const classes = into.length / (x.length / d)
   into.fill(0)
-  for (const tree of group) {
-    for (let row = 0, at = 0; at < into.length; row++, at += classes) {
-      const leaf = leafOf(tree, x, row * d) * classes
-      for (let c = 0; c < classes; c++) into[at + c] = into[at + c] + tree.leaves[leaf + c]
-    }
-  }
+  for (const tree of group) addAnswers(tree, x, d, into)
   for (let at = 0; at < into.length; at += classes) {
     let sum = 0
     for (let c = 0; c < classes; c++) sum += into[at + c]
@@ -69,7 +64,7 @@ export function committeeMedians({ groups, votes, centre = 0 }: Committee, x: Ar
 }
 
 /** The committee in the learned state of a run. */
-export function committeeFrom(state: Readonly<Record<string, NamedTensor>>): Committee {
+export function committeeFrom(state: State): Committee {
   const valuesOf = (name: string) => state[name].values
   const trees = decodeTrees(valuesOf('trees') as Uint8Array)
   return {
@@ -113,10 +108,9 @@ export class GrowingCommittee {
   }
 
   /** The committee as the learned state of a run. */
-  get state(): Record<string, NamedTensor> {
-    const { values } = this.#trees
+  get state(): State {
     return {
-      trees: { shape: [values.length], values },
+      trees: this.#trees.tensor,
       members: { shape: [this.#members.length], values: Int32Array.from(this.#members) },
       votes: { shape: [this.#votes.length], values: Float64Array.from(this.#votes) },
       importances: { shape: [this.#importances.length], values: this.#importances },

@@ -1,17 +1,18 @@
-import { type Growth, growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
-import type { F64, U8 } from '../../../base/memory/dtype.ts'
+import { growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
+import type { U8 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { balanceClasses } from '../../shared/balance-classes.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { type CodedRows, codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
+import { codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
 import { addAnswers } from './forest.ts'
 import { growTree, sharesOf } from './grow-impurity.ts'
 import { pruneTree } from './prune-tree.ts'
 import { encodeTree, leafOf, type Tree } from './tree.ts'
 import { valueKindOf, type Values } from './value-kind.ts'
+import { highestAt } from '../../shared/highest-class.ts'
 
 /** Options of the trees of a forest, as a system declares them. */
 export interface ForestOptions extends Omit<ImpurityLimits, 'isRandom' | 'columns'>, Readonly<Record<string, unknown>> {
@@ -24,25 +25,32 @@ export interface ForestOptions extends Omit<ImpurityLimits, 'isRandom' | 'column
 }
 
 /** The rows that all workers of a process share, and each worker's memory for growing trees. */
-export interface ForestMemory {
-  readonly rows: CodedRows
-  readonly growth: readonly Growth[]
-  /** For each worker, the cumulative row weights. */
-  readonly sums: readonly F64[]
-}
+export type ForestMemory = ReturnType<typeof layOutForest>
 
 /**
  * @param leaves - The maximum number of leaves per tree; 0: no limit
  * @param drawsRows - Whether the trees learn from samples of the rows
  */
-export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean): ForestMemory {
+export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean) {
   const { rows, worldSize } = shape
   const ofRanks = <T>(one: () => T): T[] => Array.from({ length: worldSize }, one)
   return {
     rows: layOutCodes(rows, shape, allocate),
     growth: ofRanks(() => layOutGrowth(rows, leaves, shape, allocate)),
+    /** For each worker, the cumulative row weights. */
     sums: ofRanks(() => allocate('float64', drawsRows ? rows : 0, 'sums of weights')),
   }
+}
+
+/** Encodes all rows together with the other workers of the process. @param areCounts - See {@link codeRows} */
+export function* codeTogether({ data, rank, rows: n, shared, sumOf }: Site, areCounts = false) {
+  const memory = shared.memory as ForestMemory
+  const growth = memory.growth[rank]
+  const kernels = growthKernels(Segment.of(memory.rows.codes) as Segment)
+  const Kind = valueKindOf(data, 0, n)
+  const rows = codeRows(kernels, data, { start: 0, end: n }, memory.rows, growth, Kind, areCounts)
+  yield* sumOf(0) // Wait until all columns are encoded.
+  return { kernels, Kind, rows, growth, sums: memory.sums[rank] }
 }
 
 /** An encoded tree, and the gain of each column. */
@@ -51,35 +59,17 @@ export interface Grown {
   readonly gains: Float64Array
 }
 
-/** Grows the trees of a forest. Each tree depends only on its number. */
-export interface ForestSite {
-  /** The offset of the values in the leaves. */
-  readonly centre: number
-  grow(t: number): Grown
-  /** Includes a tree from a checkpoint in the error. */
-  count(t: number, tree: Tree): void
-  /** The out-of-bag error of this worker's trees. */
-  error(): number
-  /** The out-of-bag error of the trees of all workers. */
-  errorOfAll(): Task<number>
-}
-
 /** Maximum number of rows for the error, unless `scoreAll` is set. */
 const scoredRows = 1000
 
 /** The random stream for growing trees. */
 const treeStream = 9
 
-/** Encodes the rows together with the other workers of the process. */
-export function* openForest(site: Site<unknown, ForestOptions, { readonly classWeights?: readonly number[] }>): Task<ForestSite> {
-  const { data, rank, rows: n, width: d, classes: K, options, seed, sum } = site
-  const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
-  const growth = ofRanks[rank]
-  const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
+/** Grows the trees of a forest. Each tree depends only on its number. */
+export function* openForest(site: Site<unknown, ForestOptions, { readonly classWeights?: readonly number[] }>) {
+  const { data, rows: n, width: d, classes: K, options, seed, sum } = site
   const { criterion, bootstrap } = options
-  const Kind = valueKindOf(data, 0, n)
-  const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind, criterion === 'poisson')
-  yield* site.sumOf(0) // Wait until all columns are encoded.
+  const { kernels, Kind, rows, growth, sums: ownSums } = yield* codeTogether(site, criterion === 'poisson')
 
   const { weights } = growth
   const labels = rows.targets
@@ -90,7 +80,7 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
   // Without bootstrap, every tree uses all rows, so `subsample` equals `balanced`.
   if (options.classWeight === 'balanced' || (options.classWeight === 'subsample' && !bootstrap)) balanceClasses(weights, labels, K)
   const isWeighted = weights.some((each) => each !== 1)
-  const sums = isWeighted && bootstrap ? ofSums[rank] : undefined
+  const sums = isWeighted && bootstrap ? ownSums : undefined
   for (let i = 0, all = 0; sums && i < n; i++) sums[i] = all += weights[i]
   const drawn = Math.max(1, options.drawn <= 1 ? Math.round(options.drawn * n) : Math.min(n, options.drawn))
 
@@ -120,10 +110,7 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
     const held = K > 0 ? tree.leaves : new Float64Array(tree.leaves.length)
     for (let start = 0; K === 0 && start < n; start += scoredRows) {
       const some = rowsAs<Values>(Kind, data, start, Math.min(n, start + scoredRows))
-      for (let i = 0, at = 0; at < some.length; i++, at += d) {
-        const leaf = leafOf(tree, some, at)
-        held[leaf] = held[leaf] + weights[start + i]
-      }
+      for (let i = 0, at = 0; at < some.length; i++, at += d) held[leafOf(tree, some, at)] += weights[start + i]
     }
     return pruneTree(tree, held, { criterion: limits.criterion, alpha: options.pruning, columns: d })
   }
@@ -132,8 +119,9 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
   const centre = rows.origin[0]
   const truth = (i: number): number => data.targets[numberOf(i)] - centre
   return {
+    /** The offset of the values in the leaves. */
     centre,
-    grow(t) {
+    grow(t: number): Grown {
       draw(t)
       const all = options.minLeafWeight > 0 ? weights.reduce((a, b) => a + b, 0) : 0
       const whole = growTree(kernels, rows, K, growth, { ...limits, minLeafWeight: options.minLeafWeight * all })
@@ -142,12 +130,15 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
       add(tree)
       return { tree: encodeTree(tree), gains }
     },
-    count(t, tree) {
+    /** Includes a tree from a checkpoint in the error. */
+    count(t: number, tree: Tree): void {
       draw(t)
       add(tree)
     },
+    /** The out-of-bag error of this worker's trees. */
     error: () => errorOf(answers, times, truth, outputs),
-    *errorOfAll() {
+    /** The out-of-bag error of the trees of all workers. */
+    *errorOfAll(): Task<number> {
       yield* sum(answers)
       yield* sum(times)
       return errorOf(answers, times, truth, outputs)
@@ -178,9 +169,7 @@ function errorOf(answers: Float64Array, times: Float64Array, truth: (i: number) 
     count++
     const at = i * outputs
     if (outputs > 1) {
-      let most = 0
-      for (let c = 1; c < outputs; c++) if (answers[at + c] > answers[at + most]) most = c
-      if (most !== y) wrong++
+      if (highestAt(answers, at, outputs) !== y) wrong++
       continue
     }
     wrong += (y - answers[at] / times[i]) ** 2

@@ -1,7 +1,7 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import type { NamedTensor } from '../../../base/files/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
+import type { State } from '../../../engine/roles/role.ts'
 
 /** An ensemble that predicts the mean of its trees. */
 export interface Forest {
@@ -23,19 +23,18 @@ export function forestMeans({ trees, centre = 0 }: Pick<Forest, 'trees' | 'centr
 }
 
 /** Adds a tree's prediction for every row of `x` `[n, d]` to `into` `[n, outputs]`. */
-export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Float64Array, counts = (_row: number) => true): void {
+export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Float64Array, counts?: (row: number) => boolean): void {
   const { leaves, outputs } = tree
   for (let row = 0, at = 0; at < into.length; row++, at += outputs) {
-    if (!counts(row)) continue
+    if (counts && !counts(row)) continue
     const leaf = leafOf(tree, x, row * d) * outputs
     for (let c = 0; c < outputs; c++) into[at + c] = into[at + c] + leaves[leaf + c]
   }
 }
 
 /** The forest in the learned state of a run. */
-export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest {
-  const { trees, importances, error, centre } = state as Record<'trees' | 'importances', NamedTensor> &
-    Record<string, NamedTensor | undefined>
+export function forestFrom(state: State): Forest {
+  const { trees, importances, error, centre } = state
   return {
     // The result of a run has its own buffer, and may be too large for a quick copy.
     trees: (trees.values.byteLength === trees.values.buffer.byteLength ? treesIn : decodeTrees)(trees.values as Uint8Array),
@@ -68,10 +67,9 @@ export class GrowingForest {
   }
 
   /** The forest as the learned state of a run. */
-  get state(): Record<string, NamedTensor> {
-    const { values } = this.#trees
+  get state(): State {
     return {
-      trees: { shape: [values.length], values },
+      trees: this.#trees.tensor,
       importances: { shape: [this.#importances.length], values: this.#importances },
       ...(this.error !== undefined && { error: { shape: [1], values: Float64Array.of(this.error) } }),
       ...(this.centre !== 0 && { centre: { shape: [1], values: Float64Array.of(this.centre) } }),

@@ -13,23 +13,7 @@ import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 
 /** The scores of a worker's rows, and the other inputs of the loss. */
-export interface LossMemory {
-  /** `[outputs, stride]` */
-  readonly scores: F32
-  /** `[outputs, stride, 2]` */
-  readonly pairs: I32
-  /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
-  readonly learned: F32
-  /** Row numbers, and a buffer to reorder them. Code that uses them must list the rows again first. */
-  readonly rows: I32
-  readonly spare: I32
-  /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
-  readonly targets: I32 | F64 | undefined
-  /** The number of training rows of each class. */
-  readonly classRows: F64
-  /** A buffer for a block of held-out rows. */
-  readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
-}
+export type LossMemory = ReturnType<typeof layOutLoss>
 
 /** Held-out rows that are scored at a time. */
 const blockRows = 512
@@ -40,20 +24,27 @@ export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
 }
 
 /** Allocates the arrays for one worker's rows. */
-export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate): LossMemory {
+export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate) {
   const { ownRows: rows, classes, windowRows, options } = shape
   const outputs = outputsOf(shape)
   const readsTargets = classes > 0 || options.loss === 'poisson' || options.loss === 'gamma'
   // Kernels process four rows at a time.
   const stride = Math.ceil(rows / 4) * 4
   return {
+    /** `[outputs, stride]` */
     scores: allocate('float32', outputs * stride, 'scores'),
+    /** `[outputs, stride, 2]` */
     pairs: allocate('int32', 2 * outputs * stride, 'gradients'),
+    /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
     learned: allocate('float32', stride, 'weights'),
+    /** Row numbers, and a buffer to reorder them. Code that uses them must list the rows again first. */
     rows: allocate('int32', rows, 'row numbers'),
     spare: allocate('int32', rows, 'spare row numbers'),
+    /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
     targets: windowRows && readsTargets ? allocate(classes > 0 ? 'int32' : 'float64', stride, 'targets') : undefined,
+    /** The number of training rows of each class. */
     classRows: allocate('float64', classes, 'rows of classes'),
+    /** A buffer for a block of held-out rows. */
     heldOut: {
       scores: allocate('float32', outputs * blockRows, 'scores of held-out rows'),
       targets: allocate('int32', blockRows, 'classes of held-out rows'),
@@ -126,6 +117,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const { data, range, classes, rows: n } = site
   const { scores, learned, heldOut, pairs } = memory
   const rows = range.end - range.start
+  const stride = scores.length / outputsOf(site)
   const targets = targetsOf(site, memory)
   const { weightUnit, areEqual } = yield* weightsOfAll(site)
   const weightOf = (i: number): number => Math.fround((data.weight?.[range.start + i] ?? 1) * weightUnit)
@@ -205,7 +197,6 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
 
   const start = classes > 0 ? yield* startClasses() : yield* startValues()
   let units = start.units
-  const stride = scores.length / start.prior.length
   const own = isEven && classes > 0
   // The scores of K classes have K − 1 degrees of freedom, so Friedman scales the steps by (K − 1)/K.
   const freedom = own && classes > 2 ? (classes - 1) / classes : 1
@@ -251,7 +242,6 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     // A class without rows needs a finite score too.
     const logs = Float64Array.from(sums, (sum) => Math.log(Math.max(sum / sumLearned, 1e-9)))
     const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - logs[0])
-    const stride = scores.length / prior.length
     for (const [k, score] of prior.entries()) scores.fill(score, k * stride, (k + 1) * stride)
     const gradient = finest(sumLearned)
     return { prior, units: { gradient, hessian: 4 * gradient, loss: 2 ** 16 } }
