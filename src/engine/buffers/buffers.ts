@@ -8,8 +8,8 @@ import { evaluationGraph } from '../../nn/training-graph.ts'
 import { cacheLength } from '../disk/disk-table.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
-import { batchParts, frameCount } from '../program/frames.ts'
-import { instructionsOf } from '../program/program.ts'
+import { batchParts } from '../program/frames.ts'
+import { declaredArrays, instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
 
 /** The limits of one evaluation batch: rows, and bytes of activations. */
@@ -74,11 +74,7 @@ export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: nu
     ...replica,
     gradients: allocate('float32', length, 'gradients'),
     blocks: Object.fromEntries(blocks),
-    arrays: Object.fromEntries(
-      Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
-        inFrames ? [] : [[name, allocate('float32', layout.wholeLength, `array ${name}`)]],
-      ),
-    ),
+    arrays: declaredArrays(job.program, false, (name) => allocate('float32', layout.wholeLength, `array ${name}`)),
     scored: allocate('float32', scoredLength, 'scored parameters'),
     best: job.keepBest ? allocate('float32', layout.wholeLength, 'best parameters') : undefined,
     scalars: allocate('float32', 16, 'scalars'),
@@ -104,13 +100,19 @@ export interface Staging {
   readonly evaluation: BatchBuffers
 }
 
-/** The shape of one row, for allocating batches. */
-export interface RowShape {
+/** The features or the targets of one row. */
+interface RowType {
+  readonly dtype: 'int32' | 'float32'
   readonly width: number
-  readonly featureDtype: 'int32' | 'float32'
-  readonly targetDtype: 'int32' | 'float32'
-  readonly targetWidth: number
-  readonly evaluationRows: number
+}
+
+export function batchBuffers(rows: number, features: RowType, target: RowType, allocate: Allocate): BatchBuffers {
+  return {
+    rows: allocate('int32', rows, 'batch rows'),
+    features: allocate(features.dtype, rows * features.width, 'batch features'),
+    target: allocate(target.dtype, rows * target.width, 'batch targets'),
+    weight: allocate('float32', rows, 'batch weights'),
+  }
 }
 
 /** The number of rows of the global batch that `rank` computes. */
@@ -140,20 +142,6 @@ export function evaluationBatchSize(
   // Sparse rows are dense in a batch, so they may be larger than all activations.
   const fitting = Math.floor(evaluationLimits.bytes / Math.max(1, activations, 4 * job.rows.width))
   return Math.max(2, Math.min(evaluationLimits.rows, Math.max(fitting, 16), Math.ceil(evaluationRows / worldSize)))
-}
-
-export function stagingBuffers(job: TrainJob, rank: number, worldSize: number, shape: RowShape, allocate: Allocate): Staging {
-  const batch = (size: number): BatchBuffers => ({
-    rows: allocate('int32', size, 'batch rows'),
-    features: allocate(shape.featureDtype, size * shape.width, 'batch features'),
-    target: allocate(shape.targetDtype, size * shape.targetWidth, 'batch targets'),
-    weight: allocate('float32', size, 'batch weights'),
-  })
-  const size = frameRows(job, worldSize, rank)
-  return {
-    train: Array.from({ length: frameCount(job.program, rank) }, () => batch(size)),
-    evaluation: batch(evaluationBatchSize(job, shape.evaluationRows, worldSize)),
-  }
 }
 
 /** The number of sums that the metric of a job needs in addition to the loss. */

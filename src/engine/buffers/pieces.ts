@@ -2,45 +2,29 @@
  * The compiled subgraphs of one rank. Each is compiled once per batch size and bound once per frame, so a step passes no new buffers to the
  * backend.
  */
+import { kernelsFor } from '../../base/kernels/load.ts'
 import { paddingOf } from '../../data/dataset.ts'
-import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import type { RankTask } from '../../fabric/launch.ts'
 import { gradientPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
 import { summedPrefix } from '../../nn/graph/transforms/micro.ts'
-import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { NumericArray, F32 } from '../../base/memory/dtype.ts'
 import { compileByLength } from '../../nn/compile-by-length.ts'
 import { type Model, modelFromJSON } from '../../nn/model.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import type { Executable } from '../../nn/runtime/executable.ts'
+import type { RankMemory } from '../trainer/trainer-parts.ts'
 import type { BatchBuffers } from './buffers.ts'
-import type { CarriedState } from './carried-state.ts'
 import { type FrameMemory, partOf, pieceOf, type PieceRun, runsOf } from '../program/frames.ts'
 import type { Run } from '../program/instructions/batches.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tail, viewsByName } from '../parameters/layout.ts'
-import type { MaskBuffer } from './masks.ts'
 import { appliesOwnGradient, type ReadRows, touchedRows, withRowSums } from './row-gradients.ts'
 
 type Named = Record<string, NumericArray>
-type Rank = Pick<RankEnvironment, 'rank' | 'worldSize'>
-
-/** The arrays that subgraphs read and write. */
-export interface PieceMemory {
-  readonly parameters: F32
-  readonly gradients: F32
-  readonly divisor: F32
-  readonly carried: CarriedState
-  /** One entry per frame. */
-  readonly batches: readonly BatchBuffers[]
-  readonly masks: readonly (readonly MaskBuffer[])[]
-  readonly frames: readonly FrameMemory[]
-  readonly kernels: Kernels
-}
 
 export class Pieces {
-  readonly #job: TrainJob
-  readonly #memory: PieceMemory
+  readonly #memory: RankMemory
   readonly #pieceOf: ReadonlyMap<Run, PieceRun>
   /** One entry per frame. */
   readonly #runs: readonly Map<PieceRun, () => Promise<void>>[]
@@ -48,17 +32,18 @@ export class Pieces {
   readonly touched: ReadRows[] = []
   readonly #appliesOwn: boolean
 
-  private constructor(job: TrainJob, { rank, worldSize }: Rank, memory: PieceMemory) {
-    this.#job = job
+  private constructor(memory: RankMemory) {
+    const { job, rank, frames, staging } = memory
     this.#memory = memory
-    this.#runs = memory.frames.map(() => new Map())
-    this.#pieceOf = runsOf(job.program, rank, memory.batches[0]?.rows.length ?? 1)
-    this.#appliesOwn = memory.frames.length === 1 && appliesOwnGradient(job.program, worldSize === 1)
+    this.#runs = frames.map(() => new Map())
+    this.#pieceOf = runsOf(job.program, rank.rank, staging.train[0]?.rows.length ?? 1)
+    this.#appliesOwn = frames.length === 1 && appliesOwnGradient(job.program, rank.worldSize === 1)
   }
 
   /** Compiles and binds all subgraphs. It yields while the backend builds its sessions. */
-  static *open(job: TrainJob, rank: Rank, memory: PieceMemory): RankTask<Pieces> {
-    const pieces = new Pieces(job, rank, memory)
+  static *open(memory: RankMemory): RankTask<Pieces> {
+    const { job } = memory
+    const pieces = new Pieces(memory)
     const runs = new Set(pieces.#pieceOf.values())
     const arena = new Set([...runs].map(({ graph }) => graph)).size > 1 ? 'shared' : 'own'
     const { intraOpThreads, driverPlan: plan } = job
@@ -85,28 +70,29 @@ export class Pieces {
   }
 
   #bind({ instruction, uses, start, end }: PieceRun, executable: Executable, frame: number): () => Promise<void> {
-    const { layout, optimizer, sumPlan } = this.#job
-    const { kernels, gradients, carried } = this.#memory
-    const batch = this.#memory.batches[frame] as BatchBuffers
+    const { job, rank, buffers, staging, frames, masks, carried, divisor } = this.#memory
+    const { layout, optimizer, sumPlan } = job
+    const { gradients } = buffers
+    const batch = staging.train[frame] as BatchBuffers
     const rows = <A extends NumericArray>(array: A): A => {
       const width = array.length / batch.rows.length
       return array.subarray(start * width, end * width) as A
     }
     const loss = layout.length + tail.loss
     const learned = { ...viewsByName(layout, gradients, gradientPrefix), loss: gradients.subarray(loss, loss + 1) }
-    const { values } = this.#memory.frames[frame] as FrameMemory
+    const { values } = frames[frame] as FrameMemory
     const spanning = (instruction.spans ?? []).map((name) => [name, rows(values[name] as NumericArray)] as const)
     const named: Named = {
       ...this.#weights(instruction, frame),
       ...learned,
       ...Object.fromEntries(Object.entries(learned).map(([name, values]) => [summedPrefix + name, values])),
       ...valuesFor(executable, { ...values, ...Object.fromEntries(spanning) }),
-      ...Object.fromEntries((this.#memory.masks[frame] ?? []).map(({ name, values, part }) => [name, rows(part?.values ?? values)])),
-      ...carried.arrays(start, end, batch.rows.length),
-      [Object.keys(this.#job.model.inputs)[0] as string]: rows(batch.features),
+      ...Object.fromEntries((masks[frame] ?? []).map(({ name, values, part }) => [name, rows(part?.values ?? values)])),
+      ...carried.train.arrays(start, end, batch.rows.length),
+      [Object.keys(job.model.inputs)[0] as string]: rows(batch.features),
       target: rows(batch.target),
       weight: rows(batch.weight),
-      divisor: this.#memory.divisor,
+      divisor,
     }
     const bound = executable.bind(named)
     if (this.#appliesOwn) this.touched.push(...touchedRows(uses, named, layout, optimizer))
@@ -114,16 +100,16 @@ export class Pieces {
     this.touched.push(...touchedRows(uses, named, { ranges: exchanged }))
     const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as F32]))
     const local = uses.filter(({ parameter }) => !exchanged.some(({ name }) => name === parameter))
-    return withRowSums(() => bound.run(), local, named, kernels, this.touched, parts || undefined)
+    return withRowSums(() => bound.run(), local, named, kernelsFor(rank.segment), this.touched, parts || undefined)
   }
 
   #weights({ weights }: Run, frame: number): Named {
-    const { layout } = this.#job
-    const { parameters, frames } = this.#memory
+    const { job, buffers, frames } = this.#memory
+    const { parameters } = buffers
     const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as F32)
-    const views = viewsByName(layout, read, parameterPrefix)
+    const views = viewsByName(job.layout, read, parameterPrefix)
     // Running statistics are always read from the current parameters, because their "gradient" is the difference from the current value.
-    for (const { name, offset, length, update } of layout.ranges)
+    for (const { name, offset, length, update } of job.layout.ranges)
       if (update === 'statistic') views[parameterPrefix + name] = parameters.subarray(offset, offset + length)
     return views
   }

@@ -1,5 +1,5 @@
 import type { ErrorJSON } from '../../base/errors.ts'
-import { isWriteError } from '../../base/files/replace-file.ts'
+import { writeFailure } from '../../base/files/replace-file.ts'
 
 /** Tells the driver that a checkpoint, or the record at the end of a run, could not be written. */
 export interface UnsavedEvent {
@@ -23,15 +23,9 @@ export class CheckpointWrites {
 
   /** @returns whether `write` succeeded */
   attempt(step: number, write: () => void): boolean {
-    try {
-      write()
-      this.#hasFailed = false
-      return true
-    } catch (error) {
-      if (!isWriteError(error)) throw error
-      if (!this.#hasFailed) this.#emit({ type: 'unsaved', what: 'checkpoint', step, error: error.toJSON() })
-      this.#hasFailed = true
-      return false
-    }
+    const error = writeFailure(write)
+    if (error && !this.#hasFailed) this.#emit({ type: 'unsaved', what: 'checkpoint', step, error: error.toJSON() })
+    this.#hasFailed = error !== undefined
+    return !this.#hasFailed
   }
 }

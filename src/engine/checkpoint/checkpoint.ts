@@ -38,6 +38,11 @@ export interface CheckpointManifest {
   readonly state: Readonly<Record<string, unknown>>
 }
 
+/** A manifest before it is published. */
+export type NewManifest = Omit<CheckpointManifest, 'version' | 'files'>
+
+export type Tensors = Readonly<Record<string, NamedTensor>>
+
 /** The expected type of each field in this version. */
 const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'>, Kind>> = {
   step: kinds.wholeNumber,
@@ -62,15 +67,15 @@ export function fileName(step: number, rank: number | undefined): string {
 }
 
 /** Atomically writes the tensors of one rank, or the replicated state if `rank` is undefined. */
-export function writeTensors(dir: string, step: number, rank: number | undefined, tensors: Readonly<Record<string, NamedTensor>>): void {
-  using file = new SafetensorsWriter(create(dir, fileName(step, rank)), formsOf(tensors), { step: String(step) })
+export function writeTensors(dir: string, step: number, rank: number | undefined, tensors: Tensors): void {
+  using file = beginTensors(dir, step, formsOf(tensors), rank)
   for (const { values } of Object.values(tensors)) file.write(bytesOf(values))
   file.finish()
 }
 
-/** Starts the file of the replicated state. The caller then writes the bytes of its tensors in order. */
-export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>): FileWriter {
-  return new SafetensorsWriter(create(dir, fileName(step, undefined)), forms, { step: String(step) })
+/** Starts the file of one rank (default: of the replicated state). The caller then writes the bytes of its tensors in order. */
+export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>, rank?: number): FileWriter {
+  return new SafetensorsWriter(create(dir, fileName(step, rank)), forms, { step: String(step) })
 }
 
 /** The best score so far, and the step that reached it. */
@@ -91,7 +96,7 @@ export function beginBest(dir: string, { step, metric }: BestScore, forms: Reado
 }
 
 /** The best parameters that a run has written; undefined if there are none. */
-export function readBest(dir: string): (BestScore & { readonly tensors: Readonly<Record<string, NamedTensor>> }) | undefined {
+export function readBest(dir: string): (BestScore & { readonly tensors: Tensors }) | undefined {
   const score = readBestScore(dir)
   const path = join(dir, bestFile)
   return score && { ...score, tensors: readSafetensors(path, filesOf(dir).open(path)).tensors }
@@ -109,7 +114,7 @@ export function readBestScore(dir: string): BestScore | undefined {
  * Makes the files of `step` the current checkpoint and removes older ones. Call it after every rank has written.
  * @returns false, and changes nothing, if the file of a rank is missing because its disk is full
  */
-export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest, 'version' | 'files'>): boolean {
+export function publishCheckpoint(dir: string, manifest: NewManifest): boolean {
   const ranks = manifest.perRank ? ((manifest.state['ranks'] as number[] | undefined) ?? upTo(manifest.worldSize)) : [undefined]
   const files = ranks.map((rank) => fileName(manifest.step, rank))
   const present = filesOf(dir).list(dir)
@@ -129,8 +134,8 @@ export const folderOfStep = (dir: string, step: number): string => join(dir, `st
 /** Writes a complete checkpoint of one worker to {@link folderOfStep}. */
 export function publishOwn(
   dir: string,
-  manifest: Omit<CheckpointManifest, 'version' | 'files'>,
-  tensors: Readonly<Record<string, NamedTensor>>,
+  manifest: NewManifest,
+  tensors: Tensors,
 ): void {
   const own = join(folderOfStep(dir, manifest.step), 'checkpoint')
   writeTensors(own, manifest.step, undefined, tensors)
@@ -173,15 +178,11 @@ export function readManifest(dir: string): CheckpointManifest {
   return content as unknown as CheckpointManifest
 }
 
-/**
- * @param got - The `learningHash` of the run that resumes from `dir`
- * @throws {CheckpointError} if a Program with another learning algorithm wrote the checkpoint
- */
-export function requireSameLearning(manifest: CheckpointManifest, got: string, dir: string): void {
-  if (manifest.programHash === got) return
-  throw new CheckpointError(
-    `resume: ${dir} was written by a Program that learns differently — expected ${manifest.programHash.slice(0, 12)}…, got ${got.slice(0, 12)}… (use the system and the options that wrote it)`,
-    { expected: manifest.programHash, got },
+/** The error for a run whose fingerprint `got` is not that of the checkpoint in `dir`. @param writer - Describes what wrote it */
+export function otherLearning({ programHash }: CheckpointManifest, got: string, dir: string, writer: string, fix: string): CheckpointError {
+  return new CheckpointError(
+    `resume: ${dir} was written by ${writer} — expected ${programHash.slice(0, 12)}…, got ${got.slice(0, 12)}… (${fix})`,
+    { expected: programHash, got },
   )
 }
 

@@ -7,15 +7,13 @@ import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { CheckpointError, PeerLostError } from '../../base/errors.ts'
 import { type SeekingWriter, isTemporary, isWriteError, writeError } from '../../base/files/replace-file.ts'
-import { formsOf, type NamedTensor, openSafetensors, SafetensorsWriter } from '../../base/files/safetensors.ts'
+import { formsOf, openSafetensors, SafetensorsWriter } from '../../base/files/safetensors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
-import { type CheckpointManifest, fileName, notesName, publishCheckpoint, readManifest } from './checkpoint.ts'
+import { fileName, type NewManifest, notesName, publishCheckpoint, readManifest, type Tensors } from './checkpoint.ts'
 import type { UnsavedEvent } from './checkpoint-writes.ts'
 import { DriverFiles } from './driver-files.ts'
 import { chunkBytes } from './file-server.ts'
 import { accessTo, type Attempt, disk, ownerOf, removeIfEmpty, setOwner } from './folder-files.ts'
-
-type Manifest = Omit<CheckpointManifest, 'version' | 'files'>
 
 const rescueName = (id: string, step: number, rank?: number): string => fileName(step, rank).replace('step', `rescue-${id}`)
 
@@ -26,8 +24,8 @@ const rescueName = (id: string, step: number, rank?: number): string => fileName
 export async function writeRescue(
   dir: string,
   rank: number | undefined,
-  manifest: Manifest,
-  tensors: Readonly<Record<string, NamedTensor>>,
+  manifest: NewManifest,
+  tensors: Tensors,
 ): Promise<void> {
   const { attempt, files, emit } = accessTo(dir)!
   const { step } = manifest
@@ -118,7 +116,7 @@ export function settleCheckpoint(dir: string, workers?: number): number | undefi
   const found = rescuesIn(dir, ownerOf(dir) ?? undecided)
   if (found.length === 0) return undefined
   const saved = unlessDamaged(() => readManifest(dir).step) ?? -1
-  const chosen: (Rescue & { readonly manifest: Manifest })[] = []
+  const chosen: (Rescue & { readonly manifest: NewManifest })[] = []
   for (const rescue of found) {
     const manifest = rescue.step >= (chosen[0]?.step ?? saved + 1) && unlessDamaged(() => manifestIn(rescue.path))
     if (manifest) chosen.push({ ...rescue, manifest })
@@ -146,10 +144,10 @@ export function endAttempt(dir: string): number | undefined {
   return step
 }
 
-function manifestIn(path: string): Manifest {
+function manifestIn(path: string): NewManifest {
   using file = openSafetensors(path)
   file.verify()
-  return JSON.parse(file.metadata['manifest'] ?? 'null') as Manifest
+  return JSON.parse(file.metadata['manifest'] ?? 'null') as NewManifest
 }
 
 function unlessDamaged<Value>(read: () => Value): Value | undefined {

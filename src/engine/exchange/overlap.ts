@@ -9,7 +9,6 @@ import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
-import { wait } from '../program/executor.ts'
 import type { OverlapChannel } from '../program/exchanges.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
@@ -67,12 +66,10 @@ export function* serveOverlap(
 ): RankTask {
   const shared = rank.segment.shared(rank.segment.handleOf(words))
   for (let done = 0; ; done++) {
-    yield* wait(
-      rank.until('work for the service thread', () => Atomics.load(shared, postedWord) > done || Atomics.load(shared, closedWord) === 1),
-    )
+    yield rank.until('work for the service thread', () => Atomics.load(shared, postedWord) > done || Atomics.load(shared, closedWord) === 1)
     if (Atomics.load(shared, postedWord) === done) return
     const data = bucketOf(Atomics.load(shared, firstSlot + (done % slots)))
-    yield* wait(rank.comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, { waitsAtOnce: true, phase: 'gradients' }))
+    yield rank.comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, { waitsAtOnce: true, phase: 'gradients' })
     Atomics.store(shared, doneWord, done + 1)
     rank.ring()
   }

@@ -2,7 +2,6 @@ import type { Communicator, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
-import { wait } from '../program/executor.ts'
 import type { TrainJob } from '../job/job.ts'
 import { type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import { isAsynchronous, type StoreSpec } from '../program/program.ts'
@@ -49,18 +48,16 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
 
   while (open > 0) {
     let [pusher, speaker] = [-1, -1]
-    yield* wait(
-      rank.until('requests of workers', () => {
-        pusher = pushes.findIndex((request) => request?.test() === true)
-        if (pusher < 0) speaker = words.findIndex((request, worker) => request?.test() === true && isTurn(worker))
-        return pusher >= 0 || speaker >= 0 || (waiting.size > 0 && isReleased())
-      }),
-    )
+    yield rank.until('requests of workers', () => {
+      pusher = pushes.findIndex((request) => request?.test() === true)
+      if (pusher < 0) speaker = words.findIndex((request, worker) => request?.test() === true && isTurn(worker))
+      return pusher >= 0 || speaker >= 0 || (waiting.size > 0 && isReleased())
+    })
     if (pusher >= 0) takePush(pusher)
     else if (speaker >= 0) yield* takeWord(speaker)
     yield* answer()
   }
-  for (const reply of replies) yield* wait(reply)
+  for (const reply of replies) if (reply) yield reply
 
   /**
    * After a stop, a worker must not wait for pushes that never come. If pushes are summed they do come, because all workers stop at the
@@ -120,9 +117,9 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     const { snapshot: into, clocks, parameters, slots } = memory
     for (const [index, flat] of [parameters, ...slots].entries()) into.set(flat, index * parameters.length)
     const send = (data: F32 | typeof clocks, tag: number) => mailbox.start({ kind: 'send', data, to: worker, tag }, { phase: 'checkpoint' })
-    yield* wait(send(into, tags.snapshot))
+    yield send(into, tags.snapshot)
     // All servers have the same clocks, so only server 0 sends them.
-    if (rank.rank === 0) yield* wait(send(clocks, tags.clocks))
+    if (rank.rank === 0) yield send(clocks, tags.clocks)
   }
 
   /** Replies to every worker that the admission rule allows to continue. */
@@ -134,7 +131,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
       waiting.delete(worker)
       const isSpring = rule.kind === 'elastic' && pushes[worker] === undefined
       const reply = memory.outbox[worker] as Message
-      yield* wait(replies[worker])
+      if (replies[worker]) yield replies[worker]
       reply.head[0] = Math.max(0, clock - slowest)
       reply.head[1] = isSum ? applied : clock
       if (isSum) reply.values.set(tailSum, tailAt)

@@ -3,7 +3,6 @@
  * train (`Trainer`), check for deadlocks (`IdleRank`) or simulate costs (`SimulatedRank`). Nothing here blocks: every wait is yielded. So
  * the same executor runs on threads, which block, and on `virtual`, which interleaves its ranks.
  */
-import type { Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { Work } from './instructions/rule.ts'
 import { type BasicInstruction, ruleOf } from './instructions/table.ts'
@@ -33,7 +32,7 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
   /** The number of batches or micro-batches that this rank has begun. */
   let begun = 0
   yield* run(program.setup)
-  yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
+  yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' })
   clock.start()
   yield* run(program.body)
   yield* run(program.drain)
@@ -72,9 +71,4 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
       } else if (pass() % instruction.period === 0) yield* run(instruction.body, pass)
     }
   }
-}
-
-/** Waits for a request, if there is one. */
-export function* wait(request: Request | undefined): RankTask {
-  if (request !== undefined) yield request
 }

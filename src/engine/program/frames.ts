@@ -18,7 +18,7 @@ import type { DType, NumericArray, F32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { Run } from './instructions/batches.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
-import { instructionsOf, type Program } from './program.ts'
+import { declaredArrays, instructionsOf, type Program } from './program.ts'
 
 /**
  * The number of frames of a rank: the largest `ago` plus one. A pipeline that sends needs another one, whose messages are in flight while
@@ -125,10 +125,6 @@ export function frameMemory(program: Program, rank: number, rows: number, layout
   const own = [...sizes].filter((size) => !isPart(size))
   return Array.from({ length: frameCount(program, rank) }, () => ({
     values: Object.fromEntries([...shared, ...own.map(make)]),
-    copies: Object.fromEntries(
-      Object.entries(program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
-        inFrames ? [[name, allocate('float32', layout.wholeLength, name)]] : [],
-      ),
-    ),
+    copies: declaredArrays(program, true, (name) => allocate('float32', layout.wholeLength, name)),
   }))
 }

@@ -114,6 +114,12 @@ export function savesEveryRank(program: Program): boolean {
   return program.replicasDiffer || [...instructionsOf(program)].some((each) => each.do === 'allReduce' && each.codec?.error !== undefined)
 }
 
+/** Makes the arrays that a Program declares, by name: either those that each frame has, or the others. */
+export function declaredArrays<T>({ arrays = {} }: Program, inFrames: boolean, make: (name: string) => T): Record<string, T> {
+  const names = Object.keys(arrays).filter((name) => Boolean(arrays[name]?.inFrames) === inFrames)
+  return Object.fromEntries(names.map((name) => [name, make(name)]))
+}
+
 /** The SHA-256 of a Program's JSON. Workers compare it before they start. */
 export function programHash(program: Program): string {
   return createHash('sha256').update(JSON.stringify(program)).digest('hex')

@@ -109,12 +109,16 @@ export class StepClock {
     return this.#now() - this.#start - this.#total.other
   }
 
-  /** See `RankRecord.queuedSeconds`. */
-  get queuedSeconds(): number {
-    return this.#isReal ? queuedSeconds() - this.#queuedBefore : 0
-  }
-
-  get totals(): Readonly<Record<Activity, number>> {
-    return this.#total
+  /** The times so far, as a `RankResult` has them. */
+  times() {
+    return {
+      trainSeconds: this.trainSeconds,
+      computeSeconds: this.#total.compute,
+      exchangeSeconds: this.#total.exchange,
+      otherSeconds: this.#total.other,
+      queuedSeconds: this.#isReal ? queuedSeconds() - this.#queuedBefore : 0,
+      stepTimes: this.samples,
+      trace: this.trace,
+    }
   }
 }

@@ -1,7 +1,7 @@
 /** Trains a network on one worker, without communication. Federated clients and the trials of a search use it. */
 import { textLength } from '../../data/text-length.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { elementsPerSample, type Graph, outputNamed } from '../../nn/graph/graph.ts'
+import { elementCount, elementsPerSample, type Graph, outputNamed } from '../../nn/graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
 import { compileByLength } from '../../nn/compile-by-length.ts'
@@ -14,7 +14,7 @@ import { evaluationGraph, trainingGraph } from '../../nn/training-graph.ts'
 import type { Rng } from '../../base/rng.ts'
 import type { Bound, Executable } from '../../nn/runtime/executable.ts'
 import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
-import { type BatchBuffers, tallyLength } from '../buffers/buffers.ts'
+import { type BatchBuffers, batchBuffers, tallyLength } from '../buffers/buffers.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
 import type { PartitionSpec } from '../job/job.ts'
@@ -88,17 +88,12 @@ export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learnin
     throw new ConfigError(
       'lbfgs: its line search needs one loss function, but every client has its own — expected another optimiser, such as sgd',
     )
-  const [input] = Object.values(model.inputs)
-  const features = inputType(input as NonNullable<typeof input>)
+  const { dtype, shape } = inputType(Object.values(model.inputs)[0]!)
   const target = targetType(model.name, loss, outputNamed(model.graph, 'output').shape)
+  const targets = { dtype: target.dtype as 'int32' | 'float32', width: elementsPerSample(target.shape) }
   return {
     ...layOutNetwork(model, optimizer, allocate),
-    batch: {
-      rows: allocate('int32', B, 'batch rows'),
-      features: allocate(features.dtype, B * features.shape.reduce((a, b) => a * b, 1), 'batch features'),
-      target: allocate(target.dtype as 'int32' | 'float32', B * elementsPerSample(target.shape), 'batch targets'),
-      weight: allocate('float32', B, 'batch weights'),
-    },
+    batch: batchBuffers(B, { dtype, width: elementCount(shape) }, targets, allocate),
     masks: maskBuffers({ model: model.toJSON() }, B, allocate),
   }
 }

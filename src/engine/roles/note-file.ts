@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { concatenate } from '../../base/memory/concatenate.ts'
+import { sumOf } from '../../base/sums.ts'
 import { notesName } from '../checkpoint/checkpoint.ts'
 import { filesOf, type FolderFiles, readWhole, writeWhole } from '../checkpoint/folder-files.ts'
 
@@ -27,10 +28,10 @@ export class NoteFile {
   constructor(dir: string, resume: string | undefined, step: number) {
     this.#dir = dir
     this.#path = pathOf(dir, step)
-    const kept = resume === undefined ? new Uint8Array(0) : wholeNotes(readWhole(resume, notesName(step)))
-    this.#unread = notesIn(kept)
-    this.bytes = kept.length
-    if (kept.length > 0) writeWhole(dir, notesName(step), kept)
+    const file = (resume === undefined ? undefined : readWhole(resume, notesName(step))) ?? Buffer.alloc(0)
+    this.#unread = notesIn(file)
+    this.bytes = sumOf(this.#unread.map(({ bytes }) => headBytes + bytes.length))
+    if (this.bytes > 0) writeWhole(dir, notesName(step), file.subarray(0, this.bytes))
     else filesOf(this.#dir).remove(this.#path)
   }
 
@@ -87,26 +88,14 @@ function pathOf(dir: string, step: number): string {
   return join(dir, notesName(step))
 }
 
-/** The content of a file up to the end of its last complete note. */
-function wholeNotes(bytes: Buffer = Buffer.alloc(0)): Uint8Array {
-  let end = 0
-  for (let next = end; next <= bytes.length; next = noteEnd(bytes, end)) end = next
-  // `Buffer.slice` does not copy, so this creates a plain array.
-  return new Uint8Array(bytes.subarray(0, end))
-}
-
-/** The end of the note that begins at `start`. For a truncated note, it is beyond the end of `bytes`. */
-function noteEnd(bytes: Buffer, start: number): number {
-  return start + headBytes > bytes.length ? Number.POSITIVE_INFINITY : start + headBytes + bytes.readUInt32LE(start)
-}
-
-function notesIn(whole: Uint8Array): Note[] {
+/** The complete notes of a file. */
+function notesIn(file: Buffer): Note[] {
   const notes: Note[] = []
-  const view = new DataView(whole.buffer, whole.byteOffset, whole.byteLength)
-  for (let at = 0; at < whole.length; ) {
-    const start = at + headBytes
-    const end = start + view.getUint32(at, true)
-    notes.push({ seconds: view.getFloat64(at + 4, true), bytes: whole.slice(start, end) })
+  for (let at = 0; at + headBytes <= file.length; ) {
+    const end = at + headBytes + file.readUInt32LE(at)
+    if (end > file.length) break
+    // `Buffer.slice` does not copy, so this creates a plain array.
+    notes.push({ seconds: file.readDoubleLE(at + 4), bytes: new Uint8Array(file.subarray(at + headBytes, end)) })
     at = end
   }
   return notes

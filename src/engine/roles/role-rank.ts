@@ -1,17 +1,16 @@
-/** Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result. */
+/** Runs a system of roles on a fabric: counts the memory, creates a {@link Site} for each rank, runs its role, and returns the result. */
 import { compileLater } from '../job/compile-later.ts'
 import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
-import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import type { ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
 import type { Handle } from '../../base/memory/handle.ts'
 import { Region } from '../../base/memory/region.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import { rng, word } from '../../base/rng.ts'
 import { type Allocate, countBytes } from '../../base/memory/allocate.ts'
-import { wait } from '../program/executor.ts'
 import type { RoleJob } from '../job/job.ts'
-import { attachRows, type PlacedInfo, placedRange, placeRows } from '../rows/rank-rows.ts'
+import { attachRows, type PlacedInfo, placedRange } from '../rows/rank-rows.ts'
 import { copiedOfRows, copiedState, type RankResult } from '../job/rank-result.ts'
 import { RoleClock } from './role-clock.ts'
 import { rowReader } from './row-stream.ts'
@@ -24,16 +23,8 @@ import { noMessages, siteMessages } from './site-messages.ts'
 import { siteProgress } from './site-progress.ts'
 import { siteSums, stagingBytes } from './site-sums.ts'
 
-/** Finds the worker code that a job names. */
-export type FindRoles = (job: RoleJob) => Promise<RoleCode>
-
 /** The random streams that seed the generators of each step, and those of a replacement. */
 const [stepStream, lifeStream] = [999, 998]
-
-/** Loads the rows and counts the bytes that the ranks need. It runs once per process. */
-export async function prepareRoles(job: RoleJob, process: ProcessInfo, findRoles: FindRoles): Promise<Prepared> {
-  return await placeRows(roleNeeds(job, process, await findRoles(job)), process)
-}
 
 /** The memory that one process needs for a job. */
 export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): ProcessNeeds {
@@ -59,10 +50,9 @@ function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' |
 }
 
 /** Runs the role of one rank. */
-export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles): RankTask<RankResult> {
+export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankTask<RankResult> {
   const { job, worldSize, comm, meet } = rank
   const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown; [columns: `own ${number}`]: unknown }>
-  const code = (yield findRoles(job)) as RoleCode
   const segment = rank.segments.data as Segment
   const data = attachRows(info.held[`own ${rank.rank}`] ?? info.held.own, segment, rank.rank)
   const shape = shapeOf(job, worldSize)
@@ -108,26 +98,20 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
     },
     shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
   }
-  yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))
+  yield comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`)
   using _ = code.worksInKernels ? compileLater(rank) : undefined
   clock.start()
   const outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
   clock.charge()
-  const { trainSeconds, queuedSeconds, totals, samples, trace } = clock
+  const times = clock.times()
   yield* end()
-  yield* wait(post?.leave(patienceSeconds))
+  if (post) yield post.leave(patienceSeconds)
   if (patienceSeconds) for (const straggler of site.lost) rank.dismiss(straggler)
   return {
     ...reached(),
-    trainSeconds,
-    computeSeconds: totals.compute,
-    exchangeSeconds: totals.exchange,
+    ...times,
     idleSeconds: clock.idleSeconds,
-    otherSeconds: totals.other,
-    queuedSeconds,
     savingSeconds: saver.savingSeconds,
-    stepTimes: samples,
-    trace,
     ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),
     facts: { ...facts, ...(outcome?.privacy && { privacy: outcome.privacy }) },
     ...(outcome?.ofRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),

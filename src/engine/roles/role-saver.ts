@@ -3,18 +3,9 @@
  * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CheckpointError, StorageError } from '../../base/errors.ts'
+import { StorageError } from '../../base/errors.ts'
 import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
-import {
-  type CheckpointManifest,
-  publishCheckpoint,
-  publishOwn,
-  readManifest,
-  readTensors,
-  refusalOf,
-  removeOthers,
-  writeTensors,
-} from '../checkpoint/checkpoint.ts'
+import { type CheckpointManifest, type NewManifest, otherLearning, publishCheckpoint, publishOwn, readManifest, readTensors, refusalOf, removeOthers, writeTensors } from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import { writeRescue } from '../checkpoint/rescue.ts'
@@ -247,7 +238,7 @@ export class RoleSaver {
 
 const isOneProcess = ({ mailbox }: RankEnvironment): boolean => mailbox === undefined
 
-function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): Omit<CheckpointManifest, 'version' | 'files'> {
+function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): NewManifest {
   const state = { seed: job.seed, ...status, ...job.remembered, userFiles: userFilesOf(job) }
   return { step, worldSize, programHash: job.learns ?? job.programHash, perRank: false, state }
 }
@@ -262,21 +253,13 @@ export async function rescueRoles(job: RoleJob, process: LostProcess): Promise<v
     await writeRescue(job.checkpoint.dir, undefined, manifestOf(job, copy.step, process.worldSize, { ended: copy.ended }), copy.state)
 }
 
-/** Whether this number of workers can resume from a checkpoint. */
-function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, worldSize: number): boolean {
-  return !saved.perRank || saved.worldSize === worldSize || stateFrom !== undefined
-}
-
 function checkFits(saved: CheckpointManifest, job: RoleJob, code: RoleCode, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
   const hash = job.learns ?? job.programHash
   if (saved.programHash !== hash && !job.formerHashes?.includes(saved.programHash))
-    throw new CheckpointError(
-      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it)`,
-      { expected: saved.programHash, got: hash },
-    )
+    throw otherLearning(saved, hash, dir, 'another system, or with other options or columns', 'use those that wrote it')
   if (saved.state.seed !== job.seed)
     throw refuse('seed', saved.state.seed, job.seed, 'use the same seed, so that the random numbers continue')
-  if (!fitsWorkers(saved, code, worldSize))
+  if (saved.perRank && saved.worldSize !== worldSize && code.stateFrom === undefined)
     throw refuse('workers', saved.worldSize, worldSize, `every rank saved its own state: use --workers ${saved.worldSize}`)
 }

@@ -2,6 +2,7 @@ import { ProtocolError } from '../../base/errors.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { F64, I32 } from '../../base/memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
+import type { RankResult } from '../job/rank-result.ts'
 import { Exchanges } from '../program/exchanges.ts'
 import type { AnyRank } from '../program/instructions/rule.ts'
 import { ruleOf } from '../program/instructions/table.ts'
@@ -10,20 +11,14 @@ import type { RoleClock } from './role-clock.ts'
 import type { RoleSaver, RunStatus } from './role-saver.ts'
 import type { Progress, RoleCode, RoleShape, State, Task } from './role.ts'
 
-/** The progress of a run, for its record. */
-export interface Reached {
-  readonly steps: number
-  /** The role has seen a request to stop. */
-  readonly interrupted: boolean
-}
-
 /** {@link Progress}, and the parts that roles do not see. */
 interface RankProgress extends Progress {
   /** The maximum number of steps. It is the number already taken if nothing is left to do, or if the journal leads further. */
   readonly maxSteps: number
   /** Saves the last state after the role has ended, unless a checkpoint has it already. */
   end(): Task
-  reached(): Reached
+  /** The progress for the record. `interrupted` means that the role has seen a request to stop. */
+  reached(): Pick<RankResult, 'steps' | 'interrupted'>
 }
 
 const noProgram: Program = { setup: [], body: [], drain: [], replicasDiffer: false, divisor: 'global' }

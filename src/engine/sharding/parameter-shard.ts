@@ -8,7 +8,6 @@ import type { RankTask } from '../../fabric/launch.ts'
 import { maskPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import type { DiskSpec, DiskTable } from '../disk/disk-table.ts'
-import { wait } from '../program/executor.ts'
 import type { TrainJob } from '../job/job.ts'
 import { type ParameterLayout, type ParameterRange, tailLength, wholeLines } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
@@ -198,7 +197,7 @@ export class ParameterShard {
     // An all-reduce may need scratch memory of the same size, so this sums in chunks.
     for (let at = 0; at < words.length; at += wordsAtOnce) {
       const data = words.subarray(at, Math.min(words.length, at + wordsAtOnce))
-      yield* wait(comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' }))
+      yield comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' })
     }
   }
 }

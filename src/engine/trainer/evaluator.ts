@@ -4,7 +4,6 @@ import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { isBetter, metricOf } from '../../nn/metrics.ts'
 import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
-import { wait } from '../program/executor.ts'
 import { exchangedPart } from '../parameters/layout.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { placeOf, visibleRows } from '../rows/row-window.ts'
@@ -93,7 +92,7 @@ export class Evaluator {
       const own = this.#parts.staging.train[0]?.rows.length ?? 0
       const data = exchangedPart(job.layout, buffers.scored)
       this.#kernels.scale(own / job.globalBatchSize, data)
-      yield* wait(rank.comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' }))
+      yield rank.comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' })
     }
     yield* this.#score(of === 'replica' ? buffers.parameters : buffers.scored, moment)
   }
@@ -115,7 +114,7 @@ export class Evaluator {
     const { buffers, rank } = this.#parts
     // Ranks other than 0 do not know how many snapshots there are.
     buffers.wishes[0] = this.#snapshots.length
-    yield* wait(rank.comm.start({ kind: 'broadcast', data: buffers.wishes, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' }))
+    yield rank.comm.start({ kind: 'broadcast', data: buffers.wishes, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' })
     const count = buffers.wishes[0] as number
     for (let n = 0; n < count; n++) {
       const snapshot = this.#snapshots[n]
@@ -130,7 +129,7 @@ export class Evaluator {
     const { buffers, rank, job } = this.#parts
     buffers.scored.set(rank.rank === 0 && parameters ? parameters : buffers.parameters)
     const data = exchangedPart(job.layout, buffers.scored)
-    yield* wait(rank.comm.start({ kind: 'broadcast', data, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' }))
+    yield rank.comm.start({ kind: 'broadcast', data, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' })
   }
 
   /** @param parameters - The replica, `buffers.scored`, or this rank's shard */
@@ -178,7 +177,7 @@ export class Evaluator {
         }
       }
     }
-    yield* wait(rank.comm.start({ kind: 'allReduce', data: sums, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' }))
+    yield rank.comm.start({ kind: 'allReduce', data: sums, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' })
     const weight = sums[1] as number
     const meanLoss = (sums[0] as number) / weight
     const metric = metricOf(job.metric).value(meanLoss, tallies, weight)

@@ -9,6 +9,7 @@ import { writeRescue } from '../checkpoint/rescue.ts'
 import { sumsSlices, updatedLayout } from '../exchange/sum-plan.ts'
 import type { TrainJob } from '../job/job.ts'
 import { applyRule } from '../parameters/update-rule.ts'
+import { declaredArrays } from '../program/program.ts'
 import { readScoreState } from './evaluator.ts'
 import { manifest, namedTensors } from './saver.ts'
 import { StateMark } from './state-mark.ts'
@@ -31,10 +32,9 @@ export async function saveFromMemory(job: TrainJob, process: LostProcess): Promi
   if (step === 0 || (job.sharesReplica && ranks.length < worldSize)) return
   if (job.sharesReplica) for (const late of ranks) if (late.step < step) updateSlice(job, process, late, newest[0] as FrozenRank)
 
-  for (const { rank, parameters, slots, best, declared, score, scoredStep } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
+  for (const { rank, score, scoredStep, ...flat } of kind === 'replicas' ? newest.slice(0, 1) : newest) {
     const described = manifest(job, step, worldSize, score, step % job.evaluateEvery === 0 && scoredStep !== step)
-    const tensors = namedTensors(job.layout, parameters, slots, best, declared)
-    await writeRescue(checkpoint.dir, described.perRank ? rank : undefined, described, tensors)
+    await writeRescue(checkpoint.dir, described.perRank ? rank : undefined, described, namedTensors(job.layout, flat))
   }
 }
 
@@ -55,9 +55,7 @@ function freezeRank(job: TrainJob, { segments, handles }: LostProcess, rank: num
     gradients: flat('gradients'),
     slots: slotNames(job.optimizer).map(flat),
     best: job.keepBest ? flat('best parameters') : undefined,
-    declared: Object.entries(job.program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
-      inFrames ? [] : [[name, flat(`array ${name}`)] as const],
-    ),
+    arrays: declaredArrays(job.program, false, (name) => flat(`array ${name}`)),
     score: readScoreState(view('float64', 'score')),
   }
 }

@@ -2,24 +2,16 @@
  * The memory layout of one rank. The same functions count the bytes before the start, allocate on the rank, and find the arrays again in
  * its service thread.
  */
-import { ConfigError } from '../../base/errors.ts'
 import { type InputSpec, inputType } from '../../nn/model.ts'
+import type { AllReduce } from '../program/instructions/exchanges.ts'
 import { Augmentation } from '../rows/augmentation.ts'
-import {
-  evaluationBatchSize,
-  frameRows,
-  type Replica,
-  replicaBuffers,
-  type RowShape,
-  stagingBuffers,
-  trainBuffers,
-} from '../buffers/buffers.ts'
+import { batchBuffers, evaluationBatchSize, frameRows, type Replica, replicaBuffers, type Staging, trainBuffers } from '../buffers/buffers.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { CarriedState } from '../buffers/carried-state.ts'
 import { roomForCodes, specsOf } from '../exchange/coded-sum.ts'
 import { rowLists, rowMessages } from '../exchange/gradient-sum.ts'
 import type { I32 } from '../../base/memory/dtype.ts'
-import { frameMemory } from '../program/frames.ts'
+import { frameCount, frameMemory } from '../program/frames.ts'
 import { letterMemory } from '../program/replay-buffer.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
@@ -30,32 +22,24 @@ import { handedOn, placeLength } from '../sharding/scoring-units.ts'
 import { shardMemory } from '../parameter-server/served-store.ts'
 import { type PassiveStoreMemory, passiveStoreMemory } from '../parameter-server/store.ts'
 
-/** Whether the rank needs a service thread, to sum buckets or to serve a shard of the parameter server. */
-export function needsService(job: TrainJob, sharesMemory: boolean): boolean {
-  if (job.sumsBeside)
-    for (const instruction of walk(job.program.body)) if (instruction.do === 'allReduce' && instruction.overlap) return true
-  return job.program.store !== undefined && !sharesMemory
+/** The first all-reduce that the service thread of a rank runs, if there is one. */
+export function overlappedSum({ program, sumsBeside }: TrainJob): AllReduce | undefined {
+  return [...walk(sumsBeside ? program.body : [])].find((each): each is AllReduce => each.do === 'allReduce' && each.overlap === true)
 }
 
-function rowShape({ model, rows, validation, test, loss }: TrainJob): RowShape {
-  const { name, width, targetWidth } = rows
-  if (targetWidth === 0) throw new ConfigError(`train: ${name} has no target — expected a label or a value for every row`)
-  return {
-    width,
-    featureDtype: inputType(Object.values(model.inputs)[0] as InputSpec).dtype,
-    targetDtype: loss === 'cross-entropy' ? 'int32' : 'float32',
-    targetWidth,
-    evaluationRows: (validation ?? test)?.rows.rows ?? 2,
-  }
-}
+const numEvaluationRows = ({ validation, test }: TrainJob): number => (validation ?? test)?.rows.rows ?? 2
 
 /** Allocates a rank's batches in the data segment. */
 export function layOutStaging(job: TrainJob, rank: number, worldSize: number, allocate: Allocate) {
   const rows = frameRows(job, worldSize, rank)
-  const [input] = Object.values(job.model.inputs)
-  const image = input && inputType(input).shape
-  const augmentation = job.augmentation && new Augmentation(job.augmentation, image as [number, number, number], job.seed, rows, allocate)
-  const staging = stagingBuffers(job, rank, worldSize, rowShape(job), allocate)
+  const { shape, dtype } = inputType(Object.values(job.model.inputs)[0] as InputSpec)
+  const augmentation = job.augmentation && new Augmentation(job.augmentation, shape as [number, number, number], job.seed, rows, allocate)
+  const features = { dtype, width: job.rows.width }
+  const target = { dtype: job.loss === 'cross-entropy' ? 'int32' : 'float32', width: job.rows.targetWidth } as const
+  const staging: Staging = {
+    train: Array.from({ length: frameCount(job.program, rank) }, () => batchBuffers(rows, features, target, allocate)),
+    evaluation: batchBuffers(evaluationBatchSize(job, numEvaluationRows(job), worldSize), features, target, allocate),
+  }
   return { staging, masks: staging.train.map(() => maskBuffers(job, rows, allocate, rank)), augmentation }
 }
 
@@ -66,7 +50,7 @@ export function layOutFlat(whole: TrainJob, rank: number, worldSize: number, all
   const job = { ...whole, layout }
   const buffers = trainBuffers(job, allocate, units ? placeLength(units, whole.layout) : whole.layout.wholeLength)
   if (units === undefined) return { job, buffers, handedOn: [{}] }
-  const { evaluationRows } = rowShape(job)
+  const evaluationRows = numEvaluationRows(job)
   const rows = evaluationBatchSize(job, evaluationRows, worldSize)
   return { job, buffers, handedOn: handedOn(units, rows, Math.ceil(evaluationRows / worldSize / rows), allocate) }
 }
@@ -79,8 +63,7 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
   const frames = frameMemory(job.program, rank, rows, layout, allocate)
   const letters = letterMemory(job.program, rank, rows, allocate)
   const coded = roomForCodes(specsOf(job.program), layout, worldSize, allocate)
-  const overlaps = needsService(job, true)
-  const queue = overlaps ? overlapWords(allocate) : undefined
+  const queue = overlappedSum(job) && overlapWords(allocate)
   const carried = {
     train: new CarriedState(job.model.graph, rows, allocate),
     evaluation: new CarriedState(job.model.graph, job.globalBatchSize, allocate),

@@ -1,24 +1,11 @@
 import { CheckpointError, type TuttiError } from '../../base/errors.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
-import {
-  beginBest,
-  beginTensors,
-  type CheckpointManifest,
-  openTensors,
-  publishCheckpoint,
-  publishOwn,
-  readBestScore,
-  readManifest,
-  refusalOf,
-  removeOthers,
-  requireSameLearning,
-  writeTensors,
-} from '../checkpoint/checkpoint.ts'
+import type { TrainBuffers } from '../buffers/buffers.ts'
+import { beginBest, beginTensors, type CheckpointManifest, type NewManifest, openTensors, otherLearning, publishCheckpoint, publishOwn, readBestScore, readManifest, refusalOf, removeOthers, type Tensors, writeTensors } from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import type { Evaluator, ScoreState } from './evaluator.ts'
-import { wait } from '../program/executor.ts'
 import { neighbourArrays, regroup } from './regroup.ts'
 import { rescuedState } from './surviving-state.ts'
 import type { CheckpointSpec, TrainJob } from '../job/job.ts'
@@ -80,60 +67,54 @@ export class Saver {
     return job.checkpoint !== undefined && rank.rank === 0 && this.#clock.isDue(rank.now())
   }
 
-  *save(at: { readonly step: number }): RankTask {
+  *save(step: number): RankTask {
     const { job, rank } = this.#parts
     if (job.checkpoint === undefined) return
     this.wanted = false
     this.#clock.saved(rank.now())
-    if (job.checkpoint.isOwn) this.#writeOwn(job.checkpoint.dir, at.step)
-    else yield* this.#write(job.checkpoint, at)
+    if (job.checkpoint.isOwn) this.#writeOwn(job.checkpoint.dir, step)
+    else yield* this.#write(job.checkpoint, step)
     // Recurrent state is saved often. Without a barrier, the other ranks would count their wait for rank 0 as a part of the next step.
-    if (job.model.carried && this.#goTogether) yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' }))
+    if (job.model.carried && this.#goTogether) yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' })
     this.#clock.finished(rank.now())
   }
 
   #writeOwn(dir: string, step: number): void {
     const { job, rank, buffers } = this.#parts
-    const tensors = namedTensors(job.layout, buffers.parameters, buffers.slots, undefined, Object.entries(buffers.arrays))
+    const tensors = namedTensors(job.layout, { ...buffers, best: undefined })
     const described = manifest(job, step, rank.worldSize, this.#evaluator.state)
     if (this.#writes.attempt(step, () => publishOwn(dir, described, tensors))) rank.emit({ type: 'checkpoint', step, dir })
   }
 
-  *#write(checkpoint: CheckpointSpec, at: { readonly step: number }): RankTask {
+  *#write(checkpoint: CheckpointSpec, step: number): RankTask {
     const { job, rank, store, buffers, shard } = this.#parts
     const perRank = savesEveryRank(job.program)
     const carried = this.#goTogether ? yield* this.#gatherCarried() : {}
     let isWritten = true
-    const write = (of: number | undefined, tensors: Readonly<Record<string, NamedTensor>>): void => {
-      isWritten = this.#writes.attempt(at.step, () => writeTensors(checkpoint.dir, at.step, of, tensors))
+    const write = (of: number | undefined, tensors: Tensors): void => {
+      isWritten = this.#writes.attempt(step, () => writeTensors(checkpoint.dir, step, of, tensors))
     }
     if (store !== undefined) {
       if (rank.rank !== 0) return
       const state = storeState(job, rank.worldSize, buffers.parameters)
       yield* store.snapshot(state)
       const { clocks } = state
-      const tensors = {
-        ...namedTensors(job.layout, state.parameters, state.slots, buffers.best),
-        ...carried,
-        clocks: { shape: [clocks.length], values: clocks },
-      }
-      write(undefined, tensors)
+      const tensors = namedTensors(job.layout, { ...state, best: buffers.best })
+      write(undefined, { ...tensors, ...carried, clocks: { shape: [clocks.length], values: clocks } })
     } else if (!shard.isWhole) {
-      const classes = classesOf(buffers.parameters, buffers.slots, buffers.best)
-      isWritten = yield* this.#saveParts(at.step, classes, (forms) => beginTensors(checkpoint.dir, at.step, forms), carried)
+      const classes = classesOf({ ...buffers, arrays: {} })
+      isWritten = yield* this.#saveParts(step, classes, (forms) => beginTensors(checkpoint.dir, step, forms), carried)
     } else if (perRank || rank.rank === 0) {
       const best = rank.rank === 0 ? buffers.best : undefined
-      const declared = Object.entries(buffers.arrays)
-      const tensors = { ...namedTensors(job.layout, buffers.parameters, buffers.slots, best, declared), ...carried }
-      write(perRank ? rank.rank : undefined, tensors)
+      write(perRank ? rank.rank : undefined, { ...namedTensors(job.layout, { ...buffers, best }), ...carried })
     }
-    if (perRank) yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' }))
+    if (perRank) yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' })
     if (rank.rank !== 0) return
-    const described = manifest(job, at.step, rank.worldSize, this.#evaluator.state)
+    const described = manifest(job, step, rank.worldSize, this.#evaluator.state)
     let isPublished = false
-    if (isWritten) this.#writes.attempt(at.step, () => (isPublished = publishCheckpoint(checkpoint.dir, described)))
+    if (isWritten) this.#writes.attempt(step, () => (isPublished = publishCheckpoint(checkpoint.dir, described)))
     if (!isPublished) removeOthers(checkpoint.dir)
-    else rank.emit({ type: 'checkpoint', step: at.step, dir: checkpoint.dir })
+    else rank.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
   }
 
   /** Writes the best parameters if a better score has been found since the last call. All ranks call it at the same step. */
@@ -151,7 +132,7 @@ export class Saver {
     }
     if (!shard.isWhole) yield* this.#saveParts(step, [['', buffers.best]], begin, {}, this.#bestWrites)
     else if (rank.rank === 0) {
-      const tensors = namedTensors(job.layout, buffers.best, [], undefined)
+      const tensors = namedTensors(job.layout, { parameters: buffers.best })
       this.#bestWrites.attempt(step, () => {
         using file = begin(formsOf(tensors))
         for (const { values } of Object.values(tensors)) file?.write(bytesOf(values))
@@ -170,7 +151,7 @@ export class Saver {
     step: number,
     classes: readonly (readonly [string, F32])[],
     begin: (forms: Readonly<Record<string, TensorForm>>) => FileWriter | undefined,
-    carried: Readonly<Record<string, NamedTensor>>,
+    carried: Tensors,
     writes = this.#writes,
   ): RankTask<boolean> {
     const { rank, buffers, shard } = this.#parts
@@ -221,7 +202,7 @@ export class Saver {
       // Floating-point addition turns −0 into 0, so this code sums the bit patterns as int32.
       const words = new Int32Array(whole.buffer, whole.byteOffset, whole.length).fill(0)
       this.#ownRows(whole).set(train.written[name] as F32)
-      yield* wait(rank.comm.start({ kind: 'allReduce', data: words, op: 'sum' }, { waitsAtOnce: true, phase: 'checkpoint' }))
+      yield rank.comm.start({ kind: 'allReduce', data: words, op: 'sum' }, { waitsAtOnce: true, phase: 'checkpoint' })
       gathered[name] = { shape: [job.globalBatchSize, whole.length / job.globalBatchSize], values: whole }
     }
     return gathered
@@ -260,7 +241,7 @@ export class Saver {
     const declared = shard.isWhole && state === undefined ? Object.entries(buffers.arrays).filter(([name]) => !renewed?.has(name)) : []
     // A Program's own parameters, such as the classifier of each stage, start again if they belonged to other stages.
     const fresh = saved.programHash === job.learns ? [] : (job.program.ownParameters ?? []).map(({ name }) => name)
-    for (const [prefix, own] of classesOf(parameters, slots, best, declared)) {
+    for (const [prefix, own] of classesOf({ parameters, slots, best, arrays: Object.fromEntries(declared) })) {
       for (const [name, view] of Object.entries(viewsByName(shard.layout, own))) {
         if (fresh.includes(name)) continue
         if (shard.isWhole) read(prefix + name, view)
@@ -292,7 +273,7 @@ export function manifest(
   worldSize: number,
   score: ScoreState,
   isUnscored = false,
-): Omit<CheckpointManifest, 'version' | 'files'> {
+): NewManifest {
   const { seed, globalBatchSize, driverPlan, steps, recipeWorkers } = job
   const state = {
     score,
@@ -308,17 +289,14 @@ export function manifest(
   return { step, worldSize, programHash: job.learns, perRank: savesEveryRank(job.program), state }
 }
 
-/** Parameters, slots and the best parameters so far as named tensors, without padding or tail. */
-export function namedTensors(
-  layout: ParameterLayout,
-  parameters: F32,
-  slots: readonly F32[],
-  best: F32 | undefined,
-  declared: readonly (readonly [string, F32])[] = [],
-): Record<string, NamedTensor> {
+/** The flat arrays that a checkpoint holds. */
+type SavedArrays = Pick<TrainBuffers, 'parameters'> & Partial<Pick<TrainBuffers, 'slots' | 'best' | 'arrays'>>
+
+/** Flat arrays as named tensors, without padding or tail. */
+export function namedTensors(layout: ParameterLayout, saved: SavedArrays): Tensors {
   const shapes = new Map(layout.ranges.map(({ name, shape }) => [name, shape]))
   return Object.fromEntries(
-    classesOf(parameters, slots, best, declared).flatMap(([prefix, flat]) =>
+    classesOf(saved).flatMap(([prefix, flat]) =>
       Object.entries(viewsByName(layout, flat)).map(([name, values]) => [prefix + name, { shape: shapes.get(name) as number[], values }]),
     ),
   )
@@ -327,17 +305,12 @@ export function namedTensors(
 const bestPrefix = 'best/'
 
 /** The flat arrays with the prefixes of their tensor names, in file order. */
-function classesOf(
-  parameters: F32,
-  slots: readonly F32[],
-  best: F32 | undefined,
-  declared: readonly (readonly [string, F32])[] = [],
-): readonly (readonly [string, F32])[] {
+function classesOf({ parameters, slots = [], best, arrays = {} }: SavedArrays): readonly (readonly [string, F32])[] {
   return [
     ['', parameters],
     ...slots.map((slot, index) => [`slot${index}/`, slot] as const),
     ...(best ? [[bestPrefix, best] as const] : []),
-    ...declared.map(([name, flat]) => [`${name}/`, flat] as const),
+    ...Object.entries(arrays).map(([name, flat]) => [`${name}/`, flat] as const),
   ]
 }
 
@@ -376,5 +349,6 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void 
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')
   }
-  if (saved.programHash !== job.formerLearns) requireSameLearning(saved, job.learns, dir)
+  if (saved.programHash !== job.learns && saved.programHash !== job.formerLearns)
+    throw otherLearning(saved, job.learns, dir, 'a Program that learns differently', 'use the system and the options that wrote it')
 }

@@ -7,88 +7,50 @@ import { type Model, modelFromJSON } from '../../nn/model.ts'
 import { evaluationGraph } from '../../nn/training-graph.ts'
 import { compile } from '../../nn/runtime/compile.ts'
 import type { Bound, Executable } from '../../nn/runtime/executable.ts'
-import type { BatchBuffers, TrainBuffers } from '../buffers/buffers.ts'
-import type { CarriedState } from '../buffers/carried-state.ts'
-import type { TrainJob } from '../job/job.ts'
-import { type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
+import { type ParameterRange, viewsByName } from '../parameters/layout.ts'
 import { valuesFor } from '../buffers/pieces.ts'
 import type { ScoringUnit } from '../sharding/scoring-units.ts'
-
-/** The arrays that an evaluation uses. */
-export interface ScoringMemory {
-  readonly buffers: TrainBuffers
-  readonly batch: BatchBuffers
-  readonly carried: CarriedState
-  /** The layout of the whole model. */
-  readonly layout: ParameterLayout
-  /** Whether this rank's own parameters are the whole model. */
-  readonly isWhole: boolean
-  /** The values between units, for each batch in flight. */
-  readonly handedOn: readonly Readonly<Record<string, NumericArray>>[]
-}
-
-type Placed = Pick<ScoringUnit, 'places'>
+import type { RankMemory } from './trainer-parts.ts'
 
 /** The evaluation graph, or one unit of it. It is bound to this rank's parameters and to those in `scored`. */
-class Scorer {
-  /** The positions of its parameters in `scored`. */
-  readonly places: readonly ParameterRange[]
-  readonly #replica: Bound | undefined
-  /** One binding per batch in flight. */
-  readonly #copies: readonly Bound[]
-
-  constructor({ places }: Placed, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
-    const { buffers, isWhole, handedOn } = memory
-    const bind = (flat: F32, values: Readonly<Record<string, NumericArray>>): Bound =>
-      executable.bind({ ...viewsByName({ ranges: places }, flat, parameterPrefix), ...shared, ...valuesFor(executable, values) })
-    this.places = places
-    this.#replica = isWhole ? bind(buffers.parameters, {}) : undefined
-    this.#copies = handedOn.map((values) => bind(buffers.scored, values))
-  }
-
-  /** @param batch - The index among the batches in flight */
-  run(copy: boolean, batch: number): Promise<void> {
-    return (copy || this.#replica === undefined ? (this.#copies[batch % this.#copies.length] as Bound) : this.#replica).run()
-  }
+interface Scorer extends Pick<ScoringUnit, 'places'> {
+  /** @param copy - Whether it reads the parameters in `scored` @param batch - The index among the batches in flight */
+  run(copy: boolean, batch: number): Promise<void>
 }
 
 /** Scores batches: with the whole model, or unit by unit. */
-export class Scoring {
+export interface Scoring {
   /** The units in execution order. The last one writes the loss and the tally. */
   readonly units: readonly Scorer[]
   /** The number of batches that a unit processes before the next unit runs. */
   readonly batchesAtOnce: number
   /** Σ w·ℓ of the last batch. */
   readonly loss: F32
+}
 
-  private constructor(memory: ScoringMemory, units: readonly Placed[], executables: readonly Executable[], input: string) {
-    const { buffers, batch, carried, handedOn } = memory
-    const { features, target, weight, rows } = batch
-    this.loss = buffers.scalars.subarray(1, 2)
-    const shared = {
-      [input]: features,
-      target,
-      weight,
-      loss: this.loss,
-      tally: buffers.tally,
-      ...carried.arrays(0, rows.length, rows.length),
-    }
-    this.units = units.map((unit, n) => new Scorer(unit, executables[n] as Executable, memory, shared))
-    this.batchesAtOnce = units.length > 1 ? handedOn.length : Number.POSITIVE_INFINITY
+/** Compiles and binds the evaluation graph, or its units. */
+export function* openScoring({ job, shard, buffers, staging, carried, handedOn }: RankMemory): RankTask<Scoring> {
+  const { features, target, weight, rows } = staging.evaluation
+  const loss = buffers.scalars.subarray(1, 2)
+  const batch = { [Object.keys(job.model.inputs)[0] as string]: features, target, weight }
+  const shared = { ...batch, loss, tally: buffers.tally, ...carried.evaluation.arrays(0, rows.length, rows.length) }
+
+  function scorerOf(places: readonly ParameterRange[], executable: Executable): Scorer {
+    const bind = (flat: F32, values: Readonly<Record<string, NumericArray>>): Bound =>
+      executable.bind({ ...viewsByName({ ranges: places }, flat, parameterPrefix), ...shared, ...valuesFor(executable, values) })
+    const replica = shard.isWhole ? bind(buffers.parameters, {}) : undefined
+    const copies = handedOn.map((values) => bind(buffers.scored, values))
+    return { places, run: (copy, n) => (copy || replica === undefined ? (copies[n % copies.length] as Bound) : replica).run() }
   }
 
-  static *open(job: TrainJob, memory: ScoringMemory): RankTask<Scoring> {
-    const { model, loss, metric, intraOpThreads, driverPlan: plan } = job
-    const options = { batchSize: memory.batch.rows.length, intraOpThreads, plan }
-    const input = Object.keys(model.inputs)[0] as string
-    const units = job.scoringUnits
-    if (units === undefined) {
-      const graphOf = (each: Model) => evaluationGraph(each, loss, metric)
-      const whole = (yield compileByLength(modelFromJSON(model), graphOf, paddingOf(job.rows.visits), options)) as Executable
-      return new Scoring(memory, [{ places: memory.layout.ranges }], [whole], input)
-    }
-    const executables: Executable[] = []
-    for (const { graph } of units) executables.push((yield compile(graph, { ...options, arena: 'shared' })) as Executable)
-    return new Scoring(memory, units, executables, input)
-  }
+  const options = { batchSize: rows.length, intraOpThreads: job.intraOpThreads, plan: job.driverPlan }
+  const units: Scorer[] = []
+  if (job.scoringUnits === undefined) {
+    const graphOf = (each: Model) => evaluationGraph(each, job.loss, job.metric)
+    const whole = (yield compileByLength(modelFromJSON(job.model), graphOf, paddingOf(job.rows.visits), options)) as Executable
+    units.push(scorerOf(shard.whole.ranges, whole))
+  } else
+    for (const { graph, places } of job.scoringUnits)
+      units.push(scorerOf(places, (yield compile(graph, { ...options, arena: 'shared' })) as Executable))
+  return { units, batchesAtOnce: units.length > 1 ? handedOn.length : Number.POSITIVE_INFINITY, loss }
 }

@@ -10,7 +10,7 @@ import { parameterLength } from '../../nn/parameter.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { countBytes } from '../../base/memory/allocate.ts'
-import { execute, wait } from '../program/executor.ts'
+import { execute } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
 import { compileLater } from '../job/compile-later.ts'
@@ -20,16 +20,16 @@ import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
 import { GradientSum } from '../exchange/gradient-sum.ts'
 import { Pieces } from '../buffers/pieces.ts'
 import { isAsynchronous, programHash, walk } from '../program/program.ts'
-import { layOutRank, layOutShared, layOutStaging, needsService } from './rank-memory.ts'
+import { layOutRank, layOutShared, layOutStaging, overlappedSum } from './rank-memory.ts'
 import type { RankResult } from '../job/rank-result.ts'
-import { attachRows, type HeldRows, placeRows } from '../rows/rank-rows.ts'
+import { attachRows, type PlacedInfo, placeRows } from '../rows/rank-rows.ts'
 import { batchSources } from '../rows/batch-sources.ts'
 import type { ProcessNeeds } from '../rows/row-layout.ts'
-import { Scoring } from './scoring.ts'
-import { ServedStore, type ShardMemory } from '../parameter-server/served-store.ts'
-import { StepClock } from '../program/step-clock.ts'
-import { PassiveStore, type PassiveStoreMemory, type StoreClient } from '../parameter-server/store.ts'
+import { openScoring } from './scoring.ts'
+import { ServedStore } from '../parameter-server/served-store.ts'
+import { PassiveStore } from '../parameter-server/store.ts'
 import { serveStore } from '../parameter-server/store-server.ts'
+import type { RankMemory } from './trainer-parts.ts'
 import { Trainer } from './trainer.ts'
 import { DiskTable } from '../disk/disk-table.ts'
 
@@ -40,10 +40,7 @@ const hugeLength = 2 ** 18
 const fewInstructions = 30_000
 
 /** The result of `prepare` that the ranks of its process get. */
-export interface DataInfo {
-  readonly held: { readonly own: HeldRows; readonly validation?: HeldRows; readonly test?: HeldRows }
-  /** By world rank. */
-  readonly staging: Readonly<Record<number, Handle>>
+interface DataInfo extends PlacedInfo<{ own: unknown; validation?: unknown; test?: unknown }> {
   /** All ranks are in this process, so a parameter server can use shared memory. */
   readonly sharesMemory: boolean
 }
@@ -52,7 +49,9 @@ export interface DataInfo {
 export async function prepareTraining(job: TrainJob, process: ProcessInfo): Promise<Prepared> {
   const sharesMemory = process.ranks.length === process.worldSize
   const prepared = await placeRows(trainingNeeds(job, process), process)
-  return { ...prepared, info: { ...prepared.info, sharesMemory } satisfies DataInfo, service: needsService(job, sharesMemory) }
+  // A service thread sums buckets, or serves a shard of the parameter server.
+  const service = overlappedSum(job) !== undefined || (job.program.store !== undefined && !sharesMemory)
+  return { ...prepared, info: { ...prepared.info, sharesMemory } satisfies DataInfo, service }
 }
 
 /** The memory that one process needs for a job. */
@@ -106,7 +105,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const test = info.held.test && attachRows(info.held.test, dataSegment, rank.rank)
   const stage = info.staging[rank.rank] as Handle
   const region = new Region(dataSegment, stage.byteOffset, stage.length, `staging of rank ${rank.rank}`)
-  const staged = layOutStaging(job, rank.rank, worldSize, (...of) => region.allocate(...of))
+  const { staging, masks, augmentation } = layOutStaging(job, rank.rank, worldSize, (...of) => region.allocate(...of))
   if (job.layout.length >= hugeLength) withHugePages(new Uint8Array(rank.segment.buffer))
   const shared = layOutShared(job, worldSize, info.sharesMemory, (...of) => rank.shared(...of))
   const own = layOutRank(rank.job, rank.rank, worldSize, info.sharesMemory, (...of) => rank.allocate(...of))
@@ -119,66 +118,41 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     if (starts === 'parameters') buffers.arrays[name]?.set(buffers.parameters)
   // This sets the frozen parameters, which never change.
   for (const { copies } of own.frames) for (const copy of Object.values(copies)) copy.set(buffers.parameters)
-  const kernels = kernelsFor(rank.segment)
   const dataKernels = kernelsFor(dataSegment)
-  const divisor = buffers.scalars.subarray(0, 1)
-  const pieces = yield* Pieces.open(job, rank, {
-    parameters: buffers.parameters,
-    gradients: buffers.gradients,
-    divisor,
-    carried: own.carried.train,
-    batches: staged.staging.train,
-    masks: staged.masks,
-    frames: own.frames,
-    kernels,
-  })
-  const scoring = yield* Scoring.open(job, {
-    buffers,
-    batch: staged.staging.evaluation,
-    carried: own.carried.evaluation,
-    layout: shard.whole,
-    isWhole: shard.isWhole,
-    handedOn: own.handedOn,
-  })
-  const clock = new StepClock(() => rank.now(), rank.rank, job.steps, !rank.isVirtual)
+  const memory: RankMemory = { ...own, job, rank, shard, buffers, staging, masks, divisor: buffers.scalars.subarray(0, 1) }
+  const pieces = yield* Pieces.open(memory)
+  const scoring = yield* openScoring(memory)
   const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
-  const store = openStore(rank, job, shared.store, own.server)
+  const store = shared.store
+    ? new PassiveStore(rank, shared.store, job, kernelsFor(rank.segment), rateAt(job, worldSize))
+    : own.server && new ServedStore(rank, job, own.server)
   const summed = { gradients: buffers.gradients, messages: (shared.messages ?? own.messages)!, lists: own.lists, read: pieces.touched }
   const trainer = new Trainer({
-    job,
-    rank,
-    buffers,
-    staging: staged.staging,
-    sources: batchSources(job, rank, source, dataKernels, staged.augmentation),
+    ...memory,
+    sources: batchSources(job, rank, source, dataKernels, augmentation),
     scored: validation ?? test,
     test: validation && test,
     pieces,
     scoring,
-    carried: own.carried,
-    masks: staged.masks,
-    divisor,
     dataKernels,
-    clock,
-    shard,
-    frames: own.frames,
-    coded: own.coded,
+    store,
+    overlap: queue,
     gradientSum: job.sumPlan && new GradientSum(rank, job.sumPlan, summed),
-    ...(store ? { store } : {}),
-    ...(queue ? { overlap: queue } : {}),
   })
-  yield* wait(rank.comm.agree(`${job.version} ${programHash(job.program)} ${job.data.hash}`))
+  yield rank.comm.agree(`${job.version} ${programHash(job.program)} ${job.data.hash}`)
   // The warm-up overwrites the recurrent state, so it runs before a checkpoint is restored.
   yield* trainer.warmUp()
   const restored = job.checkpoint?.resume === undefined ? undefined : trainer.saver.restore(job.checkpoint.resume)
   store?.adopt(restored?.state ?? { parameters: buffers.parameters, slots: [], clocks: new Int32Array(worldSize) })
-  yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
+  yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' })
   if (restored) yield* trainer.goOn(restored)
   yield* trainer.exchanges.open(own.letters)
   function* finish(): RankTask<RankResult> {
     queue?.close()
-    yield* wait(trainer.exchanges.letters?.post.leave())
+    if (trainer.exchanges.letters) yield trainer.exchanges.letters.post.leave()
     if (store) yield* store.close()
-    const parameters = shard.isWhole ? finalParameters(job, buffers, trainer) : buffers.parameters
+    // A rank returns the parameters that the run scored last.
+    const parameters = shard.isWhole && job.program.replicasDiffer && trainer.interrupted ? buffers.scored : buffers.parameters
     if (!trainer.interrupted) yield* trainer.evaluator.scoreTest(parameters, trainer.moment)
     if (rank.rank !== 0 && shard.isWhole) return trainer.result()
     const { best: metric, bestStep: step } = trainer.evaluator.state
@@ -208,26 +182,8 @@ export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
   if (own.overlapWords) {
     const flat = own.buffers.gradients
     const bucketOf = (bucket: number) => exchangedPart(job.layout, flat, bucket)
-    yield* serveOverlap(rank, own.overlapWords, bucketOf, overlapAlgorithm(job))
+    yield* serveOverlap(rank, own.overlapWords, bucketOf, overlappedSum(job)!.algorithm)
   } else if (own.server) yield* serveStore(rank, job, own.server, rateAt(job, worldSize))
-}
-
-/** The parameters that a rank returns, which are those that the run scored last. */
-function finalParameters(job: TrainJob, buffers: TrainBuffers, trainer: Trainer): F32 {
-  const averaged = job.program.replicasDiffer && trainer.interrupted
-  return averaged ? buffers.scored : buffers.parameters
-}
-
-function openStore(
-  rank: RankEnvironment<TrainJob>,
-  job: TrainJob,
-  memory: PassiveStoreMemory | undefined,
-  server: ShardMemory | undefined,
-): StoreClient | undefined {
-  if (job.program.store === undefined) return undefined
-  return memory
-    ? new PassiveStore(rank, memory, job, kernelsFor(rank.segment), rateAt(job, rank.worldSize))
-    : new ServedStore(rank, job, server as ShardMemory)
 }
 
 /**
@@ -239,11 +195,6 @@ function rateAt(job: TrainJob, worldSize: number): (update: number) => number {
   if (rule !== undefined) return () => (rule.kind === 'elastic' ? rule.rate : rule.learningRate)
   const perStep = isAsynchronous(job.program) ? worldSize : 1
   return (update) => learningRateAt(job.schedule, job.optimizer.learningRate, Math.floor((update - 1) / perStep), job.steps)
-}
-
-function overlapAlgorithm(job: TrainJob) {
-  for (const instruction of walk(job.program.body)) if (instruction.do === 'allReduce' && instruction.overlap) return instruction.algorithm
-  return 'native'
 }
 
 /** Opens the tables that a rank keeps on disk. @param job - Has the layout of this rank's flat arrays */

@@ -1,6 +1,6 @@
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
-import type { F32 } from '../../base/memory/dtype.ts'
+import type { F32, NumericArray } from '../../base/memory/dtype.ts'
 import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
 import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
 import type { CarriedState } from '../buffers/carried-state.ts'
@@ -13,15 +13,30 @@ import type { TrainJob } from '../job/job.ts'
 import type { MaskBuffer } from '../buffers/masks.ts'
 import type { Pieces } from '../buffers/pieces.ts'
 import type { Scoring } from './scoring.ts'
-import type { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 
-/** The parts of a trainer. train-rank.ts assembles them. */
-export interface TrainerParts {
+/** The memory of one rank. train-rank.ts allocates it. */
+export interface RankMemory {
+  /** Its layout is that of this rank's own parameters. */
   readonly job: TrainJob
   readonly rank: RankEnvironment
+  readonly shard: ParameterShard
   readonly buffers: TrainBuffers
   readonly staging: Staging
+  readonly frames: readonly FrameMemory[]
+  /** The dropout masks of each frame. */
+  readonly masks: readonly (readonly MaskBuffer[])[]
+  /** The recurrent state between batches, for training and for evaluation. */
+  readonly carried: { readonly train: CarriedState; readonly evaluation: CarriedState }
+  /** The divisor of the training loss. */
+  readonly divisor: F32
+  /** The values between scoring units, for each batch in flight. */
+  readonly handedOn: readonly Readonly<Record<string, NumericArray>>[]
+  readonly coded: CodedMemory | undefined
+}
+
+/** The parts of a trainer. train-rank.ts assembles them. */
+export interface TrainerParts extends RankMemory {
   /** The source of each part of a global batch, by a key such as `0/2`. */
   readonly sources: ReadonlyMap<string, BatchSource>
   /** The rows for evaluations during the run, and the rows on which only the final model is scored. */
@@ -29,18 +44,8 @@ export interface TrainerParts {
   readonly test: PlacedRows | undefined
   readonly pieces: Pieces
   readonly scoring: Scoring
-  /** The recurrent state between batches, for training and for evaluation. */
-  readonly carried: { readonly train: CarriedState; readonly evaluation: CarriedState }
-  /** The dropout masks of each frame. */
-  readonly masks: readonly (readonly MaskBuffer[])[]
-  /** The divisor of the training loss. */
-  readonly divisor: F32
   readonly dataKernels: Kernels
-  readonly clock: StepClock
-  readonly store?: StoreClient
-  readonly overlap?: OverlapChannel
-  readonly shard: ParameterShard
-  readonly frames: readonly FrameMemory[]
-  readonly gradientSum?: GradientSum | undefined
-  readonly coded?: CodedMemory | undefined
+  readonly store: StoreClient | undefined
+  readonly overlap: OverlapChannel | undefined
+  readonly gradientSum: GradientSum | undefined
 }

@@ -3,6 +3,7 @@
  * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
  */
 import { ConfigError } from '../../base/errors.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../nn/graph/graph.ts'
 import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
@@ -30,7 +31,7 @@ import type { RankResult } from '../job/rank-result.ts'
 import { type Restored, Saver } from './saver.ts'
 import { StateMark } from './state-mark.ts'
 import { changesParameters, rescuedState } from './surviving-state.ts'
-import type { StepClock } from '../program/step-clock.ts'
+import { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { applyRule } from '../parameters/update-rule.ts'
@@ -41,9 +42,6 @@ const reportEverySeconds = 0.1
 
 /** The stop flag for a diverged loss. It is larger than any sum of ordinary stop flags. */
 const diverged = 1 << 20
-
-/** The result of one rank, without its parameters. */
-type Outcome = Omit<RankResult, 'parameters' | 'best' | 'state' | 'ofRows'>
 
 export class Trainer implements Machine, WorkingRank {
   readonly #parts: TrainerParts
@@ -90,7 +88,7 @@ export class Trainer implements Machine, WorkingRank {
     this.job = job
     this.rows = frameRows(job, rank.worldSize, rank.rank)
     this.kernels = kernelsOnThreads(rank.segment, rank.isVirtual ? 1 : job.intraOpThreads)
-    this.clock = parts.clock
+    this.clock = new StepClock(() => rank.now(), rank.rank, job.steps, !rank.isVirtual)
     this.overlap = parts.overlap
     this.store = parts.store
     this.coded = coded && new CodedSum(coded, this)
@@ -350,7 +348,7 @@ export class Trainer implements Machine, WorkingRank {
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
     if (always && (this.stopping || this.step === this.job.steps) && !this.#rank.isVirtual) this.clock.stop()
-    return this.saver.save(this)
+    return this.saver.save(this.step)
   }
 
   /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */
@@ -361,20 +359,14 @@ export class Trainer implements Machine, WorkingRank {
     for (let n = 0; n < this.job.warmUpSteps; n++) yield* this.#parts.pieces.warmUp()
   }
 
-  result(): Outcome {
-    const { compute, exchange, other } = this.clock.totals
+  /** The result of this rank, without its parameters. */
+  result(): RankResult {
     return {
       steps: this.step,
       interrupted: this.interrupted,
       ...(this.divergedAt === undefined ? {} : { divergedAt: this.divergedAt }),
-      trainSeconds: this.clock.trainSeconds,
-      computeSeconds: compute,
-      exchangeSeconds: exchange,
-      otherSeconds: other,
-      queuedSeconds: this.clock.queuedSeconds,
+      ...this.clock.times(),
       savingSeconds: this.saver.seconds,
-      stepTimes: this.clock.samples,
-      trace: this.clock.trace,
       ...(this.store ? { staleness: this.staleness } : {}),
       ...(this.#parts.shard.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
     }
@@ -387,5 +379,5 @@ function firstWithLoss(program: Program, worldSize: number): number {
   if (pieces === undefined) return 0
   const losses = (rank: number): boolean =>
     [...instructionsOf(program, rank)].some((each) => each.do === 'run' && pieces[each.piece]?.outputs.some(({ name }) => name === 'loss'))
-  return Array.from({ length: worldSize }, (_, rank) => rank).findIndex(losses)
+  return upTo(worldSize).findIndex(losses)
 }

@@ -4,12 +4,13 @@
  */
 import { fileURLToPath } from 'node:url'
 import { ConfigError, errorToJSON } from '../../base/errors.ts'
+import { placeRows } from '../../engine/rows/rank-rows.ts'
 import type { RankModule, RankTask } from '../../fabric/launch.ts'
 import { type AnySystem, isSystem } from '../../systems/define.ts'
 import { statisticRole } from '../../systems/statistic-role.ts'
 import type { RoleJob, TrainJob } from '../../engine/job/job.ts'
-import type { RoleCode } from '../../engine/roles/role.ts'
-import { prepareRoles, runRoles } from '../../engine/roles/role-rank.ts'
+import { type RoleCode, waitFor } from '../../engine/roles/role.ts'
+import { roleNeeds, runRoles } from '../../engine/roles/role-rank.ts'
 import { rescueRoles } from '../../engine/roles/role-saver.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { saveFromMemory } from '../../engine/trainer/post-mortem.ts'
@@ -22,13 +23,13 @@ import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
 import type { LaunchedJob } from './launch-job.ts'
 
 export const rankModule: RankModule<LaunchedJob, RankResult> = {
-  prepare(job, process) {
+  async prepare(job, process) {
     if (job.attempt) cleanHost(job.attempt)
-    return job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)
+    return await (job.kind === 'roles' ? placeRows(roleNeeds(job, process, await findRoles(job)), process) : prepareTraining(job, process))
   },
   *run(rank): RankTask<RankResult> {
     using _ = useFolders(rank.job, rank.job.attempt?.isLocal ? undefined : askBlocking, rank.emit)
-    if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, findRoles)
+    if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, yield* waitFor(findRoles(rank.job)))
     return yield* runTraining(rank as typeof rank & { job: TrainJob })
   },
   *serve(rank): RankTask {
