@@ -14,7 +14,7 @@ import { findSystem } from '../systems/index.ts'
 import { checkStatisticProgram } from '../systems/statistic-role.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { JobRows, PartitionSpec } from '../engine/job/job.ts'
-import type { Instruction, Program } from '../engine/program/program.ts'
+import { type Program, withReplaced } from '../engine/program/program.ts'
 import { inRowOrder, largestBlock } from '../engine/rows/row-plan.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
 import { built } from './prepare/build-program.ts'
@@ -97,16 +97,10 @@ function lengthOf({ body: [main] }: Program): number {
 function programOf(system: StatisticSystem, context: StatisticBuildContext, options: Readonly<Record<string, unknown>>): Program {
   const program = built(system, () => system.build(context, options as never))
   checkStatisticProgram(system.id, program)
-  const [setup = [], body = [], drain = []] = [program.setup, program.body, program.drain].map(withoutCalls)
-  checkProgram({ ...program, setup, body, drain }, context.worldSize, system.id)
+  // The deadlock check cannot execute the calls of the learner.
+  const withoutCalls = withReplaced(program, (each) => (each.do === 'call' ? [] : [each]))
+  checkProgram(withoutCalls, context.worldSize, system.id)
   return program
-}
-
-/** Removes the calls of the learner, which the deadlock check cannot execute. */
-function withoutCalls(body: readonly Instruction[]): Instruction[] {
-  return body.flatMap((each): Instruction[] =>
-    'loop' in each ? [{ ...each, body: withoutCalls(each.body) }] : each.do === 'call' ? [] : [each],
-  )
 }
 
 /** Checks the rows and assigns them to the workers. */

@@ -1,10 +1,10 @@
 /** Builds the job of a system with roles. `fit`, `train`, agents and streams each say what they need, and all get their job here. */
-import { createHash } from 'node:crypto'
 import { ConfigError } from '../base/errors.ts'
 import { packageVersion } from '../base/files/versions.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import type { JobRows, RoleJob } from '../engine/job/job.ts'
+import { sha256Of } from '../engine/job/sha256.ts'
 import { learningHash } from '../engine/program/learning-hash.ts'
 import { programHash } from '../engine/program/program.ts'
 import { roleNeeds, shapeOf, withReplacedRanks } from '../engine/roles/role-rank.ts'
@@ -138,9 +138,7 @@ function fingerprints(
   const isFree = (name: string): boolean => known[name]?.type === 'broker' || isUnused(known[name]?.needs ?? name)
   const hashWith = (free: readonly string[]): string => {
     const kept = Object.entries(values).filter(([name]) => !isFree(name) || free.includes(name))
-    return createHash('sha256')
-      .update(JSON.stringify([id, Object.fromEntries(kept), width, classes?.length]))
-      .digest('hex')
+    return sha256Of(JSON.stringify([id, Object.fromEntries(kept), width, classes?.length]))
   }
   // Up to version 0.3, `train` also hashed the free options that the system had at that time, which may be any subset of today's.
   const subsets: string[][] = [[]]

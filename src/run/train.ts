@@ -174,5 +174,5 @@ function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown
   const intraOpThreads = job.intraOpThreads > 1 ? job.intraOpThreads : undefined
   const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads }
   const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition: withoutGroups(partition), evaluateEvery }
-  return Object.fromEntries(Object.entries({ ...asked, ...settled }).filter(([, value]) => value !== undefined))
+  return present({ ...asked, ...settled })
 }

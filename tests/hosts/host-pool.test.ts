@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { place } from '../../src/run/launch/host-pool.ts'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type HostChange, HostPool, type Placement } from '../../dist/run/launch/host-pool.js'
 import { readHosts } from '../../src/run/launch/host-source.ts'
-import { place } from '../../src/run/launch/placement.ts'
 import { slow } from '../slow.ts'
 
 const [a, b, c] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'] as const

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { rng } from '../../base/rng.ts'
-import { cacheLength, DiskTable } from './disk-table.ts'
+import { cacheLength, DiskTable, rowsTogether } from './disk-table.ts'
 
 const [rows, width] = [23, 3]
 const spec = { rowsAtOnce: 6, rowsPerBlock: 2, blocksKept: 3 }
@@ -57,4 +57,9 @@ it('applies the weight decay that a row has missed', () => {
   }
   for (const value of all(arrays[0])) expect(value).toBeCloseTo(0.95 ** 3, 6)
   table.close()
+})
+
+it('orders rows by how many batches read them, then by batch, with unused rows last', () => {
+  const batches = [Int32Array.of(2, 7, 4), Int32Array.of(9, 7, 1), Int32Array.of(5, 7, 3, 1)]
+  expect([...rowsTogether(batches, 10)]).toEqual([7, 1, 2, 4, 9, 3, 5, 0, 6, 8])
 })

@@ -1,6 +1,6 @@
 import { denseStart, messageLength } from '../exchange/sum-plan.ts'
 import type { TrainJob } from '../job/job.ts'
-import type { Instruction, Loop, Program } from '../program/program.ts'
+import { type Instruction, type Loop, loopsIn, type Program } from '../program/program.ts'
 import { simulate } from './simulate.ts'
 
 /** Instructions that are simulated once, and how often they happen in the run. */
@@ -37,16 +37,12 @@ function partsOf({ program, steps }: TrainJob): Part[] {
       const { body, by } = shortened(each)
       parts.push({ program: only({ body }), times: (end - before) / by })
     } else {
-      for (const period of new Set([1, ...periodsOf(each.body)]))
+      for (const period of new Set([1, ...loopsIn(each.body).flatMap((inner) => (inner.loop === 'every' ? [inner.period] : []))]))
         parts.push({ program: only({ body: onlyEvery(period, each.body) }), times: Math.floor(end / period) - Math.floor(before / period) })
     }
     before = end
   }
   return parts
-}
-
-function periodsOf(body: readonly Instruction[]): number[] {
-  return body.flatMap((each) => ('loop' in each ? [...(each.loop === 'every' ? [each.period] : []), ...periodsOf(each.body)] : []))
 }
 
 /** The instructions that run exactly every `period`-th pass. */
@@ -60,9 +56,8 @@ function onlyEvery(period: number, body: readonly Instruction[], isInside = peri
 
 /** Shortens a pass that streams many batches through a pipeline. The loops of all ranks lose the same number of passes. */
 function shortened({ body, by = 1 }: Loop & { readonly loop: 'repeat' }): { readonly body: readonly Instruction[]; readonly by: number } {
-  const passes = (inner: readonly Instruction[]): number[] =>
-    inner.flatMap((each) => ('loop' in each ? [...(each.loop === 'repeat' ? [each.times] : []), ...passes(each.body)] : []))
-  const less = Math.max(0, Math.min(by, ...passes(body)) - 1)
+  const passes = loopsIn(body).flatMap((each) => (each.loop === 'repeat' ? [each.times] : []))
+  const less = Math.max(0, Math.min(by, ...passes) - 1)
   const shorten = (inner: readonly Instruction[]): Instruction[] =>
     inner.map((each) => {
       if (!('loop' in each)) return each

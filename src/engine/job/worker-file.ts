@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { pathToFileURL } from 'node:url'
 import { ConfigError } from '../../base/errors.ts'
 import type { CodeReference } from './job.ts'
+import { sha256Of } from './sha256.ts'
 
 /** An export of a user's file, as a job names it. */
 export type WorkerExport = Exclude<CodeReference, { readonly id: string }>
@@ -14,7 +14,7 @@ export type WorkerExport = Exclude<CodeReference, { readonly id: string }>
  * @throws {ConfigError} if the file on this host differs from the driver's
  */
 export function workerFile({ path, sha256 }: WorkerExport, what: string): URL {
-  if (sha256Of(path) === sha256) return pathToFileURL(path)
+  if (hashOfFile(path) === sha256) return pathToFileURL(path)
   throw new ConfigError(
     `${what} on ${hostname()} is not the driver’s — expected ${path} with SHA-256 ${sha256.slice(0, 12)}… (copy it to this host)`,
     { path },
@@ -22,9 +22,9 @@ export function workerFile({ path, sha256 }: WorkerExport, what: string): URL {
 }
 
 /** The hash of a file, or undefined if it cannot be read. */
-function sha256Of(path: string): string | undefined {
+function hashOfFile(path: string): string | undefined {
   try {
-    return createHash('sha256').update(readFileSync(path)).digest('hex')
+    return sha256Of(readFileSync(path))
   } catch {
     return undefined
   }

@@ -6,6 +6,7 @@ import { blockRange, type Communicator, type Request } from '../../fabric/commun
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
+import type { Replica } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
 import type { StoreSpec } from '../program/program.ts'
@@ -19,9 +20,7 @@ export const tags = { push: 1, reply: 2, snapshot: 3, word: 4, clocks: 5 } as co
 export const kinds = { push: 1, pull: 2, retire: 3, snapshot: 4, close: 5 } as const
 
 /** One rank's shard and its message buffers. */
-export interface ShardMemory {
-  readonly parameters: F32
-  readonly slots: readonly F32[]
+export interface ShardMemory extends Replica {
   /** The clock of every worker, as the service thread knows it. The rank initialises them. */
   readonly clocks: I32
   /** The push of each worker. If gradients are summed in rank order, it stays here until it is applied. */

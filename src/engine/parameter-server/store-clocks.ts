@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../base/errors.ts'
 import { isAsynchronous, type StoreSpec } from '../program/program.ts'
-import { pushesPerStep } from './summed-pushes.ts'
+import { pushesPerStep } from './store-rule.ts'
 
 /** The clocks of a parameter server without its data, for dry runs. They count the pushes of each rank and decide which ranks may pull. */
 export class StoreClocks {

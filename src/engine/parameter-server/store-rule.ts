@@ -1,8 +1,9 @@
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
+import type { Replica } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
-import type { StoreRule } from '../program/program.ts'
+import type { StoreRule, StoreSpec } from '../program/program.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
 /** The update rule of the parameter server: the Program's own rule, or else the optimiser of the run. */
@@ -15,24 +16,18 @@ export function makeStoreSlots(rule: StoreRule, make: (name: string) => F32): F3
   return rule.kind === 'elastic' ? [] : makeSlots(rule, make)
 }
 
+/** Learning rate for the n-th update of the store. */
+export type RateAt = (update: number) => number
+
 /**
- * Applies a rule to the elements `[start, end)` of the server's parameters. The `elastic` rule also changes `pushed`, by the opposite
- * amount.
- * @param update - The number of this update, from 1
+ * Returns a function that applies the rule to the elements `[start, end)` of the server's parameters. The `elastic` rule also changes
+ * `pushed`, by the opposite amount. `update` is the number of the update, from 1.
  */
-export function applyStoreRule(
-  kernels: Kernels,
-  rule: StoreRule,
-  layout: ParameterLayout,
-  { parameters, slots }: { readonly parameters: F32; readonly slots: readonly F32[] },
-  pushed: F32,
-  learningRate: number,
-  update: number,
-  start: number,
-  end: number,
-): void {
-  if (rule.kind === 'elastic') pullTogether(kernels, rule.rate, pushed.subarray(start, end), parameters.subarray(start, end))
-  else applyRule(kernels, rule, layout, parameters, pushed, slots, learningRate, update, start, end)
+export function storeUpdate(kernels: Kernels, rule: StoreRule, layout: ParameterLayout, { parameters, slots }: Replica, rateAt: RateAt) {
+  return (pushed: F32, start: number, end: number, update: number): void => {
+    if (rule.kind === 'elastic') pullTogether(kernels, rule.rate, pushed.subarray(start, end), parameters.subarray(start, end))
+    else applyRule(kernels, rule, layout, parameters, pushed, slots, rateAt(update), update, start, end)
+  }
 }
 
 /** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d. This needs no array for d, because the new x is the new x̃ + (1 − 2α)(old x − old x̃). */
@@ -41,4 +36,22 @@ function pullTogether(kernels: Kernels, alpha: number, x: F32, center: F32): voi
   kernels.axpy(alpha, x, center)
   kernels.scale(1 - 2 * alpha, x)
   kernels.axpy(1, center, x)
+}
+
+/** How many pushes of the same clock make a synchronous step: those of all ranks, or of the fastest ones (Chen et al. 2016). */
+export function pushesPerStep({ admission }: StoreSpec, worldSize: number): number {
+  return admission.kind === 'backup' ? Math.max(1, worldSize - admission.spare) : worldSize
+}
+
+/**
+ * into ← Σ pushes, in order. If ranks are missing, the sum covers only a fraction of the global batch, so it is divided by that fraction.
+ * @param shareAt - The index at which each push holds its fraction of the global batch
+ */
+export function sumPushes(kernels: Kernels, into: F32, pushes: readonly F32[], shareAt: number, worldSize: number): void {
+  const [first, ...others] = pushes as [F32, ...F32[]]
+  if (first !== into) kernels.copy(first, into)
+  for (const other of others) kernels.reduce('sum', into, other, into)
+  const share = into[shareAt] as number
+  // A last batch may have rows for some ranks only.
+  if (pushes.length < worldSize && share > 0) kernels.scale(1 / share, into)
 }

@@ -6,10 +6,9 @@ import type { TrainJob } from '../job/job.ts'
 import { type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import { isAsynchronous, type StoreSpec } from '../program/program.ts'
 import { kinds, serverCount, type ShardMemory, shardOf, tags } from './served-store.ts'
-import { type RateAt, retired } from './store.ts'
+import { retired } from './store.ts'
 import { type Message, messageHead as head, pushesAsk, tailAt } from './store-messages.ts'
-import { applyStoreRule, storeRule } from './store-rule.ts'
-import { pushesPerStep, sumPushes } from './summed-pushes.ts'
+import { pushesPerStep, type RateAt, storeRule, storeUpdate, sumPushes } from './store-rule.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /**
@@ -24,6 +23,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   const kernels = kernelsFor(rank.segment)
   const rule = storeRule(job)
   const layout = shardLayout(job, shardOf(job, rank.rank, worldSize).start, memory.parameters.length)
+  const applyRule = storeUpdate(kernels, rule, layout, memory, rateAt)
   const spec = job.program.store as StoreSpec
   const { admission } = spec
   const isSum = !isAsynchronous(job.program)
@@ -142,8 +142,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   }
 
   function update(message: F32): void {
-    applied++
-    applyStoreRule(kernels, rule, layout, memory, message.subarray(head), rateAt(applied), applied, 0, memory.parameters.length)
+    applyRule(message.subarray(head), 0, memory.parameters.length, ++applied)
   }
 }
 

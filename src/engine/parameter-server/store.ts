@@ -8,12 +8,12 @@ import { blockRange } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask, Transfer } from '../../fabric/launch.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
+import type { Replica } from '../buffers/buffers.ts'
 import { exchangedPart, type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import type { TrainJob } from '../job/job.ts'
 import { isAsynchronous, type StoreRule, type StoreSpec } from '../program/program.ts'
 import { messageBytes, ownerCount, pushesAsk, wordLength } from './store-messages.ts'
-import { applyStoreRule, makeStoreSlots, storeRule } from './store-rule.ts'
-import { pushesPerStep, sumPushes } from './summed-pushes.ts'
+import { makeStoreSlots, pushesPerStep, type RateAt, storeRule, storeUpdate, sumPushes } from './store-rule.ts'
 
 /** A rank's interface to the parameter server. `clock` counts the pushes of the rank, from 1. */
 export interface StoreClient {
@@ -39,14 +39,9 @@ export interface StoreClient {
 }
 
 /** The whole state of a store. */
-export interface StoreState {
-  readonly parameters: F32
-  readonly slots: readonly F32[]
+export interface StoreState extends Replica {
   readonly clocks: I32
 }
-
-/** Learning rate for the n-th update of the store. */
-export type RateAt = (update: number) => number
 
 /** Indices in the control block: the number of applied updates, and then one lock per shard. */
 const appliedWord = 0
@@ -95,7 +90,7 @@ export class PassiveStore implements StoreClient {
   readonly #layout: ParameterLayout
   readonly #kernels: Kernels
   readonly #rule: StoreRule
-  readonly #rateAt: RateAt
+  readonly #update: ReturnType<typeof storeUpdate>
   /** Atomics work on the shared buffer, not on its alias. */
   readonly #control: Int32Array<SharedArrayBuffer>
   readonly #clocks: Int32Array<SharedArrayBuffer>
@@ -117,7 +112,7 @@ export class PassiveStore implements StoreClient {
     this.#layout = job.layout
     this.#kernels = kernels
     this.#rule = storeRule(job)
-    this.#rateAt = rateAt
+    this.#update = storeUpdate(kernels, this.#rule, job.layout, memory.state, rateAt)
     this.#control = rank.segment.shared(rank.segment.handleOf(memory.control))
     this.#clocks = rank.segment.shared(rank.segment.handleOf(memory.state.clocks))
     const own = rank.rank
@@ -237,10 +232,6 @@ export class PassiveStore implements StoreClient {
     // The step counts as done for late ranks, too.
     this.#clocks.fill(clock)
     Atomics.store(this.#control, appliedWord, clock)
-  }
-
-  #update(pushed: F32, start: number, end: number, update: number): void {
-    applyStoreRule(this.#kernels, this.#rule, this.#layout, this.#memory.state, pushed, this.#rateAt(update), update, start, end)
   }
 
   /** Runs `critical` under the lock of a shard. It waits through the fabric, so the wait ends if the rank that holds the lock is lost. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { sha256Of } from '../job/sha256.ts'
 import { ruleOf } from './instructions/table.ts'
 import type { Instruction, Program } from './program.ts'
 
@@ -9,7 +9,7 @@ import type { Instruction, Program } from './program.ts'
 export function learningHash({ body, store, divisor, learns, ownParameters = [] }: Program): string {
   const learned = JSON.stringify({ body: learns === 'serial' ? serial : learning(body), admission: store?.admission, divisor })
   const own = ownParameters.map(({ name, shape }) => `${name} ${shape.join('×')}`)
-  return createHash('sha256').update(learned).update(own.join()).digest('hex')
+  return sha256Of(learned + own.join())
 }
 
 /** The result of {@link learning} for a single worker. */

@@ -187,10 +187,8 @@ function wholeProgram(options: TrainingOptions, body: readonly Instruction[]): P
       { do: 'checkpoint', always: true },
       { do: 'barrier' },
     ],
-    ...(options.buckets ? { buckets: options.buckets } : {}),
-    ...(options.store ? { store: options.store } : {}),
     ...Object.fromEntries(
-      (['pieces', 'arrays', 'ownParameters', 'groups', 'splits', 'learns'] as const).flatMap((name) =>
+      (['buckets', 'store', 'pieces', 'arrays', 'ownParameters', 'groups', 'splits', 'learns'] as const).flatMap((name) =>
         options[name] ? [[name, options[name]]] : [],
       ),
     ),

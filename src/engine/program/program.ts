@@ -13,11 +13,11 @@
  * A *frame* holds the buffers of one batch or micro-batch in flight: its rows and its intermediate values. `batch` begins the next frame,
  * and `ago: 2` refers to the frame two batches before the current one.
  */
-import { createHash } from 'node:crypto'
 import type { Graph } from '../../nn/graph/graph.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ParameterSpec } from '../../nn/parameter.ts'
 import type { DiskSpec } from '../disk/disk-table.ts'
+import { sha256Of } from '../job/sha256.ts'
 import type { BasicInstruction } from './instructions/table.ts'
 
 export type { Factor } from './instructions/algebra.ts'
@@ -122,7 +122,7 @@ export function declaredArrays<T>({ arrays = {} }: Program, inFrames: boolean, m
 
 /** The SHA-256 of a Program's JSON. Workers compare it before they start. */
 export function programHash(program: Program): string {
-  return createHash('sha256').update(JSON.stringify(program)).digest('hex')
+  return sha256Of(JSON.stringify(program))
 }
 
 /** Runs `body` on every `period`-th pass of the enclosing `repeat`, counted from 1. */
@@ -146,6 +146,18 @@ export function* walk(instructions: readonly Instruction[], rank?: number): Gene
     if (!('loop' in instruction)) yield instruction
     else if (rank === undefined || instruction.loop !== 'on' || instruction.ranks.includes(rank)) yield* walk(instruction.body, rank)
   }
+}
+
+/** All loops in textual order, including nested ones. */
+export function loopsIn(body: readonly Instruction[]): Loop[] {
+  return body.flatMap((each) => ('loop' in each ? [each, ...loopsIn(each.body)] : []))
+}
+
+/** The same Program with any number of instructions in the place of each one. Its loops stay. */
+export function withReplaced(program: Program, replace: (instruction: BasicInstruction) => readonly Instruction[]): Program {
+  const within = (body: readonly Instruction[]): Instruction[] =>
+    body.flatMap((each) => ('loop' in each ? [{ ...each, body: within(each.body) }] : replace(each)))
+  return { ...program, setup: within(program.setup), body: within(program.body), drain: within(program.drain) }
 }
 
 /** Whether each rank takes its steps at its own pace, and synchronises with the others only at the end. */

@@ -5,7 +5,7 @@
 import type { Graph } from '../../nn/graph/graph.ts'
 import { bucket } from '../../nn/graph/transforms/bucket.ts'
 import { ruleOf } from './instructions/table.ts'
-import { type Instruction, instructionsOf, type Program } from './program.ts'
+import { instructionsOf, type Program, withReplaced } from './program.ts'
 
 /** The facts that a short form needs to expand itself. */
 export interface Spelling {
@@ -20,16 +20,6 @@ export function spellOut(program: Program, graph: Graph, microBatches: number): 
   const isCut = [...instructionsOf(program)].some((each) => each.do === 'gradients')
   const graphs = !isCut ? [] : program.buckets ? bucket(graph, program.buckets).map((segment) => segment.graph) : [graph]
   const segments = graphs.map((_, n) => (graphs.length === 1 ? 'gradients' : `gradients ${n}`))
-  const spell = (body: readonly Instruction[]): Instruction[] =>
-    body.flatMap((each): readonly Instruction[] => {
-      if ('loop' in each) return [{ ...each, body: spell(each.body) }]
-      return ruleOf(each).standsFor?.(each, { segments, microBatches }) ?? [each]
-    })
-  return {
-    ...program,
-    pieces: { ...program.pieces, ...Object.fromEntries(graphs.map((piece, n) => [segments[n], piece])) },
-    setup: spell(program.setup),
-    body: spell(program.body),
-    drain: spell(program.drain),
-  }
+  const pieces = { ...program.pieces, ...Object.fromEntries(graphs.map((piece, n) => [segments[n], piece])) }
+  return withReplaced({ ...program, pieces }, (each) => ruleOf(each).standsFor?.(each, { segments, microBatches }) ?? [each])
 }

@@ -1,8 +1,9 @@
 /** Finds the model that a path names, for `load` and for all commands. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { readText } from '../../base/memory/machine.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { readSummary } from './run-folder.ts'
 
@@ -18,11 +19,7 @@ export function isPretrained(name: string): boolean {
 
 /** A folder with a saved estimator may have a `config.json` of the user's own program. */
 function namesArchitecture(config: string): boolean {
-  try {
-    return /"(model_type|architectures?)"/.test(readFileSync(config, 'utf8'))
-  } catch {
-    return false
-  }
+  return /"(model_type|architectures?)"/.test(readText(config) ?? '')
 }
 
 /**

@@ -114,8 +114,7 @@ export class RunFolder {
   /** A run that was killed before its first step leaves its own companions. A fit may write its file before its run begins. */
   #foreignCompanions(): readonly string[] {
     if (existsSync(join(this.dir, files.metrics))) return []
-    const fit = join(this.dir, 'fit.json')
-    const state = existsSync(fit) ? objectIn(readFileSync(fit, 'utf8')) : undefined
+    const state = objectAt(join(this.dir, 'fit.json'))
     return companions.filter((name) => name !== 'fit.json' || !(state?.['flags'] ?? state?.['script']))
   }
 
@@ -270,8 +269,7 @@ export function readMetrics(dir: string): MetricRow[] {
 
 /** The configuration of a run that has begun; undefined if the file is missing or damaged. */
 export function readConfig(dir: string): RunConfig | undefined {
-  const path = join(dir, files.config)
-  return existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as RunConfig | undefined) : undefined
+  return objectAt(join(dir, files.config)) as RunConfig | undefined
 }
 
 /** Whether the config.json of a folder has the settings of another program. */
@@ -282,13 +280,14 @@ export function hasForeignConfig(dir: string): boolean {
 
 /** How a run ended. Undefined if it is still running, its driver was killed, or the file is damaged. */
 export function readSummary(dir: string): RunSummary | undefined {
-  const path = join(dir, files.summary)
-  return existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as RunSummary | undefined) : undefined
+  return objectAt(join(dir, files.summary)) as RunSummary | undefined
 }
 
 /** The start time of a run as a folder name. Unless the file is a config.json that has one, it uses the file's modification time. */
 function stampOf(path: string): string {
-  const startedAt = path.endsWith(files.config) && objectIn(readFileSync(path, 'utf8'))?.startedAt
+  const startedAt = path.endsWith(files.config) && objectAt(path)?.startedAt
   const time = typeof startedAt === 'string' && /^[\d:.TZ-]+$/.test(startedAt) ? startedAt : statSync(path).mtime.toISOString()
   return time.replace(/[:.]/g, '-')
 }
+
+const objectAt = (path: string) => (existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined)

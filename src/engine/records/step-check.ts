@@ -11,6 +11,7 @@
  * as neither work nor waiting. In asynchronous systems, workers have no common step. A single worker does not communicate, so its time in
  * collectives counts as `outside`.
  */
+import { groupBy } from '../../base/group-by.ts'
 import type { RunRecord } from './record.ts'
 import { mean } from '../../base/statistics.ts'
 
@@ -60,41 +61,31 @@ interface RankTime {
 }
 
 /** The times of all workers, for each step that they all sampled. */
-function perStep(record: RunRecord): RankTime[][] {
-  const bySteps = new Map<number, RankTime[]>()
-  for (const { rank, stepTimes } of record.ranks) {
-    for (const [step, compute, moving, waiting] of stepTimes) {
-      const times = bySteps.get(step) ?? []
-      const [communicate, wait] = record.config.workers === 1 ? [0, 0] : [moving, waiting]
-      times.push({ rank, own: compute + communicate, elapsed: compute + communicate + wait })
-      bySteps.set(step, times)
-    }
-  }
-  return [...bySteps.values()].filter((times) => times.length === record.ranks.length)
+function perStep({ ranks, config }: RunRecord): RankTime[][] {
+  const all = ranks.flatMap(({ rank, stepTimes }) =>
+    stepTimes.map(([step, compute, moving, waiting]) => {
+      const [communicate, wait] = config.workers === 1 ? [0, 0] : [moving, waiting]
+      return { step, rank, own: compute + communicate, elapsed: compute + communicate + wait }
+    }),
+  )
+  return groupBy(all, ({ step }) => step).filter((times) => times.length === ranks.length)
 }
 
 function slowestOf(times: readonly RankTime[]): RankTime {
   return times.reduce((slowest, time) => (time.own > slowest.own ? time : slowest))
 }
 
+/** `elapsed` is the longest mean step time of any worker, including waiting. Unlike a mean of maxima, it cannot exceed the train clock. */
 function fromSteps(sampled: readonly RankTime[][]) {
+  const byRank = (times: readonly RankTime[]) => groupBy(times, ({ rank }) => rank)
   const slowest = sampled.map(slowestOf)
-  const wins = new Map<number, number>()
-  for (const { rank } of slowest) wins.set(rank, (wins.get(rank) ?? 0) + 1)
-  const [slowestRank, steps] = [...wins].reduce((best, entry) => (entry[1] > best[1] ? entry : best))
+  const wins = byRank(slowest).reduce((most, times) => (times.length > most.length ? times : most))
   return {
     own: mean(slowest.map((time) => time.own)),
-    elapsed: longestElapsed(sampled),
-    slowestRank,
-    slowestShare: steps / sampled.length,
+    elapsed: Math.max(...byRank(sampled.flat()).map((times) => mean(times.map((time) => time.elapsed)))),
+    slowestRank: wins[0].rank,
+    slowestShare: wins.length / sampled.length,
   }
-}
-
-/** The longest mean step time of any worker, including waiting. Unlike a mean of maxima, it cannot exceed the train clock. */
-function longestElapsed(sampled: readonly RankTime[][]): number {
-  const sums = new Map<number, number>()
-  for (const { rank, elapsed } of sampled.flat()) sums.set(rank, (sums.get(rank) ?? 0) + elapsed)
-  return Math.max(...sums.values()) / sampled.length
 }
 
 /** Without sampled steps, the totals give a lower bound, because the maximum of sums is at most the sum of maxima. */

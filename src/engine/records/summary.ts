@@ -1,7 +1,10 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
+import { groupBy } from '../../base/group-by.ts'
 import { present } from '../../base/present.ts'
+import { sumOf } from '../../base/sums.ts'
+import { pick } from './pick.ts'
 import { scoreOfRun } from './run-score.ts'
-import type { ComparisonFacts, CurvePoint, MetricRow, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
+import type { ComparisonFacts, CurvePoint, MetricRow, RankRecord, Restart, RoleFacts, RunConfig, RunRecord, RunSummary } from './record.ts'
 import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
@@ -93,60 +96,37 @@ export interface RunRow
 /** Summarises a record. */
 export function summarizeRun(record: RunRecord): RunRow {
   const { config, summary } = record
-  const loss = rankLoss(record)
-  const target = declaredTarget(config)
-  const check = stepCheck(record)
-  const network = networkOf(config)
   const finalMetric = summary.finalMetric ?? curveOf(record).at(-1)?.metric
   const { key: _, ...compared } = comparisonFacts(config)
   return {
-    id: config.id,
-    workload: config.workload,
-    rows: config.rows,
-    system: config.system,
-    systemOptions: config.systemOptions,
-    paradigm: config.paradigm,
-    fabric: config.fabric,
-    workers: config.workers,
-    processes: config.processes,
-    threadsPerProcess: config.threadsPerProcess,
+    ...pick(config, 'id', 'workload', 'rows', 'system', 'systemOptions', 'paradigm', 'fabric', 'workers', 'processes', 'threadsPerProcess'),
     // A worker that was lost before it reported has no host.
     hosts: Math.max(1, new Set(record.ranks.flatMap((rank) => (rank.host === '' ? [] : [rank.host]))).size),
-    seed: config.seed,
-    ...(config.globalBatchSize === undefined ? {} : { globalBatchSize: config.globalBatchSize }),
-    ...(network === undefined ? {} : { network }),
+    ...pick(config, 'seed', 'globalBatchSize'),
+    ...present({ network: networkOf(config) }),
     startedAt: config.startedAt,
-    status: summary.status,
-    ...(summary.error ? { error: summary.error } : {}),
-    ...(summary.checkpoint === undefined ? {} : { checkpoint: summary.checkpoint }),
+    ...pick(summary, 'status', 'error', 'checkpoint'),
     faulty: isFaulty(config),
-    ...(loss ? { loss } : {}),
-    ...(summary.restarts && { restarts: summary.restarts }),
+    ...present({ loss: rankLoss(record), restarts: summary.restarts }),
     // Emulated hosts share the cores of one machine.
     ranksPerHost: compared.emulated ? config.workers : ranksPerHost(record),
     cores: config.machine.cores,
-    steps: summary.steps,
-    epochs: summary.epochs,
-    trainSeconds: summary.trainSeconds,
-    totalSeconds: summary.totalSeconds,
-    samplesPerSecond: summary.samplesPerSecond,
-    cpuSeconds: summary.cpuSeconds,
+    ...pick(summary, 'steps', 'epochs', 'trainSeconds', 'totalSeconds', 'samplesPerSecond', 'cpuSeconds'),
     ...peakMemory(record),
     metricName: config.metric.name,
     better: config.metric.better,
-    ...(finalMetric === undefined ? {} : { finalMetric }),
-    ...(summary.finalLoss === undefined ? {} : { finalLoss: summary.finalLoss }),
-    ...present({ privacy: summary.privacy, bleu: summary.bleu, clusters: summary.clusters, backupTasks: summary.backupTasks }),
-    ...(target === undefined ? {} : { target }),
+    ...present({ finalMetric }),
+    ...pick(summary, 'finalLoss', 'privacy', 'bleu', 'clusters', 'backupTasks'),
+    ...present({ target: declaredTarget(config) }),
     ...scoreOfRun(record),
     ...present({ slowed: slowdownOf(config), idleCores: summary.idleCores, reach: config.options.reach as number | undefined }),
     curve: curveOf(record),
     ...trafficOf(record),
     ...sharesOf(record),
-    ...(check ? { stepCheck: check } : {}),
+    ...present({ stepCheck: stepCheck(record) }),
     ...actingOf(record),
     ...compared,
-    ...present({ slowdown: summary.slowdown, worstClients: summary.worstClients }),
+    ...pick(summary, 'slowdown', 'worstClients'),
     ...present({ inPasses: config.options['inPasses'] as boolean | undefined, otherSeconds: record.ranks[0]?.otherSeconds }),
     ...(record.ranks.length > 0 && { warmStepSeconds: warmStepSeconds(record), queuedShare: queuedShare(record) }),
   }
@@ -159,7 +139,7 @@ export function comparisonFacts({ options }: RunConfig): Partial<ComparisonFacts
 
 /** A median would ignore work that only some steps do. */
 function warmStepSeconds({ ranks }: RunRecord): number {
-  const warmMean = ({ stepTimes }: RunRecord['ranks'][number]): number =>
+  const warmMean = ({ stepTimes }: RankRecord): number =>
     mean(stepTimes.slice(stepTimes.length >> 2).map(([, compute, communicate, wait]) => compute + communicate + wait))
   return ranks.reduce((longest, rank) => Math.max(longest, warmMean(rank)), 0)
 }
@@ -175,7 +155,7 @@ function actingOf({ metrics }: RunRecord): Pick<RunRow, 'policyLag' | 'evaluatio
   const seconds = metrics.flatMap((row) => (row.kind === 'evaluation' ? (row.seconds ?? []) : []))
   return {
     ...(lags.length > 0 && { policyLag: mean(lags) }),
-    ...(seconds.length > 0 && { evaluationSeconds: seconds.reduce((sum, each) => sum + each, 0) }),
+    ...(seconds.length > 0 && { evaluationSeconds: sumOf(seconds) }),
   }
 }
 
@@ -202,25 +182,17 @@ export function networkOf(config: RunConfig): string | undefined {
   return typeof network === 'string' ? network : JSON.stringify(network)
 }
 
-function ranksPerHost(record: RunRecord): number {
-  const perHost = new Map<string, number>()
-  for (const rank of record.ranks) perHost.set(rank.host, (perHost.get(rank.host) ?? 0) + 1)
-  return Math.max(...perHost.values(), record.ranks.length === 0 ? record.config.workers : 0)
+function ranksPerHost({ ranks, config }: RunRecord): number {
+  return ranks.length === 0 ? config.workers : Math.max(...groupBy(ranks, ({ host }) => host).map(({ length }) => length))
 }
 
 /** Workers in one process report the same resident size, so each process counts once. */
-function peakMemory(record: RunRecord): { peakBytesPerHost: number; peakBytesPerProcess: number } {
-  const processes = new Map<string, { host: string; bytes: number }>()
-  for (const { host, pid, peakRssBytes } of record.ranks) {
-    const key = `${host}/${pid}`
-    processes.set(key, { host, bytes: Math.max(peakRssBytes, processes.get(key)?.bytes ?? 0) })
-  }
-  const perHost = new Map<string, number>()
-  for (const { host, bytes } of processes.values()) perHost.set(host, (perHost.get(host) ?? 0) + bytes)
-  const fallback = record.summary.peakRssBytes
+function peakMemory({ ranks, summary }: RunRecord): Pick<RunRow, 'peakBytesPerHost' | 'peakBytesPerProcess'> {
+  const peakOf = (workers: readonly RankRecord[]): number => Math.max(0, ...workers.map(({ peakRssBytes }) => peakRssBytes))
+  const processesByHost = groupBy(ranks, ({ host }) => host).map((workers) => groupBy(workers, ({ pid }) => pid).map(peakOf))
   return {
-    peakBytesPerHost: Math.max(...perHost.values(), 0) || fallback,
-    peakBytesPerProcess: Math.max(...[...processes.values()].map((process) => process.bytes), 0) || fallback,
+    peakBytesPerHost: Math.max(0, ...processesByHost.map(sumOf)) || summary.peakRssBytes,
+    peakBytesPerProcess: Math.max(0, ...processesByHost.flat()) || summary.peakRssBytes,
   }
 }
 

@@ -11,7 +11,7 @@ import { countOf, type RowRange, spanOf } from '../../data/rows/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import { ProtocolError } from '../../base/errors.ts'
 import type { Prepared, ProcessInfo } from '../../fabric/launch.ts'
-import type { NumericArray, F64 } from '../../base/memory/dtype.ts'
+import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Handle } from '../../base/memory/handle.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import { Segment } from '../../base/memory/segment.ts'
@@ -22,11 +22,23 @@ import { RecipeFollower } from './follow-recipe.ts'
 import { layOutProcess, layOutRows, type PlacedSet, type ProcessNeeds } from './row-layout.ts'
 import { type RowFiles, RowWindow } from './row-window.ts'
 
-interface HeldArrays {
-  readonly features: Handle
-  readonly targets: Handle
-  readonly weight?: Handle
-  readonly sparse?: { readonly starts: Handle; readonly columns: Handle; readonly values: Handle }
+/** The arrays of some rows, or their handles. */
+interface RowArrays<Each> {
+  readonly features: Each
+  readonly targets: Each
+  readonly weight?: Each | undefined
+  readonly sparse?: Readonly<Record<keyof SparseRows, Each>> | undefined
+}
+
+type HeldArrays = RowArrays<Handle>
+
+function mapArrays<From, To>({ features, targets, weight, sparse }: RowArrays<From>, convert: (each: From) => To): RowArrays<To> {
+  return {
+    features: convert(features),
+    targets: convert(targets),
+    ...(weight && { weight: convert(weight) }),
+    ...(sparse && { sparse: { starts: convert(sparse.starts), columns: convert(sparse.columns), values: convert(sparse.values) } }),
+  }
 }
 
 /** Rows as handles, so that they can be sent to the threads of the process. */
@@ -92,18 +104,7 @@ async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): 
     if (dataset.target) await fill(dataset.target, into.targets, copy)
     arrays.weight?.set(plan.weight!.subarray(range.start, range.end), copy.place)
   }
-  const handles = ({ features, targets, weight, sparse }: typeof arrays): HeldArrays => ({
-    features: segment.handleOf(features),
-    targets: segment.handleOf(targets),
-    ...(weight && { weight: segment.handleOf(weight) }),
-    ...(sparse && {
-      sparse: {
-        starts: segment.handleOf(sparse.starts),
-        columns: segment.handleOf(sparse.columns),
-        values: segment.handleOf(sparse.values as NumericArray),
-      },
-    }),
-  })
+  const handles = (of: RowArrays<Values>): HeldArrays => mapArrays(of, (array) => segment.handleOf(array as NumericArray))
   return {
     rows,
     firstRow: span.start,
@@ -135,19 +136,7 @@ function fileOfRun({ closed }: ProcessInfo): ScratchFile {
 
 /** The rows as the learner of one rank sees them, in its own thread. */
 export function attachRows({ disk, ...held }: HeldRows, segment: Segment, rank: number): PlacedRows {
-  const viewed = ({ features, targets, weight, sparse, ...rest }: typeof held): PlacedRows => ({
-    ...rest,
-    features: segment.view(features) as PlacedRows['features'],
-    targets: segment.view(targets) as PlacedRows['targets'],
-    ...(weight && { weight: segment.view(weight) as F64 }),
-    ...(sparse && {
-      sparse: {
-        starts: segment.view(sparse.starts) as Int32Array,
-        columns: segment.view(sparse.columns) as Int32Array,
-        values: segment.view(sparse.values) as SparseRows['values'],
-      },
-    }),
-  })
+  const viewed = (own: typeof held) => ({ ...own, ...mapArrays(own, (handle) => segment.view(handle)) }) as PlacedRows
   const all = viewed(held)
   if (!disk) return all
   return { ...all, window: new RowWindow(viewed({ ...held, ...disk.windows[rank], rows: disk.windowRows }), disk.files, all.weight) }

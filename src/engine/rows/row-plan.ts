@@ -172,7 +172,7 @@ export function noRows(workers: number): RowPlan {
 /** The bytes of one row in memory; for sparse rows, the average. */
 export function rowBytesOf({ rows, width, featureDtype, entries, targetWidth, targetDtype = 'int32', weight }: RowPlan): number {
   const size = bytesPerElement(featureDtype)
-  const features = entries ? 4 + (entries.reduce((a, b) => a + b, 0) * (4 + size)) / rows : width * size
+  const features = entries ? 4 + (sumOf(entries) * (4 + size)) / rows : width * size
   return features + targetWidth * bytesPerElement(targetDtype) + (weight ? bytesPerElement('float64') : 0)
 }
 
@@ -188,7 +188,8 @@ export function numbersByRank(plan: RowPlan): RowNumbers[] {
 
 /** Returns the position of each row in a plan's order, or undefined if it is the order of the dataset. */
 export function placesOf(plan: RowPlan): Int32Array | undefined {
-  return plan.order && inRowOrder(upTo(plan.rows), plan)
+  const positions = plan.order && new Int32Array(plan.rows).map((_, at) => at)
+  return positions && inRowOrder(positions, plan)
 }
 
 /** The largest number of rows that one rank owns. */
@@ -214,10 +215,4 @@ function countedPositions({ target, rows }: Dataset, positions: number, order: I
     for (let j = first; j < first + positions; j++) if (values[j]! >= 0) units[i]!++
   }
   return units
-}
-
-function upTo(rows: number): Int32Array {
-  const numbers = new Int32Array(rows)
-  for (let row = 0; row < rows; row++) numbers[row] = row
-  return numbers
 }

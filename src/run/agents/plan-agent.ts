@@ -1,4 +1,5 @@
 /** The options of `train` for an agent, and everything that is decided before its workers start. */
+import { present } from '../../base/present.ts'
 import { defaultSystem } from '../../systems/default-system.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
@@ -119,7 +120,7 @@ async function planWith(
 ): Promise<AgentPlan> {
   const system = { ...chosen, agent }
   const { steps: maxSteps = defaultSteps, return: target } = spec.until ?? {}
-  const set = Object.fromEntries(Object.entries(spec.systemOptions ?? {}).filter(([, value]) => value !== undefined))
+  const set = present(spec.systemOptions ?? {})
   const episodes = spec.evaluationEpisodes !== undefined && agent.episodesOption && { [agent.episodesOption]: spec.evaluationEpisodes }
   const options = resolveOptions(system, { ...agent.defaults?.(environment, set, workersOf(spec)), ...episodes, ...set })
   const workers = givenWorkers(spec) ?? fewestWorkers(system, options)

@@ -5,6 +5,7 @@ import { machineMemory } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
 import type { Job } from '../../engine/job/job.ts'
 import { machineInfo } from '../../engine/records/machine-info.ts'
+import { pick } from '../../engine/records/pick.ts'
 import { recordVersion, type RunConfig } from '../../engine/records/record.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
 import { mpirunVersion } from '../../fabric/requirements.ts'
@@ -40,24 +41,16 @@ export function mpiVersion(): Promise<Record<string, string>> {
 
 /** The configuration of a job, as its record stores it. */
 export function runConfig(job: Job, described: Described, startedAt: Date, versions: Readonly<Record<string, string>>): RunConfig {
-  const { spread, globalBatchSize } = described
+  const { spread } = described
   const stamp = startedAt.toISOString().replace(/[:.]/g, '-').slice(0, 23)
   const memory = machineMemory()
   return {
     recordVersion,
     id: `${stamp}-${described.system}-${slugOf(described.workload)}-${spread.fabric}-${spread.workers}-s${job.seed}`,
-    system: described.system,
-    workload: described.workload,
-    ...(described.origin && { origin: described.origin }),
-    fabric: spread.fabric,
-    paradigm: spread.paradigm,
-    workers: spread.workers,
-    processes: spread.processes,
-    threadsPerProcess: spread.threadsPerProcess,
-    hosts: spread.hosts,
+    ...pick(described, 'system', 'workload', 'origin'),
+    ...pick(spread, 'fabric', 'paradigm', 'workers', 'processes', 'threadsPerProcess', 'hosts'),
     seed: job.seed,
-    rows: described.rows,
-    ...(globalBatchSize === undefined ? {} : { globalBatchSize }),
+    ...pick(described, 'rows', 'globalBatchSize'),
     systemOptions: withoutLogins(described.systemOptions),
     options: { ...described.options, ...(job.rows.windowRows !== undefined && { inPasses: true }) },
     programHash: job.programHash,
@@ -69,9 +62,7 @@ export function runConfig(job: Job, described: Described, startedAt: Date, versi
       memoryBytes: described.memoryBytes,
       ...present({ rowBytes: described.rowBytes, limitBytes: spread.memory, inMemoryBytes: described.inMemoryBytes }),
       freeBytes: memory.freeBytes,
-      bytesPerStep: described.bytesPerStep,
-      steps: described.steps,
-      ...(described.expectedSeconds === undefined ? {} : { expectedSeconds: described.expectedSeconds }),
+      ...pick(described, 'bytesPerStep', 'steps', 'expectedSeconds'),
     },
     machine: machineInfo(versions, memory),
     startedAt: startedAt.toISOString(),

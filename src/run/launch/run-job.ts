@@ -43,7 +43,7 @@ export async function runJob<Plan extends JobPlan>(
     const models = modelsOf?.(ended.results, (diverged ?? ended.error) !== undefined, plan) ?? {}
     const error = ended.error && attempts.withAdvice(ended.error)
     if (error && !isInterrupted) recorder.add({ type: 'lost', error })
-    const record = recorder.finish({ ...ended, ...present({ error: diverged ?? error }) }, models, { isInterrupted })
+    const record = recorder.finish({ ...ended, ...present({ error: diverged ?? error }) }, models, isInterrupted)
     return { record, results: ended.results, plan }
   })
 }

@@ -5,17 +5,20 @@ import { installedVersions } from '../../base/files/versions.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import type { Job } from '../../engine/job/job.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
-import type { MetricRow, Replacement, Restart, RunConfig, RunRecord } from '../../engine/records/record.ts'
+import type { MetricRow, Replacement, Restart, RunConfig, RunRecord, RunSummary } from '../../engine/records/record.ts'
 import { readMetrics, readRun, readSummary, removeIncomplete, RunFolder } from '../../engine/records/run-folder.ts'
 import { saveSomewhere } from '../../engine/records/save-somewhere.ts'
 import { type RunEvent, tell } from '../options/events.ts'
-import { assembleRecord, inOrder, type Launched, type Observed, thinHistory } from './assemble-record.ts'
+import { assembleRecord, inOrder, type Launched, thinHistory } from './assemble-record.ts'
 import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
 import { runConfig } from './run-config.ts'
 import { givenHashOf, requireSameRows, resumesLegacyPreparation } from './same-rows.ts'
 
 /** The models that are saved in the run folder, by their file names. */
 export type KeptModels = Readonly<Record<string, { save(path: string): void } | undefined>>
+
+/** The step, training time, total time and CPU time before the run was resumed. All are 0 in a new run. */
+type Before = Readonly<Record<'step' | 'seconds' | 'totalSeconds' | 'cpuSeconds', number>>
 
 /** Keeps one record over all starts of the workers, and holds the lock of the run folder. */
 export class RunRecorder {
@@ -28,13 +31,16 @@ export class RunRecorder {
   readonly #started = performance.now()
   readonly #cpuAtStart = process.cpuUsage()
   readonly #options: JobOptions
+  /** Undefined if the steps differ in size. The metrics then give the samples. */
   readonly #samplesPerStep: number | undefined
   readonly #folder: RunFolder | undefined
-  #before: Observed['before']
+  #before: Before
   readonly #replaced: Replacement[]
   readonly #restarts: Restart[]
-  readonly #earlier: Observed['earlier'][number][] = []
+  /** The reports of the workers before each restart. */
+  readonly #earlier: Pick<Launched, 'traffic' | 'usage'>[] = []
   #metrics: MetricRow[]
+  /** The training time at which the current workers began. */
   #clockSeconds: number
   /** The evaluations of the step of a restart. Workers that have no steps left report them again. */
   #keptScores: string[] = []
@@ -110,19 +116,19 @@ export class RunRecorder {
     writeFailure(() => new RunFolder(dir).begin({ ...this.config, preparationVersion: 2 }, this.#metrics))
   }
 
-  /** Writes the models and the record. @throws the error of the run, with its `record` */
-  finish(ended: Launched, models: KeptModels, known: Pick<Observed, 'isInterrupted'>): RunRecord {
-    const [folder, before, { config, checkpoint }] = [this.#folder, this.#before, this]
+  /**
+   * Writes the models and the record.
+   * @param isInterrupted - The user stopped the run during a restart
+   * @throws the error of the run, with its `record`
+   */
+  finish(ended: Launched, models: KeptModels, isInterrupted: boolean): RunRecord {
+    const [folder, before] = [this.#folder, this.#before]
     const written: string[] = []
     const launched = withModels(ended, folder?.dir, models, written)
-    const { user, system } = process.cpuUsage(this.#cpuAtStart)
-    const observed: Observed = {
-      ...{ config, before, checkpoint, metrics: inOrder(this.#metrics), samplesPerStep: this.#samplesPerStep, ...known },
-      ...{ replaced: this.#replaced, restarts: this.#restarts, earlier: this.#earlier, clockSeconds: this.#clockSeconds },
-      totalSeconds: this.seconds,
-      cpuSeconds: config.fabric === 'threads' || config.fabric === 'virtual' ? (user + system) / 1e6 : undefined,
-    }
-    const record = assembleRecord(observed, launched)
+    const metrics = inOrder(this.#metrics)
+    const summary = this.#summarise(metrics, launched, isInterrupted)
+    const earlierTraffic = this.#earlier.flatMap(({ traffic }) => traffic)
+    const record = { config: this.config, summary, metrics, ...assembleRecord(launched, earlierTraffic) }
     if (written.length > 0 || record.summary.status === 'done') folder?.removeReplaced(written)
     if (folder && !this.#hasBegun && !launched.error && readSummary(folder.dir)?.status === 'done') return readRun(folder.dir)
     const unwritten = this.#hasBegun || !launched.error ? writeFailure(() => folder?.finish(record)) : undefined
@@ -137,6 +143,46 @@ export class RunRecorder {
 
   [Symbol.dispose](): void {
     this.lock?.[Symbol.dispose]()
+  }
+
+  #summarise(metrics: readonly MetricRow[], launched: Launched, isInterrupted: boolean): RunSummary {
+    const [before, { config, checkpoint }] = [this.#before, this]
+    const { user, system } = process.cpuUsage(this.#cpuAtStart)
+    const done = launched.results.filter((result) => result !== undefined)
+    const failed = isInterrupted ? undefined : launched.error
+    const interrupted = isInterrupted || done.some((result) => result.interrupted)
+    const lastRow = metrics.at(-1)
+    const steps = Math.max(0, ...done.map((result) => result.steps), lastRow?.step ?? 0)
+    const usage = [...this.#earlier, launched].flatMap((each) => each.usage)
+    const areOwnThreads = config.fabric === 'threads' || config.fabric === 'virtual'
+    const earlierSeconds = this.#clockSeconds - before.seconds
+    const ownSeconds = Math.max(0, ...done.map((result) => earlierSeconds + result.trainSeconds), (lastRow?.time ?? 0) - before.seconds)
+    const score = metrics.findLast((row) => row.kind === 'evaluation')
+    // A run without rows has no loss, because the steps of an agent report its return.
+    const finalLoss = score?.loss ?? (config.rows > 0 ? metrics.findLast((row) => row.kind === 'step')?.loss : undefined)
+    const { facts, savingSeconds } = launched.results[0] ?? {}
+    const samplesBefore = metrics.findLast(({ step }) => step <= before.step)?.samples ?? 0
+    const samples =
+      this.#samplesPerStep === undefined ? (lastRow?.samples ?? 0) - samplesBefore : (steps - before.step) * this.#samplesPerStep
+    return {
+      status: failed ? 'failed' : interrupted ? 'interrupted' : 'done',
+      ...(failed ? { error: failed } : {}),
+      steps,
+      epochs: lastRow?.epoch ?? 0,
+      ...(before.step > 0 ? { resumedAt: before.step } : {}),
+      ...(this.#replaced.length > 0 && { replaced: this.#replaced }),
+      ...(this.#restarts.length > 0 && { restarts: this.#restarts }),
+      trainSeconds: before.seconds + ownSeconds,
+      totalSeconds: this.seconds,
+      samplesPerSecond: ownSeconds > 0 ? Math.max(0, samples) / ownSeconds : 0,
+      cpuSeconds: before.cpuSeconds + (areOwnThreads ? (user + system) / 1e6 : usage.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)),
+      peakRssBytes: usage.reduce((most, { peakRssBytes }) => Math.max(most, peakRssBytes), 0),
+      ...(score ? { finalMetric: score.metric } : {}),
+      ...(finalLoss === undefined || Number.isNaN(finalLoss) ? {} : { finalLoss }),
+      ...(savingSeconds && checkpoint !== undefined ? { savingSeconds } : {}),
+      ...facts,
+      ...(checkpoint === undefined ? {} : { checkpoint }),
+    }
   }
 
   #addRow(row: MetricRow): void {
@@ -180,7 +226,7 @@ function withModels(launched: Launched, out: string | undefined, models: KeptMod
 }
 
 /** The measurements of a resumed run up to its checkpoint. The new record continues them. */
-function beforeResume(job: Job, { resume }: JobSpec): Observed['before'] & Pick<Observed, 'metrics' | 'replaced' | 'restarts'> {
+function beforeResume(job: Job, { resume }: JobSpec): Before & Required<Pick<RunRecord & RunSummary, 'metrics' | 'replaced' | 'restarts'>> {
   if (resume === undefined || job.checkpoint?.resume === undefined)
     return { step: 0, seconds: 0, totalSeconds: 0, cpuSeconds: 0, metrics: [], replaced: [], restarts: [] }
   const { step } = readManifest(job.checkpoint.resume)
@@ -201,4 +247,26 @@ function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): M
   const { episodes, seconds = 0 } = event
   const effort = episodes === undefined ? seconds > 0 && { seconds } : { episodes, seconds }
   return { kind: 'evaluation', split: event.split, ...moment, ...(loss !== undefined && { loss }), metric: event.metric, ...effort }
+}
+
+/** The largest number of metric rows in the record of an endless run. */
+const mostHistoryRows = 2000
+
+/**
+ * Shortens the history of an endless run in place, if it is too long. It keeps at most a quarter of the limit for each kind of row, evenly
+ * spaced by samples, and the last step.
+ * @returns whether it has removed rows
+ */
+function thinHistory(rows: MetricRow[]): boolean {
+  const last = rows.at(-1)
+  if (last === undefined || rows.length <= mostHistoryRows) return false
+  const spacing = Math.max(1, last.samples) / (mostHistoryRows / 4)
+  const due = { step: 0, evaluation: 0 }
+  const kept = rows.filter(({ kind, step, samples }) => {
+    if (samples < due[kind] && step !== last.step) return false
+    due[kind] = samples + spacing
+    return true
+  })
+  rows.splice(0, rows.length, ...kept)
+  return true
 }

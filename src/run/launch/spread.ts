@@ -30,6 +30,8 @@ export interface Spread {
   readonly paradigm: RunConfig['paradigm']
 }
 
+const paradigms = { virtual: 'virtual', threads: 'parallel', mpi: 'distributed', hybrid: 'hybrid' } as const
+
 /** The number of workers is limited, because row assignments and memory layouts have an entry for each. */
 const maxWorkers = 65_536
 
@@ -99,16 +101,7 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
   const { faults: _, ...launched } = options
   checkLaunch({ ...launched, fabric, workers, threadsPerProcess })
   const processes = workers / threadsPerProcess
-  const paradigm =
-    fabric === 'virtual'
-      ? 'virtual'
-      : workers === 1
-        ? 'solo'
-        : fabric === 'threads'
-          ? 'parallel'
-          : fabric === 'mpi'
-            ? 'distributed'
-            : 'hybrid'
+  const paradigm = workers === 1 && fabric !== 'virtual' ? 'solo' : paradigms[fabric]
   // If mpirun started this process, only mpirun knows the hosts.
   const { OMPI_COMM_WORLD_LOCAL_SIZE: here, OMPI_COMM_WORLD_SIZE: all } = process.env
   const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))

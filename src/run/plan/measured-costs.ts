@@ -3,7 +3,6 @@
  * one per core. The timings are cached on the disk.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +10,8 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { bundledFault } from '../../base/bundled.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
 import { errorFromJSON } from '../../base/errors.ts'
+import { sha256Of } from '../../engine/job/sha256.ts'
+import { pick } from '../../engine/records/pick.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
 import { launch } from '../../fabric/launchers/index.ts'
 import { costsOfLinks, type VirtualCosts } from '../../fabric/virtual/virtual-group.ts'
@@ -72,20 +73,12 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
   const { workers, network } = options
   const cores = availableCores()
   const threads = Math.min(workers, cores)
-  const { layout, optimizer, globalBatchSize, rows: data, driverPlan, intraOpThreads, seed } = (jobs[0] as SpreadJob).job
+  const { job: first } = jobs[0] as SpreadJob
+  const { layout, globalBatchSize, intraOpThreads } = first
   // The batch of many workers may not fit into this machine, so one worker is timed on a part of it.
   const rows = Math.min(globalBatchSize, Math.max(256, Math.ceil(globalBatchSize / workers)))
   const sumsBeside = network !== undefined || hasCoresBeside(workers, intraOpThreads)
-  const shared: Omit<TimingJob, 'tasks'> = {
-    layout,
-    optimizer,
-    seed,
-    driverPlan,
-    intraOpThreads,
-    sumsBeside,
-    rows,
-    width: data.width,
-  }
+  const shared = { ...pick(first, 'layout', 'optimizer', 'seed', 'driverPlan', 'intraOpThreads'), sumsBeside, rows, width: first.rows.width }
 
   const turns: Map<string, TimedTask>[] = []
   const addInTurn = (tasks: readonly TimedTask[]): string[] => {
@@ -184,10 +177,7 @@ function keyOf(task: TimedTask, { driverPlan, intraOpThreads, ...job }: Omit<Tim
   if (task.do === 'run') return planKey(bindBatch(task.graph, task.rows), intraOpThreads, `${JSON.stringify(driverPlan)} on ${threads}`)
   const { layout, optimizer, sumsBeside, rows, width } = job
   const own = task.do === 'gather' ? [rows, width] : task.do === 'update' ? [layout, optimizer] : [layout]
-  const hash = createHash('sha256')
-    .update(JSON.stringify([cpus()[0]?.model, task, own, sumsBeside]))
-    .digest('hex')
-    .slice(0, 32)
+  const hash = sha256Of(JSON.stringify([cpus()[0]?.model, task, own, sumsBeside])).slice(0, 32)
   return `${hash} on ${threads}`
 }
 

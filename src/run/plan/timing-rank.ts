@@ -76,6 +76,7 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
     const arrays = arraysFor(rank.job, rank.worldSize, (...of) => rank.allocate(...of))
     const beside = rank.job.sumsBeside ? new OverlapQueue(rank, arrays.queue) : undefined
     const workFor = workOn(rank, arrays, beside)
+    const { intraOpThreads, driverPlan: plan } = rank.job
     const timings: Timing[][] = []
     let done = 0
     for (const tasks of rank.job.tasks) {
@@ -83,7 +84,9 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
       const [all, own]: [Work[], Work[]] = [[], []]
       for (const task of tasks) {
         if (task.do === 'run') {
-          const executable = (yield compileFor(rank.job, task, tasks.length > 1)) as Executable
+          // These are the options of a worker in training.
+          const arena = tasks.length > 1 ? 'shared' : 'own'
+          const executable = (yield compile(task.graph, { batchSize: task.rows, intraOpThreads, plan, arena })) as Executable
           const buffers = sampleBuffers(executable)
           const bound = executable.bind({ ...buffers, ...inPlace(buffers) })
           executables.push(executable)
@@ -114,15 +117,6 @@ function inPlace(buffers: Buffers): Buffers {
   return Object.fromEntries(summed.map((name) => [name, buffers[name.slice(summedPrefix.length)] as NumericArray]))
 }
 
-/** Compiles with the same options as a worker in training. */
-function compileFor(
-  { intraOpThreads, driverPlan: plan }: TimingJob,
-  { graph, rows }: TimedTask & { do: 'run' },
-  isPart: boolean,
-): Promise<Executable> {
-  return compile(graph, { batchSize: rows, intraOpThreads, plan, arena: isPart ? 'shared' : 'own' })
-}
-
 function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, worldSize: number, allocate: Allocate) {
   const codecs = tasks.flat().flatMap((task) => (task.do === 'code' ? [task.codec] : []))
   const flat = (name: string) => allocate('float32', layout.wholeLength, name)
@@ -144,7 +138,7 @@ function workOn(
   rank: RankEnvironment<TimingJob>,
   arrays: ReturnType<typeof arraysFor>,
   beside: OverlapQueue | undefined,
-): (task: TimedTask, comm: Communicator) => Work {
+): (task: Exclude<TimedTask, { do: 'run' }>, comm: Communicator) => Work {
   const { job, worldSize } = rank
   const { layout, optimizer } = job
   const kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
@@ -183,8 +177,6 @@ function workOn(
           beside?.post(0)
           return beside?.join()
         }
-      case 'run':
-        return () => {}
     }
   }
 }

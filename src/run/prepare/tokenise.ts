@@ -9,6 +9,7 @@ import type { TextJSON } from '../../nn/onnx/metadata.ts'
 import { canShorten, predictsTokens, shorten, stepsOf } from '../../nn/shorten.ts'
 import { paddedRows, textsOf, tokensOf } from '../../nn/pretrained/text-rows.ts'
 import { upTo } from '../../base/up-to.ts'
+import type { PreparedSpec } from './preprocess.ts'
 
 /** Rows are sorted by length within blocks of this size. Larger blocks need less padding, and smaller ones mix the rows better. */
 const block = 2048
@@ -17,10 +18,7 @@ const block = 2048
 export const textOrder = ({ padding }: TextJSON): RowOrder => ({ kind: 'bucketed', block, padding })
 
 /** The datasets of a run. */
-interface Sets {
-  readonly data: Dataset
-  readonly validation?: Dataset
-}
+type Sets = Pick<PreparedSpec, 'data' | 'validation'>
 
 /** A dataset and the tokens of its rows. */
 interface Tokenised {

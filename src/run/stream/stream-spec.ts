@@ -2,7 +2,7 @@
 import { csvOptions, type CsvOptions } from '../../data/readers/csv-options.ts'
 import type { StreamTask } from '../../systems/streams/parts/block.ts'
 import { mostCategories } from '../../systems/streams/parts/running-preparation.ts'
-import { type Kind, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
+import { integerIn, type Kind, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import type { RunEvent } from '../options/events.ts'
 import { spreadOptions } from '../options/known-options.ts'
@@ -143,10 +143,7 @@ export const streamChecks: KnownOptions = {
   target: csvOptions['target']!,
   task: oneOf(...Object.keys(taskNames)),
   keep: csvOptions['ignore']!,
-  maxCategories: {
-    expected: `an integer from 2 to ${mostCategories}`,
-    fits: (value) => kinds.count.fits(value) && (value as number) >= 2 && (value as number) <= mostCategories,
-  },
+  maxCategories: integerIn(2, mostCategories),
   rows: kinds.count,
   onDrift: oneOf('report', 'reset'),
   window: kinds.count,

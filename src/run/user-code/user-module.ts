@@ -5,11 +5,11 @@
  * The bundle is stored in the nearest `node_modules` above the user's file, so it finds the same packages as that file. The exception is
  * `tutti`, which always means the running package, so that its classes and tables exist only once.
  */
-import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { sha256Of } from '../../engine/job/sha256.ts'
 import type { BuildFailure, Loader, Plugin } from 'esbuild'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
@@ -18,8 +18,6 @@ import { loadEsbuild } from '../../base/memory/optional-packages.ts'
 
 /** A user's file, ready to be imported by this process or, by path and hash, by workers. */
 export interface UserModule {
-  /** The absolute path of the user's file. */
-  readonly source: string
   /** The file to import: the bundle, or the source itself if it is JavaScript. */
   readonly path: string
   /** SHA-256 (hex) of the bytes at `path`: workers compare it before they load anything. */
@@ -41,14 +39,14 @@ export async function prepareUserModule(file: string): Promise<UserModule> {
   if (found === undefined || !found.isFile())
     throw new ConfigError(`module: no such file — expected a .ts or .js file, got ${file}`, { file })
   const ending = extname(source)
-  if (javascriptEndings.has(ending)) return { source, path: source, sha256: sha256(await readFile(source)) }
+  if (javascriptEndings.has(ending)) return { path: source, sha256: sha256Of(await readFile(source)) }
   if (!typescriptEndings.has(ending)) {
     throw new ConfigError(`module: ${file} cannot be imported — expected a .ts or .js file, got ${ending || 'no file ending'}`, { file })
   }
   const code = await bundle(source)
-  const hash = sha256(code)
+  const hash = sha256Of(code)
   const path = await store(source, code, `${basename(source, ending)}.${hash.slice(0, 16)}.mjs`)
-  return { source, path, sha256: hash }
+  return { path, sha256: hash }
 }
 
 /** Imports a user's file. Errors from its top level are passed on unchanged. */
@@ -148,8 +146,4 @@ function nearestNodeModules(folder: string): string | undefined {
   if (existsSync(here)) return here
   const parent = dirname(folder)
   return parent === folder ? undefined : nearestNodeModules(parent)
-}
-
-function sha256(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
 }

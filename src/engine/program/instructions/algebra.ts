@@ -4,7 +4,7 @@ import type { RankTask } from '../../../fabric/launch.ts'
 import type { F32 } from '../../../base/memory/dtype.ts'
 import { clipGradient, clipNorm, clipValues, squaresOf } from '../../parameters/clip-gradient.ts'
 import { array, atLeast, like, optional, word } from './fields.ts'
-import type { InstructionRule, ShortForm, WorkingRank } from './rule.ts'
+import type { InstructionRule, ShortForm, TimedRank, WorkingRank } from './rule.ts'
 
 /** A constant, a multiple of this rank's fraction of the global batch, a multiple of the learning rate, or `falling / (step + 1)^power`. */
 export type Factor = number | { readonly share: number } | { readonly rate: number } | { readonly falling: number; readonly power: number }
@@ -84,6 +84,10 @@ function* clipTogether(rank: WorkingRank): RankTask {
   clipNorm(kernels, gradient, ranges, job, sums[0])
 }
 
+function* simulateClipping(_: unknown, rank: TimedRank): RankTask {
+  if (rank.sharesNorm) yield sumSquares(rank)
+}
+
 function* updateTogether(rank: WorkingRank): RankTask {
   yield* clipTogether(rank)
   yield* rank.update() ?? []
@@ -117,9 +121,7 @@ export const clip: InstructionRule<Clip, WorkingRank> = {
     if (rank.sharesNorm) return clipTogether(rank)
     clipGradient(rank.kernels, rank.flat('gradients'), rank.job.layout, rank.job)
   },
-  *simulated(_, rank) {
-    if (rank.sharesNorm) yield sumSquares(rank)
-  },
+  simulated: simulateClipping,
 }
 
 /** Clips the gradient if the job asks for it, and applies the optimiser to the replica. */
@@ -137,8 +139,6 @@ export const update: InstructionRule<Update, WorkingRank> = {
     return rank.update()
   },
   checked: (_, { exchanges }) => exchanges.requireJoined('update'),
-  *simulated(_, rank) {
-    if (rank.sharesNorm) yield sumSquares(rank)
-  },
+  simulated: simulateClipping,
   charge: (_, { job }) => ['update', job.layout.length],
 }

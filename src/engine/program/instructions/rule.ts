@@ -8,6 +8,8 @@ import type { Kernels } from '../../../base/kernels/kernels.ts'
 import type { F32, F64, I32, NumericArray } from '../../../base/memory/dtype.ts'
 import type { CodecSpec } from '../../compression/table.ts'
 import type { DiskTable } from '../../disk/disk-table.ts'
+import type { StoreClocks } from '../../parameter-server/store-clocks.ts'
+import type { StoreClient } from '../../parameter-server/store.ts'
 import type { Exchanges, OverlapChannel } from '../exchanges.ts'
 import type { TrainJob } from '../../job/job.ts'
 import type { ParameterRange } from '../../parameters/layout.ts'
@@ -55,9 +57,7 @@ export interface WorkingRank extends AnyRank {
   readonly kernels: Kernels
   readonly clock: StepClock
   readonly frames: { readonly number: number; begin(batch: Batch, step: number): void }
-  readonly store:
-    | { push(array: F32, clock: number): RankTask; pull(into: F32, clock: number): RankTask<number>; retire(): RankTask }
-    | undefined
+  readonly store: StoreClient | undefined
   /** The arrays that their last `combine` changed. */
   readonly news: Set<string>
   /** Whether clipping needs the norm of a gradient that is sharded over several ranks. */
@@ -90,13 +90,7 @@ export interface WorkingRank extends AnyRank {
 /** A rank that computes nothing. It only counts pushes to the parameter server, and waits for other ranks. */
 export interface DryRank extends AnyRank {
   readonly rank: number
-  readonly clocks: {
-    push(rank: number): boolean
-    of(rank: number, what: string): number
-    admits(rank: number): boolean
-    catchUp(rank: number): number
-    retire(rank: number): void
-  }
+  readonly clocks: StoreClocks
   /** A request that completes when `test` returns true. */
   until(label: string, test: () => boolean): Request
 }

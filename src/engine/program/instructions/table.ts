@@ -1,11 +1,10 @@
 import { clip, combine, update, weigh } from './algebra.ts'
 import { batch, gradients, run } from './batches.ts'
 import { agree, checkpoint, evaluate, report } from './control.ts'
-import { allGather, allReduce, barrier, broadcast, join, recv, reduceScatter, send } from './exchanges.ts'
+import { allGather, allReduce, barrier, broadcast, join, recv, reduceScatter, send, shift } from './exchanges.ts'
 import { deal } from './deal.ts'
 import type { InstructionRule, ShortForm } from './rule.ts'
 import { write } from './replays.ts'
-import { shift } from './shift.ts'
 import { pull, push, retire } from './stores.ts'
 import { arrangeRows, fetchRows, giveRows, noteRows } from './tables.ts'
 

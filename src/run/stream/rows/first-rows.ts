@@ -26,27 +26,23 @@ export interface Sample extends Pick<CsvLayout, 'names' | 'width' | 'assumed'> {
 
 export class FirstRows {
   readonly pieces: Piece[] = []
-  #lines = 0
+  lines = 0
   #bytes = 0
 
   add(piece: Piece): void {
-    if (piece.kind === 'restart') this.pieces.length = this.#lines = this.#bytes = 0
+    if (piece.kind === 'restart') this.pieces.length = this.lines = this.#bytes = 0
     else if (piece.kind !== 'idle') this.pieces.push(piece)
-    if (piece.kind === 'item' || (piece.kind === 'message' && piece.bytes.at(-1) !== 10)) this.#lines++
+    if (piece.kind === 'item' || (piece.kind === 'message' && piece.bytes.at(-1) !== 10)) this.lines++
     // A value counts as one byte, which limits the sample of very wide rows.
     if (piece.kind === 'item') this.#bytes += isList(piece.item) ? piece.item.length : Object.keys(piece.item ?? {}).length
     if (piece.kind !== 'bytes' && piece.kind !== 'message') return
     const { bytes } = piece
     this.#bytes += bytes.length
-    for (let at = bytes.indexOf(10); at >= 0 && this.#lines < sampledLines; at = bytes.indexOf(10, at + 1)) this.#lines++
-  }
-
-  get lines(): number {
-    return this.#lines
+    for (let at = bytes.indexOf(10); at >= 0 && this.lines < sampledLines; at = bytes.indexOf(10, at + 1)) this.lines++
   }
 
   get isFull(): boolean {
-    return this.#lines >= sampledLines || this.#bytes >= sampledBytes
+    return this.lines >= sampledLines || this.#bytes >= sampledBytes
   }
 
   /** Returns undefined if there is no complete row yet. @param isWhole - Whether the source has ended */

@@ -70,6 +70,8 @@ class ColumnReader {
   }
 }
 
+type OnBadRow = (row: number, line: number | undefined, problem: string) => void
+
 /** Collects rows as numbers until the workers take them. It counts and reports the rows that it cannot use. */
 export class RowBatch {
   readonly table: StreamTable
@@ -83,7 +85,7 @@ export class RowBatch {
   onNewColumn: ((name: string, row: number) => void) | undefined
   readonly #seenNames: Set<string>
   #lastRow: number
-  readonly #onBadRow: (row: number, line: number | undefined, problem: string) => void
+  readonly #onBadRow: OnBadRow
   readonly #readers: readonly ColumnReader[]
   readonly #target: ColumnReader | undefined
   #features = new Float64Array(0)
@@ -96,7 +98,7 @@ export class RowBatch {
     table: StreamTable,
     counts: RowBatch['counts'],
     lastRow: number,
-    onBadRow: (row: number, line: number | undefined, problem: string) => void,
+    onBadRow: OnBadRow,
   ) {
     this.table = table
     this.width = categoriesOf(table).length

@@ -6,18 +6,13 @@ import { remoteKind } from '../../../data/remote/remote-source.ts'
 import { shownAddress } from '../../../base/text/address.ts'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
+import type { StreamSpec } from '../stream-spec.ts'
 import { type FilePosition, fileSource } from './file-source.ts'
-import { iterableSource, type RowIterable } from './iterable-source.ts'
+import { iterableSource } from './iterable-source.ts'
 import { queueSource } from './queue-source.ts'
 import type { Source } from './source.ts'
 
-interface SourceOptions {
-  readonly source: string | RowIterable
-  readonly follow?: boolean | undefined
-  readonly rows?: number | undefined
-  readonly queue?: string | undefined
-  readonly query?: string | undefined
-}
+type SourceOptions = Required<Pick<StreamSpec, 'source'>> & Pick<StreamSpec, 'follow' | 'rows' | 'queue' | 'query'>
 
 /** Opens the kind of source that the options name. @throws {ConfigError} if an option does not suit it */
 export async function openSource(

@@ -1,5 +1,5 @@
 /** The interface of all sources of a stream. */
-import { createHash } from 'node:crypto'
+import { sha256Of } from '../../../engine/job/sha256.ts'
 
 /** Identifies a file by its first bytes, because its name and its inode can pass to another file. */
 export interface FileMark {
@@ -11,7 +11,7 @@ export interface FileMark {
 export const markedBytes = 1024
 
 export function markOf(head: Uint8Array): FileMark {
-  return { headBytes: head.length, sha256: createHash('sha256').update(head).digest('hex') }
+  return { headBytes: head.length, sha256: sha256Of(head) }
 }
 
 /** One piece of the content of a source. */
