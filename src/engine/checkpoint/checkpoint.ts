@@ -132,11 +132,7 @@ export function publishCheckpoint(dir: string, manifest: NewManifest): boolean {
 export const folderOfStep = (dir: string, step: number): string => join(dir, `step-${step}`)
 
 /** Writes a complete checkpoint of one worker to {@link folderOfStep}. */
-export function publishOwn(
-  dir: string,
-  manifest: NewManifest,
-  tensors: Tensors,
-): void {
+export function publishOwn(dir: string, manifest: NewManifest, tensors: Tensors): void {
   const own = join(folderOfStep(dir, manifest.step), 'checkpoint')
   writeTensors(own, manifest.step, undefined, tensors)
   publishCheckpoint(own, { ...manifest, perRank: false })

@@ -21,12 +21,7 @@ const rescueName = (id: string, step: number, rank?: number): string => fileName
  * Saves a survivor's state without the other workers: to the driver, or to this host if the driver is lost. It reports a full disk itself.
  * @param rank - Undefined for replicated state
  */
-export async function writeRescue(
-  dir: string,
-  rank: number | undefined,
-  manifest: NewManifest,
-  tensors: Tensors,
-): Promise<void> {
+export async function writeRescue(dir: string, rank: number | undefined, manifest: NewManifest, tensors: Tensors): Promise<void> {
   const { attempt, files, emit } = accessTo(dir)!
   const { step } = manifest
   const path = join(dir, rescueName(attempt.id, step, rank))

@@ -71,7 +71,12 @@ export async function simulate(job: TrainJob, worldSize: number, links: VirtualC
   const seconds = Math.max(...outcomes.map(({ result }) => result as number))
   const all = standsIn.map((rank) => ranks[simulated.indexOf(rank)] as SimulatedRank)
   const together = (togetherIn(spans) * worldSize) / ranks.length
-  return { seconds, busy: all.map(({ clock }) => clock.times().computeSeconds / seconds), together, traffic: all.map(({ traffic }) => traffic) }
+  return {
+    seconds,
+    busy: all.map(({ clock }) => clock.times().computeSeconds / seconds),
+    together,
+    traffic: all.map(({ traffic }) => traffic),
+  }
 }
 
 function togetherIn(spans: readonly Span[]): number {

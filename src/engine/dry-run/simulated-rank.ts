@@ -72,10 +72,6 @@ export class SimulatedRank implements Machine, TimedRank {
     this.exchanges.word[0] = 1
   }
 
-  get hasSprings(): boolean {
-    return this.#world.job.program.store?.rule?.kind === 'elastic'
-  }
-
   get clocks(): StoreClocks {
     return this.#world.clocks
   }

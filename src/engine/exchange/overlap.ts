@@ -9,7 +9,6 @@ import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
-import type { OverlapChannel } from '../program/exchanges.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
 /** Whether this machine has a spare core for the service thread of each rank. Otherwise that thread would slow a rank down. */
@@ -29,7 +28,7 @@ export function overlapWords(allocate: Allocate): I32 {
 }
 
 /** The rank's side of the queue. */
-export class OverlapQueue implements OverlapChannel {
+export class OverlapQueue {
   readonly #rank: RankEnvironment
   readonly #words: Int32Array<SharedArrayBuffer>
 
@@ -38,6 +37,7 @@ export class OverlapQueue implements OverlapChannel {
     this.#words = rank.segment.shared(rank.segment.handleOf(words))
   }
 
+  /** Queues a bucket. The service thread starts at once. */
   post(bucket: number): void {
     const posted = Atomics.load(this.#words, postedWord)
     Atomics.store(this.#words, firstSlot + (posted % slots), bucket)
@@ -45,6 +45,7 @@ export class OverlapQueue implements OverlapChannel {
     this.#rank.ring()
   }
 
+  /** Completes when everything that was posted has been exchanged. */
   join(): Request {
     const posted = Atomics.load(this.#words, postedWord)
     return this.#rank.until('overlapped all-reduce', () => Atomics.load(this.#words, doneWord) >= posted)

@@ -18,9 +18,8 @@ function partsOf(gradient: F32, ranges: readonly ParameterRange[]): F32[] {
  * @see Pascanu, Mikolov, Bengio, On the difficulty of training recurrent neural networks, ICML 2013
  */
 export function clipGradient(kernels: Kernels, gradient: F32, { ranges }: ParameterLayout, limits: ClipLimits): void {
-  if (limits.gradClipNorm === undefined && limits.gradClipValue === undefined) return
   clipValues(kernels, gradient, ranges, limits)
-  if (limits.gradClipNorm !== undefined) clipNorm(kernels, gradient, ranges, limits, squaresOf(kernels, gradient, ranges))
+  if (limits.gradClipNorm !== undefined) clipNorm(kernels, gradient, ranges, limits.gradClipNorm, squaresOf(kernels, gradient, ranges))
 }
 
 export function clipValues(kernels: Kernels, gradient: F32, ranges: readonly ParameterRange[], { gradClipValue }: ClipLimits): void {
@@ -33,13 +32,7 @@ export function squaresOf(kernels: Kernels, gradient: F32, ranges: readonly Para
 }
 
 /** @param squares - The squared norm of the whole gradient, of which `gradient` may be a shard */
-export function clipNorm(
-  kernels: Kernels,
-  gradient: F32,
-  ranges: readonly ParameterRange[],
-  { gradClipNorm = Number.POSITIVE_INFINITY }: ClipLimits,
-  squares: number,
-): void {
+export function clipNorm(kernels: Kernels, gradient: F32, ranges: readonly ParameterRange[], most: number, squares: number): void {
   const norm = Math.sqrt(squares)
-  if (norm > gradClipNorm) for (const part of partsOf(gradient, ranges)) kernels.scale(gradClipNorm / norm, part)
+  if (norm > most) for (const part of partsOf(gradient, ranges)) kernels.scale(most / norm, part)
 }

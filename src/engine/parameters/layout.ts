@@ -1,4 +1,5 @@
-import { parameterLength, type ParameterSpec } from '../../nn/parameter.ts'
+import { elementCount } from '../../nn/graph/graph.ts'
+import type { ParameterSpec } from '../../nn/parameter.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 
@@ -45,8 +46,10 @@ export const wholeLines = (length: number): number => Math.ceil(length / cacheLi
 export const tailLength = 16
 export const tail = { loss: 0, stop: 1, save: 2, share: 3 } as const
 
+type Placeable = ParameterSpec | ParameterRange
+
 /** Lays the parameters out bucket by bucket. Every trainable parameter must be in exactly one bucket. Frozen parameters follow the tail. */
-export function layoutParameters(parameters: readonly ParameterSpec[], buckets: readonly (readonly string[])[]): ParameterLayout {
+export function layoutParameters(parameters: readonly Placeable[], buckets: readonly (readonly string[])[]): ParameterLayout {
   const byName = new Map(parameters.map((parameter) => [parameter.name, parameter]))
   const ranges: ParameterRange[] = []
   const bounds: { start: number; end: number }[] = []
@@ -57,8 +60,8 @@ export function layoutParameters(parameters: readonly ParameterSpec[], buckets: 
       throw new ConfigError(`layout: parameter ${name} is in two buckets or in no model — each parameter belongs to one bucket`)
     }
     byName.delete(name)
-    const length = parameterLength(parameter)
     const { shape, decay, update = 'optimizer' } = parameter
+    const length = elementCount(shape)
     ranges.push({ name, offset, length, shape, decay, update })
     offset += wholeLines(length)
   }

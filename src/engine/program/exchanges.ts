@@ -14,14 +14,6 @@ import { isAsynchronous, type Program } from './program.ts'
 import type { LetterMemory, ReplayBuffer } from './replay-buffer.ts'
 import { TableRows } from './table-rows.ts'
 
-/** All-reduces buckets on the rank's service thread, if the fabric has one. */
-export interface OverlapChannel {
-  /** Queues a bucket. The service thread starts at once. */
-  post(bucket: number): void
-  /** Completes when everything that was posted has been exchanged. */
-  join(): Request
-}
-
 /** The channel for byte messages, and memory for the replay entries that another rank writes. */
 export interface Letters extends Pick<LetterMemory, 'room'> {
   readonly post: Post

@@ -1,5 +1,5 @@
 import { upTo } from '../../base/up-to.ts'
-import type { Instruction, Program } from './program.ts'
+import { loopsIn, type Program } from './program.ts'
 
 /** Up to this number of ranks, each represents itself. */
 export const fewRanks = 32
@@ -14,14 +14,11 @@ const withoutPlaces = (key: string, value: unknown): unknown => (places.has(key)
 export function representatives({ setup, body, drain }: Program, worldSize: number): number[] {
   if (worldSize <= fewRanks) return upTo(worldSize)
   const texts = upTo(worldSize).map(() => '')
-  const visit = (instruction: Instruction): void => {
-    if (!('loop' in instruction)) return
-    instruction.body.forEach(visit)
-    if (instruction.loop !== 'on') return
-    const text = JSON.stringify(instruction.body, withoutPlaces)
-    for (const rank of instruction.ranks) texts[rank] += text
+  for (const each of loopsIn([...setup, ...body, ...drain])) {
+    if (each.loop !== 'on') continue
+    const text = JSON.stringify(each.body, withoutPlaces)
+    for (const rank of each.ranks) texts[rank] += text
   }
-  for (const instruction of [...setup, ...body, ...drain]) visit(instruction)
   const firsts = new Map(texts.map((text, rank) => [text, rank] as const).reverse())
   return texts.map((text) => firsts.get(text) as number)
 }

@@ -38,7 +38,8 @@ export interface RunRow
     Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
     Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores' | 'slowdown' | 'worstClients'>,
-    Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'> {
+    Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'>,
+    Pick<RunSummary, 'finalMetric' | 'finalLoss' | 'bleu'> {
   readonly hosts: number
   /** The simulated network, as given in the run's options. */
   readonly network?: string
@@ -57,9 +58,6 @@ export interface RunRow
   readonly peakBytesPerProcess: number
   readonly metricName: string
   readonly better: 'higher' | 'lower'
-  readonly finalMetric?: number
-  readonly finalLoss?: number
-  readonly bleu?: number
   /** The score that the run's `until` asks for. */
   readonly target?: number
   /** The score that `reach` of a comparison asks for. It does not stop the run. */

@@ -111,7 +111,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
     ...reached(),
     ...times,
     idleSeconds: clock.idleSeconds,
-    savingSeconds: saver.savingSeconds,
+    savingSeconds: saver.checkpoints.savingSeconds,
     ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),
     facts: { ...facts, ...(outcome?.privacy && { privacy: outcome.privacy }) },
     ...(outcome?.ofRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),

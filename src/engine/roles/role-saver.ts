@@ -5,7 +5,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { StorageError } from '../../base/errors.ts'
 import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
-import { type CheckpointManifest, type NewManifest, otherLearning, publishCheckpoint, publishOwn, readManifest, readTensors, refusalOf, removeOthers, writeTensors } from '../checkpoint/checkpoint.ts'
+import {
+  type CheckpointManifest,
+  type NewManifest,
+  otherLearning,
+  publishCheckpoint,
+  publishOwn,
+  readManifest,
+  readTensors,
+  refusalOf,
+  removeOthers,
+  writeTensors,
+} from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import { writeRescue } from '../checkpoint/rescue.ts'
@@ -41,7 +52,7 @@ export class RoleSaver {
   readonly #clock: RoleClock
   readonly #notes: NoteFile | undefined
   readonly #writes: CheckpointWrites
-  readonly #checkpoints: CheckpointClock
+  readonly checkpoints: CheckpointClock
   /** Rank 0 writes one state for all ranks. */
   readonly savesOnce: boolean
   readonly #copy: StateCopy | undefined
@@ -75,7 +86,7 @@ export class RoleSaver {
     // A run folder still gets its early checkpoints, because all workers may be killed at once.
     const isUsual = survivesLoss && !checkpoint.isTemporary
     const timing = isUsual ? { everySeconds: checkpoint.everySeconds } : checkpoint
-    this.#checkpoints = new CheckpointClock(timing, rank.now(), survivesLoss && !isUsual)
+    this.checkpoints = new CheckpointClock(timing, rank.now(), survivesLoss && !isUsual)
     if (checkpoint === undefined) return
     const { dir, resume } = checkpoint
     const saved = resume === undefined ? undefined : readManifest(resume)
@@ -101,21 +112,12 @@ export class RoleSaver {
   get isDue(): boolean {
     const { checkpoint } = this.#job
     if (checkpoint === undefined || this.#notes === undefined || this.#notes.hasUnread) return false
-    return this.#checkpoints.isDue(this.#rank.now()) || this.#notes.bytes > mostNoteBytes
-  }
-
-  /** Makes a checkpoint due now. */
-  request(): void {
-    this.#checkpoints.request()
+    return this.checkpoints.isDue(this.#rank.now()) || this.#notes.bytes > mostNoteBytes
   }
 
   /** A number that changes with every note. */
   get journalMark(): number {
     return (this.#notes?.bytes ?? 0) + this.#held.length
-  }
-
-  get savingSeconds(): number {
-    return this.#checkpoints.savingSeconds
   }
 
   /** Keeps the state of a completed step in memory, for {@link rescueRoles}. */
@@ -130,11 +132,11 @@ export class RoleSaver {
     const { rank, comm, now } = this.#rank
     const from = now()
     if (checkpoint.isOwn) {
-      this.#checkpoints.saved(from)
+      this.checkpoints.saved(from)
       const manifest = manifestOf(this.#job, step, this.#rank.worldSize, status)
       if (this.#writes.attempt(step, () => publishOwn(checkpoint.dir, manifest, state())))
         this.#rank.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
-      return this.#checkpoints.finished(now())
+      return this.checkpoints.finished(now())
     }
     if (!this.savesOnce) {
       this.#write(step, () => writeTensors(checkpoint.dir, step, rank, state()))
@@ -215,7 +217,7 @@ export class RoleSaver {
     const { checkpoint } = this.#job
     if (checkpoint === undefined) return
     const { dir } = checkpoint
-    this.#checkpoints.saved(from)
+    this.checkpoints.saved(from)
     let isPublished = false
     this.#write(step, () => {
       if (state !== undefined) writeTensors(dir, step, undefined, state())
@@ -223,7 +225,7 @@ export class RoleSaver {
       this.#notes?.begin(step)
       isPublished = publishCheckpoint(dir, { ...manifestOf(this.#job, step, this.#rank.worldSize, status), perRank: state === undefined })
     })
-    this.#checkpoints.finished(this.#rank.now())
+    this.checkpoints.finished(this.#rank.now())
     if (!isPublished) {
       this.#notes?.abandon(step)
       removeOthers(dir)

@@ -91,7 +91,7 @@ export function siteProgress(
     journal: saver.journal,
     report,
     stopRequested,
-    saveAtNextStep: () => saver.request(),
+    saveAtNextStep: () => saver.checkpoints.request(),
     endIf(isDone) {
       isLast = isDone
     },

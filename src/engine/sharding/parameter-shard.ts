@@ -5,11 +5,11 @@
  */
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
-import { maskPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
+import { elementCount, maskPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import type { DiskSpec, DiskTable } from '../disk/disk-table.ts'
 import type { TrainJob } from '../job/job.ts'
-import { type ParameterLayout, type ParameterRange, tailLength, wholeLines } from '../parameters/layout.ts'
+import { layoutParameters, type ParameterLayout, type ParameterRange } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
 import { distinctRanks } from '../program/representatives.ts'
 
@@ -203,28 +203,16 @@ export class ParameterShard {
 }
 
 function layoutOf(ownParts: readonly Part[], whole: ParameterLayout): ParameterLayout {
-  let offset = 0
-  const place = (range: ParameterRange): ParameterRange => {
-    const part = ownParts.find(({ name }) => name === range.name) as Part
+  const mine = whole.ranges.flatMap((range) => {
+    const part = ownParts.find(({ name }) => name === range.name)
+    if (part === undefined) return []
     const most = part.disk?.rowsAtOnce ?? Number.POSITIVE_INFINITY
     const shape = range.shape.map((extent, d) => (d === part.dim ? Math.min(most, extentOf(extent, part)) : extent))
     if (part.inner) shape[1] = extentOf(shape[1] as number, part.inner)
-    const placed = { ...range, offset, length: shape.reduce((product, extent) => product * extent, 1), shape }
-    offset += wholeLines(placed.length)
-    return placed
-  }
-  const mine = whole.ranges.filter(({ name }) => ownParts.some((each) => each.name === name))
-  const buckets: { start: number; end: number }[] = []
-  const ranges = whole.buckets.flatMap(({ start, end }) => {
-    const from = offset
-    const placed = mine.filter((range) => range.offset >= start && range.offset < end).map(place)
-    buckets.push({ start: from, end: offset })
-    return placed
+    return [{ ...range, shape }]
   })
-  const length = offset
-  offset += tailLength
-  const frozen = mine.filter((range) => range.offset >= whole.length).map(place)
-  return { ranges: [...ranges, ...frozen], length, wholeLength: offset, buckets }
+  const buckets = whole.buckets.map(({ start, end }) => mine.flatMap(({ name, offset }) => (offset >= start && offset < end ? [name] : [])))
+  return layoutParameters(mine, buckets)
 }
 
 /** The size of a part along the split dimension. All parts have the rounded-up size, except the last ones. */
@@ -242,7 +230,7 @@ function eachBlock(
   const own = extentOf(extent, { part, of })
   // If the dimension does not divide evenly, the last parts may be empty.
   if (own === 0) return
-  const outer = from.shape.slice(0, dim).reduce((product, extent) => product * extent, 1)
+  const outer = elementCount(from.shape.slice(0, dim))
   const stride = from.length / outer
   const first = part * Math.ceil(extent / of) * (stride / extent)
   const block = own * (stride / extent)

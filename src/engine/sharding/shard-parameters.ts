@@ -1,4 +1,4 @@
-import { edgePrefix, type Graph, gradientPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
+import { edgePrefix, elementCount, gradientPrefix, type Graph, parameterPrefix } from '../../nn/graph/graph.ts'
 import { cut } from '../../nn/graph/transforms/cut.ts'
 import { extentOf } from './parameter-shard.ts'
 import type { BuildContext } from '../program/parts.ts'
@@ -36,7 +36,7 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
   const sharded = new Map<string, Sharded>()
   for (const { name, shape, update = 'optimizer' } of model!.parameters) {
     const [rows = 1, ...others] = shape
-    const width = others.reduce((product, extent) => product * extent, 1)
+    const width = elementCount(others)
     if (update !== 'optimizer' || rows * width < leastElements || rows < worldSize) continue
     const lengths = Array.from({ length: worldSize }, (_, rank) => width * extentOf(rows, { part: rank, of: worldSize }))
     sharded.set(name, { name, size: rows * width, lengths })

@@ -5,7 +5,15 @@
 import { type InputSpec, inputType } from '../../nn/model.ts'
 import type { AllReduce } from '../program/instructions/exchanges.ts'
 import { Augmentation } from '../rows/augmentation.ts'
-import { batchBuffers, evaluationBatchSize, frameRows, type Replica, replicaBuffers, type Staging, trainBuffers } from '../buffers/buffers.ts'
+import {
+  batchBuffers,
+  evaluationBatchSize,
+  frameRows,
+  type Replica,
+  replicaBuffers,
+  type Staging,
+  trainBuffers,
+} from '../buffers/buffers.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { CarriedState } from '../buffers/carried-state.ts'
 import { roomForCodes, specsOf } from '../exchange/coded-sum.ts'

@@ -2,7 +2,22 @@ import { CheckpointError, type TuttiError } from '../../base/errors.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
-import { beginBest, beginTensors, type CheckpointManifest, type NewManifest, openTensors, otherLearning, publishCheckpoint, publishOwn, readBestScore, readManifest, refusalOf, removeOthers, type Tensors, writeTensors } from '../checkpoint/checkpoint.ts'
+import {
+  beginBest,
+  beginTensors,
+  type CheckpointManifest,
+  type NewManifest,
+  openTensors,
+  otherLearning,
+  publishCheckpoint,
+  publishOwn,
+  readBestScore,
+  readManifest,
+  refusalOf,
+  removeOthers,
+  type Tensors,
+  writeTensors,
+} from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import type { Evaluator, ScoreState } from './evaluator.ts'
@@ -37,7 +52,7 @@ export interface Restored {
 export class Saver {
   readonly #parts: TrainerParts
   readonly #evaluator: Evaluator
-  readonly #clock: CheckpointClock
+  readonly checkpoints: CheckpointClock
   /** `agree` has decided that a checkpoint is due. */
   wanted = false
   readonly #writes: CheckpointWrites
@@ -53,30 +68,25 @@ export class Saver {
     const { job, rank, buffers, shard } = parts
     const arrays = 1 + slotNames(job.optimizer).length + Object.keys(buffers.arrays).length
     const sizeBytes = 4 * shard.whole.wholeLength * arrays * (savesEveryRank(job.program) ? rank.worldSize : 1)
-    this.#clock = new CheckpointClock(job.checkpoint, rank.now(), rescuedState(job, rank.worldSize) === 'replicas', sizeBytes)
-  }
-
-  /** The duration of all saves so far. */
-  get seconds(): number {
-    return this.#clock.savingSeconds
+    this.checkpoints = new CheckpointClock(job.checkpoint, rank.now(), rescuedState(job, rank.worldSize) === 'replicas', sizeBytes)
   }
 
   /** Whether a checkpoint is due. Rank 0's clock decides for all ranks. */
   due(): boolean {
     const { job, rank } = this.#parts
-    return job.checkpoint !== undefined && rank.rank === 0 && this.#clock.isDue(rank.now())
+    return job.checkpoint !== undefined && rank.rank === 0 && this.checkpoints.isDue(rank.now())
   }
 
   *save(step: number): RankTask {
     const { job, rank } = this.#parts
     if (job.checkpoint === undefined) return
     this.wanted = false
-    this.#clock.saved(rank.now())
+    this.checkpoints.saved(rank.now())
     if (job.checkpoint.isOwn) this.#writeOwn(job.checkpoint.dir, step)
     else yield* this.#write(job.checkpoint, step)
     // Recurrent state is saved often. Without a barrier, the other ranks would count their wait for rank 0 as a part of the next step.
     if (job.model.carried && this.#goTogether) yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' })
-    this.#clock.finished(rank.now())
+    this.checkpoints.finished(rank.now())
   }
 
   #writeOwn(dir: string, step: number): void {
@@ -267,13 +277,7 @@ export class Saver {
 }
 
 /** The content of `latest.json` for a job. */
-export function manifest(
-  job: TrainJob,
-  step: number,
-  worldSize: number,
-  score: ScoreState,
-  isUnscored = false,
-): NewManifest {
+export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState, isUnscored = false): NewManifest {
   const { seed, globalBatchSize, driverPlan, steps, recipeWorkers } = job
   const state = {
     score,

@@ -1,12 +1,12 @@
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32, NumericArray } from '../../base/memory/dtype.ts'
+import type { OverlapQueue } from '../exchange/overlap.ts'
 import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
 import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
 import type { CarriedState } from '../buffers/carried-state.ts'
 import type { CodedMemory } from '../exchange/coded-sum.ts'
 import type { GradientSum } from '../exchange/gradient-sum.ts'
-import type { OverlapChannel } from '../program/exchanges.ts'
 import type { FrameMemory } from '../program/frames.ts'
 import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
@@ -46,6 +46,6 @@ export interface TrainerParts extends RankMemory {
   readonly scoring: Scoring
   readonly dataKernels: Kernels
   readonly store: StoreClient | undefined
-  readonly overlap: OverlapChannel | undefined
+  readonly overlap: OverlapQueue | undefined
   readonly gradientSum: GradientSum | undefined
 }

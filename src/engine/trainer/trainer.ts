@@ -13,11 +13,12 @@ import type { NumericArray, F32, F64 } from '../../base/memory/dtype.ts'
 import { frameRows } from '../buffers/buffers.ts'
 import { CodedSum } from '../exchange/coded-sum.ts'
 import type { GradientSum } from '../exchange/gradient-sum.ts'
+import type { OverlapQueue } from '../exchange/overlap.ts'
 import { updatedLayout } from '../exchange/sum-plan.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import { Evaluator, type Moment } from './evaluator.ts'
 import type { Machine } from '../program/executor.ts'
-import { Exchanges, type OverlapChannel } from '../program/exchanges.ts'
+import { Exchanges } from '../program/exchanges.ts'
 import { FrameRing } from './frame-ring.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart, type ParameterLayout, type ParameterRange, tail } from '../parameters/layout.ts'
@@ -52,7 +53,7 @@ export class Trainer implements Machine, WorkingRank {
   readonly rows: number
   readonly kernels: Kernels
   readonly clock: StepClock
-  readonly overlap: OverlapChannel | undefined
+  readonly overlap: OverlapQueue | undefined
   readonly coded: CodedSum | undefined
   readonly gradientSum: GradientSum | undefined
   readonly #updated: ParameterLayout
@@ -366,7 +367,7 @@ export class Trainer implements Machine, WorkingRank {
       interrupted: this.interrupted,
       ...(this.divergedAt === undefined ? {} : { divergedAt: this.divergedAt }),
       ...this.clock.times(),
-      savingSeconds: this.saver.seconds,
+      savingSeconds: this.saver.checkpoints.savingSeconds,
       ...(this.store ? { staleness: this.staleness } : {}),
       ...(this.#parts.shard.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
     }

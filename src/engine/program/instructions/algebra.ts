@@ -81,7 +81,7 @@ function* clipTogether(rank: WorkingRank): RankTask {
   clipValues(kernels, gradient, ranges, job)
   sums[0] = squaresOf(kernels, gradient, rank.ownRanges)
   yield sumSquares(rank)
-  clipNorm(kernels, gradient, ranges, job, sums[0])
+  clipNorm(kernels, gradient, ranges, job.gradClipNorm as number, sums[0])
 }
 
 function* simulateClipping(_: unknown, rank: TimedRank): RankTask {

@@ -18,7 +18,6 @@ export interface Declared {
 
 /** One field of an instruction. */
 export interface Field {
-  readonly isOptional?: boolean
   expected(of: Declared): string
   /** The valid values, if the field is a choice. */
   words?(of: Declared): readonly string[]
@@ -31,7 +30,6 @@ export type FieldsOf<I> = { readonly [F in Exclude<keyof I, 'do'>]-?: Field }
 /** A field that may be left out. */
 export const optional = (field: Field): Field => ({
   ...field,
-  isOptional: true,
   accepts: (value, of) => value === undefined || field.accepts(value, of),
 })
 

@@ -8,9 +8,10 @@ import type { Kernels } from '../../../base/kernels/kernels.ts'
 import type { F32, F64, I32, NumericArray } from '../../../base/memory/dtype.ts'
 import type { CodecSpec } from '../../compression/table.ts'
 import type { DiskTable } from '../../disk/disk-table.ts'
+import type { OverlapQueue } from '../../exchange/overlap.ts'
 import type { StoreClocks } from '../../parameter-server/store-clocks.ts'
 import type { StoreClient } from '../../parameter-server/store.ts'
-import type { Exchanges, OverlapChannel } from '../exchanges.ts'
+import type { Exchanges } from '../exchanges.ts'
 import type { TrainJob } from '../../job/job.ts'
 import type { ParameterRange } from '../../parameters/layout.ts'
 import type { Charge } from '../../job/virtual-costs.ts'
@@ -43,7 +44,7 @@ export interface AnyRank {
   /** Replaces the all-reduce of the gradients, if the job has a `sumPlan`. */
   readonly gradientSum?: { run(): RankTask } | undefined
   /** The rank's service thread, if the fabric has one. */
-  readonly overlap?: OverlapChannel | undefined
+  readonly overlap?: OverlapQueue | undefined
 }
 
 /** data ← Σ decode(encode(data of rank r)). */
@@ -111,8 +112,6 @@ export interface TimedRank extends DryRank, ChargedRank, Pick<WorkingRank, 'step
   /** The rows of a batch on the rank that has the fewest. */
   readonly leastRows: number
   readonly wishes: I32
-  /** Whether the parameter server replies to pushes, as with the `elastic` rule. */
-  readonly hasSprings: boolean
   /** Transfers the parameters to or from all shards of the parameter server. */
   carry(phase: 'push' | 'pull'): Request
 }

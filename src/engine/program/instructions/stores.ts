@@ -29,7 +29,7 @@ export const push: InstructionRule<Push, WorkingRank> = {
     yield rank.carry('push')
     rank.clocks.push(rank.rank)
     // With the `elastic` rule, the server replies with the updated array.
-    if (rank.hasSprings) yield rank.carry('pull')
+    if (rank.job.program.store?.rule?.kind === 'elastic') yield rank.carry('pull')
   },
 }
 
