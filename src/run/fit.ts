@@ -1,3 +1,4 @@
+import { listed } from '../base/text/fault-text.ts'
 import { onChosenWorkers } from './launch/auto-workers.ts'
 import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
@@ -29,7 +30,6 @@ import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { type Spread, spreadOf } from './launch/spread.ts'
 import { threadsAhead } from './launch/threads-ahead.ts'
 import { ownersOf } from './owners.ts'
-import { warnOfCodes } from './warn-of-codes.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
@@ -173,6 +173,28 @@ async function runFit(spec: FitSpec, options: RunOptions): Promise<FitRun> {
     names.map((name) => [name, inRowOrder(joined(results.map((result) => result?.ofRows?.[name] ?? new Int32Array(0))), rows)]),
   )
   return { ...record, state: results[0]?.state ?? {}, ofRows, ...(spec.out === undefined ? {} : { dir: spec.out }) }
+}
+
+/** The datasets that {@link warnOfCodes} has seen. */
+const told = new WeakSet<Dataset>()
+
+/**
+ * Classical systems get no preprocessing. So this warns, once for each dataset, about ids, codes of categories, and rounded numbers.
+ * @param splitsColumns - Whether the learner only splits columns, as trees do, so that codes suit it
+ */
+export function warnOfCodes(data: Dataset, splitsColumns: boolean): void {
+  if (told.has(data)) return
+  told.add(data)
+  const { name, rows, assumed = [], categories = [], featureNames } = data
+  // Words that are all different are those of an id.
+  const words = categories.flatMap((column, at) => (column && column.length < rows ? [featureNames?.[at] ?? `column ${at}`] : []))
+  const notes = [
+    ...assumed.filter(({ kind }) => kind === 'id' || kind === 'precision').map(({ text }) => text),
+    ...(words.length === 0 || splitsColumns
+      ? []
+      : [`categories are treated as numbers in ${listed(words)}: OneHotEncoder encodes them as columns`]),
+  ]
+  if (notes.length > 0) process.emitWarning(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`, 'TuttiWarning')
 }
 
 /** Returns the values of a learned array. @throws {ConfigError} if the run has no array with this name */

@@ -19,8 +19,7 @@ import { rowOrderOf } from './launch/same-rows.ts'
 import type { Spread } from './launch/spread.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
 import type { SpreadOptions } from './options/spec.ts'
-import { learnerReference } from './user-code/learner-reference.ts'
-import { availableCores } from '../base/memory/machine.ts'
+import { learnerReference } from './user-code/system-reference.ts'
 
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
@@ -112,7 +111,7 @@ export async function planRoles(
       metric: code.metric,
       steps,
       // `expectedSeconds` is left out for other systems, because each role decides how much a step computes.
-      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread, availableCores()) }),
+      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread) }),
       bytesPerStep: (2 * 8 * length * (p - 1)) / p,
       ...memory,
       ...described,

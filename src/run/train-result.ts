@@ -1,4 +1,5 @@
 /** The result of `train`, and how its models are assembled from the parameters that the workers return. */
+import { capital } from '../base/text/format.ts'
 import { TrainedModel } from '../nn/inference/trained-model.ts'
 import type { F32 } from '../base/memory/dtype.ts'
 import { isBetter } from '../nn/metrics.ts'
@@ -7,8 +8,25 @@ import { readBest } from '../engine/checkpoint/checkpoint.ts'
 import type { TrainJob } from '../engine/job/job.ts'
 import type { RankResult } from '../engine/job/rank-result.ts'
 import { putTogether } from '../engine/sharding/parameter-shard.ts'
-import { type FinalScore, finalScore } from './launch/final-score.ts'
 import type { TrainPlan } from './prepare/train-plan.ts'
+
+/** The last score. */
+export interface FinalScore {
+  readonly step: number
+  readonly epoch: number
+  readonly loss?: number
+  /** The scores on the test and validation rows, if there are any, such as `testAccuracy`, `validationRmse` or `testPerplexity`. */
+  readonly [metric: `test${string}` | `validation${string}`]: number
+}
+
+/** The last scores of a record. Each key consists of the split and the metric. */
+export function finalScore({ metrics, config, summary }: RunRecord): FinalScore {
+  const title = capital(config.metric.name)
+  const names = { test: `test${title}`, validation: `validation${title}` }
+  const scores: Record<string, number> = {}
+  for (const row of metrics) if (row.kind === 'evaluation' && row.split !== 'train') scores[names[row.split]] = row.metric
+  return { step: summary.steps, epoch: summary.epochs, ...(summary.finalLoss === undefined ? {} : { loss: summary.finalLoss }), ...scores }
+}
 
 /** A finished training run: its record, and the model. */
 export interface TrainRun extends RunRecord {

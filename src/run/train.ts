@@ -10,13 +10,12 @@ import { expectedBytesPerStep } from '../engine/dry-run/step-bytes.ts'
 import { metricOf } from '../nn/metrics.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { TrainJob } from '../engine/job/job.ts'
-import { MemoryError, TuttiError } from '../base/errors.ts'
+import { ConfigError, MemoryError, TuttiError } from '../base/errors.ts'
 import { formatBytes } from '../base/text/format.ts'
 import { maximumSegmentBytes } from '../base/memory/segment.ts'
 import { trainingNeeds } from '../engine/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { planMemory } from './launch/plan-memory.ts'
-import { withChosenCosts } from './plan/chosen-costs.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import type { JobPlan, PlanJob } from './launch/job-planner.ts'
 import type { Described } from './launch/run-config.ts'
@@ -26,13 +25,13 @@ import { backendAhead, threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './agents/train-agent.ts'
 import { ownersOf } from './owners.ts'
+import { measureCosts, type MeasureOptions } from './plan/measured-costs.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
-import { availableCores } from '../base/memory/machine.ts'
 
 export type { TrainRun }
 
@@ -85,6 +84,23 @@ async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepar
   return trainRunOf(record, models as Pick<TrainRun, 'model' | 'best'>, spec.out)
 }
 
+/** Applies the option `costs` to a job. @throws {ConfigError} on a real fabric, or if a given table does not suit the job */
+async function withChosenCosts(job: TrainJob, costs: TrainSpec['costs'], options: MeasureOptions): Promise<TrainJob> {
+  if (costs !== undefined && job.costs === undefined)
+    throw new ConfigError('train: costs apply only to simulated clocks — expected fabric virtual', { option: 'costs' })
+  if (costs === undefined || costs === 'fixed') return job
+  // Each simulated worker has a machine to itself, as in a network.
+  if (costs === 'measured') return (await measureCosts([{ job, ...options }], { ...options, network: {} }))(job, 1).job
+  for (const name of Object.keys({ ...job.costs, ...costs })) {
+    const cost = costs[name]
+    if (cost && [cost.perCall, cost.perUnit].every((seconds) => Number.isFinite(seconds) && seconds >= 0)) continue
+    throw new ConfigError(
+      `train: costs has no valid entry '${name}' — expected { perCall, perUnit } in seconds, got ${JSON.stringify(cost)}`,
+    )
+  }
+  return { ...job, costs }
+}
+
 async function withChosenSystem(spec: TrainSpec, { signal, onEvent }: RunOptions): Promise<TrainSpec> {
   const { system, reason } = await chooseSystem(spec, signal ? { signal } : {})
   onEvent?.({ type: 'chosen', system, reason })
@@ -124,12 +140,7 @@ export async function describeTraining(
       globalBatchSize: job.globalBatchSize,
       metric: { name: job.metric, better: metricOf(job.metric).better },
       steps: job.steps,
-      expectedSeconds: expectedSeconds(
-        job.steps,
-        3 * model.flopsPerSample * job.globalBatchSize * textShare(job),
-        spread,
-        availableCores(),
-      ),
+      expectedSeconds: expectedSeconds(job.steps, 3 * model.flopsPerSample * job.globalBatchSize * textShare(job), spread),
       bytesPerStep: await expectedBytesPerStep(job, spread.workers),
       ...memory,
       ...(plan.table.origin && { origin: plan.table.origin }),

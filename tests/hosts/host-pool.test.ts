@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { place } from '../../src/run/launch/host-pool.ts'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type HostChange, HostPool, type Placement } from '../../dist/run/launch/host-pool.js'
+import { place } from '../../src/run/launch/host-pool.ts'
 import { readHosts } from '../../src/run/launch/host-source.ts'
 import { slow } from '../slow.ts'
 

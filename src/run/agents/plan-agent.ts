@@ -1,5 +1,7 @@
 /** The options of `train` for an agent, and everything that is decided before its workers start. */
+import { isDeepStrictEqual } from 'node:util'
 import { present } from '../../base/present.ts'
+import { readConfig } from '../../engine/records/run-folder.ts'
 import { defaultSystem } from '../../systems/default-system.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
@@ -11,7 +13,7 @@ import { type AgentForm, acceptsEnvironment, seesImages } from '../../systems/re
 import { type EnvironmentInfo, type EnvironmentSpec, spacesOf, widthOf } from '../../systems/reinforcement/parts/environment.ts'
 import { resolveOptions } from '../../systems/define.ts'
 import { type AnySystem, findSystem, type RoleSystem } from '../../systems/index.ts'
-import { readManifest, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
+import { readManifest, readTensors, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
 import { environmentNamed, type FoundEnvironment } from '../user-code/environment-reference.ts'
 import { defaultSteps, defaultSystemsOf } from './agent-defaults.ts'
 import { planRoles, type RolePlan } from '../plan-roles.ts'
@@ -19,7 +21,6 @@ import { givenWorkers, spreadOf, workersOf } from '../launch/spread.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit, systemsWhose } from './check-agent.ts'
-import { repairedPlan } from './repaired-plan.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -178,4 +179,32 @@ function evaluationOf(spec: AgentSpec, agent: AgentForm, environment: Environmen
     evaluateEvery: spec.evaluateEvery ?? (isLarge ? 250_000 : seesImages(environment) ? 50_000 : (agent.evaluateEvery ?? 10_000)),
     agentEvaluation: { episodes, quickEpisodes, ...(target !== undefined && { target }) },
   }
+}
+
+/**
+ * Tutti 0.3.0 put the file of the environment into the fingerprint of a checkpoint. After a repair, its other parts are compared one by one.
+ * @returns a plan that accepts the checkpoint of the run in `folder`, if that run had the same system, options and environment id
+ * @throws {CheckpointError} if the parameters have other shapes. They are the only record of the spaces in such a checkpoint.
+ */
+function repairedPlan(plan: AgentPlan, folder: string, checkpoint: string): AgentPlan {
+  const { job, described, environment, agent } = plan
+  const first = readConfig(folder)
+  if (first?.system !== described.system || first.options['environment'] !== environment.id) return plan
+  const options = JSON.parse(JSON.stringify(job.options)) as typeof job.options
+  if (Object.entries(first.systemOptions).some(([name, value]) => !isDeepStrictEqual(value, options[name]))) return plan
+
+  const manifest = readManifest(checkpoint)
+  const saved = readTensors(checkpoint, manifest, 0)
+  const { parameters } = agent.grownModel?.(environment, saved) ?? plan.model
+  const shapes = new Map(parameters.map(({ name, shape }) => [name, shape]))
+  // The names of all other tensors contain a colon.
+  for (const name of [...shapes.keys(), ...Object.keys(saved).filter((each) => !each.includes(':'))]) {
+    const [before, now] = [saved[name]?.shape, shapes.get(name)].map((shape) => (shape ? `of shape [${shape.join(', ')}]` : 'absent'))
+    if (before !== now) throw refusalOf(checkpoint)(name, before, `it ${now}`, 'keep the observations, the actions and the model')
+  }
+  process.emitWarning(
+    'resume: the file of the environment has changed since the checkpoint, and the run uses the new one (keep the model and the bounds of the actions, because a checkpoint of 0.3.0 records only shapes)',
+    'TuttiWarning',
+  )
+  return { ...plan, job: { ...job, formerHashes: [manifest.programHash] } }
 }

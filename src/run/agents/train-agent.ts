@@ -1,5 +1,9 @@
 /** Reinforcement learning: `train` with an environment instead of a dataset. */
 import { join } from 'node:path'
+import { GraphBuilder, type Value } from '../../nn/graph/builder.ts'
+import { outputNamed } from '../../nn/graph/graph.ts'
+import { Model } from '../../nn/model.ts'
+import type { Scales } from '../../systems/reinforcement/parts/units/scales.ts'
 import { Policy } from './policy.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
@@ -7,7 +11,6 @@ import { replaceFile } from '../../base/files/replace-file.ts'
 import { animationFile } from '../../engine/records/run-folder.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { checkReturns, type Scaling, scalingOf } from './agent-scales.ts'
-import { scaledModel } from './scaled-model.ts'
 import { BestKeeper, type BestPolicy, bestFile } from './best-policy.ts'
 import { runJob } from '../launch/run-job.ts'
 import type { RunEvent } from '../options/events.ts'
@@ -81,4 +84,29 @@ async function writeAnimation(policy: Policy, dir: string): Promise<Pick<RunReco
     process.emitWarning(`${animationFile} was not written: ${error instanceof Error ? error.message : String(error)}`, 'TuttiWarning')
     return {}
   }
+}
+
+/** Builds the scales into the graph of a policy, so that it takes observations and returns actions in the units of its environment. */
+function scaledModel(model: Model, { observations, actions }: Scales = {}): Model {
+  if (!observations && !actions) return model
+  const builder = new GraphBuilder()
+  const values = new Map(model.graph.inputs.map(({ name, shape, dtype }) => [name, builder.input(name, shape, dtype)]))
+  const known = (id: string): Value => values.get(id) as Value
+  const apply = (op: 'add' | 'sub' | 'mul' | 'div', x: Value, numbers: readonly number[], layer: string): Value => {
+    const shape = numbers.length === 1 ? [1] : x.shape.slice(1).map(Number)
+    return builder.add(op, [x, builder.add('constant', [], { values: numbers, shape, dtype: 'float32' }, layer)], {}, layer)
+  }
+  if (observations) {
+    const centred = apply('sub', known('state'), observations.centre, 'observation-scale')
+    values.set('state', apply('div', centred, observations.unit, 'observation-scale'))
+  }
+  for (const { id, op, inputs, attrs, layer } of model.graph.nodes) values.set(id, builder.add(op, inputs.map(known), attrs, layer))
+  let output = known(outputNamed(model.graph, 'output').value)
+  if (actions) {
+    // The columns after the action stay as they are.
+    const padded = (first: readonly number[], rest: number) => Array.from({ length: Number(output.shape[1]) }, (_, i) => first[i] ?? rest)
+    output = apply('add', apply('mul', output, padded(actions.unit, 1), 'action-scale'), padded(actions.centre, 0), 'action-scale')
+  }
+  builder.output('output', output)
+  return new Model({ ...model.toJSON(), graph: builder.build() })
 }

@@ -1,3 +1,4 @@
+import { availableCores } from '../../base/memory/machine.ts'
 import type { Spread } from './spread.ts'
 
 /**
@@ -10,8 +11,8 @@ const flopsPerSecond = 2.5e10
 const overheads = { call: 2e-4, meeting: 2e-4, message: 5e-4 } as const
 
 /** Estimates the training time from the arithmetic per core and a fixed cost per step. */
-export function expectedSeconds(steps: number, flopsPerStep: number, { fabric, workers, processes, hosts }: Spread, cores: number): number {
-  const hands = fabric === 'virtual' ? 1 : Math.min(workers, hosts.length > 0 ? workers : cores)
+export function expectedSeconds(steps: number, flopsPerStep: number, { fabric, workers, processes, hosts }: Spread): number {
+  const hands = fabric === 'virtual' ? 1 : Math.min(workers, hosts.length > 0 ? workers : availableCores())
   const meeting = (workers > 1 ? overheads.meeting : 0) + (processes > 1 ? overheads.message : 0)
   return steps * (flopsPerStep / flopsPerSecond / hands + overheads.call + meeting)
 }

@@ -8,12 +8,17 @@ import { readConfig } from '../../engine/records/run-folder.ts'
 import { launch } from '../../fabric/launchers/index.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
-import type { SpreadOptions } from '../options/spec.ts'
 
 /** A host that has not started its process within this time is left out, in ms. */
 const startMs = 10_000
 
-type Resumed = Pick<SpreadOptions, 'resume' | 'hosts' | 'hostsFrom' | 'mpirunArgs'>
+interface Resumed {
+  /** The run folder. */
+  readonly resume?: string | undefined
+  readonly hosts?: readonly string[] | undefined
+  readonly hostsFrom?: unknown
+  readonly mpirunArgs?: readonly string[] | undefined
+}
 
 /** If the driver of the resumed run was lost, makes a checkpoint from the files that its workers left here or on their hosts. */
 export async function recoverCheckpoint({ resume, hosts, hostsFrom, mpirunArgs = [] }: Resumed, signal?: AbortSignal): Promise<void> {

@@ -9,7 +9,7 @@ import type { MetricRow, Replacement, Restart, RunConfig, RunRecord, RunSummary 
 import { readMetrics, readRun, readSummary, removeIncomplete, RunFolder } from '../../engine/records/run-folder.ts'
 import { saveSomewhere } from '../../engine/records/save-somewhere.ts'
 import { type RunEvent, tell } from '../options/events.ts'
-import { assembleRecord, inOrder, type Launched, thinHistory } from './assemble-record.ts'
+import { assembleRecord, inOrder, type Launched } from './assemble-record.ts'
 import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
 import { runConfig } from './run-config.ts'
 import { givenHashOf, requireSameRows, resumesLegacyPreparation } from './same-rows.ts'

@@ -78,7 +78,12 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
   // The batch of many workers may not fit into this machine, so one worker is timed on a part of it.
   const rows = Math.min(globalBatchSize, Math.max(256, Math.ceil(globalBatchSize / workers)))
   const sumsBeside = network !== undefined || hasCoresBeside(workers, intraOpThreads)
-  const shared = { ...pick(first, 'layout', 'optimizer', 'seed', 'driverPlan', 'intraOpThreads'), sumsBeside, rows, width: first.rows.width }
+  const shared = {
+    ...pick(first, 'layout', 'optimizer', 'seed', 'driverPlan', 'intraOpThreads'),
+    sumsBeside,
+    rows,
+    width: first.rows.width,
+  }
 
   const turns: Map<string, TimedTask>[] = []
   const addInTurn = (tasks: readonly TimedTask[]): string[] => {

@@ -1,11 +1,18 @@
 /** Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine. */
+import { countBytes } from '../../base/memory/allocate.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { signalOf, throwIfAborted } from '../../base/abort.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { formatBytes } from '../../base/text/format.ts'
+import { frameRows } from '../../engine/buffers/buffers.ts'
 import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
+import type { TrainJob } from '../../engine/job/job.ts'
+import { runsOf } from '../../engine/program/frames.ts'
+import { distinctRanks } from '../../engine/program/representatives.ts'
+import { layOutRank, layOutShared, layOutStaging } from '../../engine/trainer/rank-memory.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
+import { workingBytes } from '../../nn/graph/working-bytes.ts'
 import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
 import { learnsInStep } from '../../engine/sharding/one-replica.ts'
 import { simulate } from '../../engine/dry-run/simulate.ts'
@@ -15,7 +22,6 @@ import { workersOf } from '../launch/spread.ts'
 import { planTraining, type TrainPlan } from '../prepare/train-plan.ts'
 import { withFastestBackend } from '../prepare/backend.ts'
 import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
-import { fullestRankBytes } from './rank-bytes.ts'
 
 /** The options of `train` without `system`. `until` is optional. */
 export interface PlanSpec extends Omit<TrainSpec, 'system' | 'until' | 'costs'> {
@@ -170,4 +176,21 @@ async function wayOf(system: string, { job, workers }: SpreadJob, costs: CostsOf
     bytesPerStep: bytes / workers / job.steps,
     ...(algorithm && { algorithm }),
   }
+}
+
+/**
+ * Peak memory of the largest worker: its batches, its flat arrays, its part of the shared memory, and the working memory of its largest
+ * subgraph.
+ */
+export function fullestRankBytes(job: TrainJob, workers: number): number {
+  const shared = countBytes((allocate) => layOutShared(job, workers, true, allocate)) / workers
+  const bytes = distinctRanks(job.program, workers).map((rank) => {
+    const own = countBytes((allocate) => {
+      layOutStaging(job, rank, workers, allocate)
+      layOutRank(job, rank, workers, true, allocate)
+    })
+    const runs = [...new Set(runsOf(job.program, rank, frameRows(job, workers, rank)).values())]
+    return own + Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
+  })
+  return shared + Math.max(...bytes)
 }

@@ -2,7 +2,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
-import { elementsPerSample, outputNamed } from '../../nn/graph/graph.ts'
+import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/graph.ts'
 import { type LossName, targetType } from '../../nn/losses.ts'
 import { type InputSpec, inputType, type Model } from '../../nn/model.ts'
 import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
@@ -49,7 +49,7 @@ function checkTargets({ name }: Model, { name: set, target }: Dataset, least: nu
 function checkShapes(model: Model, data: Dataset, loss: LossName): void {
   const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
   const { shape, dtype } = inputType(input)
-  const expected = shape.reduce((product, extent) => product * extent, 1)
+  const expected = elementCount(shape)
   const got = rowLength(data.features)
   if (expected !== got) {
     throw new ConfigError(

@@ -8,7 +8,7 @@ import { columnMoments } from '../../data/standardise.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { GraphBuilder } from '../../nn/graph/builder.ts'
-import { outputNamed } from '../../nn/graph/graph.ts'
+import { elementCount, outputNamed } from '../../nn/graph/graph.ts'
 import { joinInputs } from '../../nn/join-inputs.ts'
 import { inputType, Model } from '../../nn/model.ts'
 import { unitsLayer } from '../../nn/replace-head.ts'
@@ -110,7 +110,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
   }
 }
 
-const inputWidth = ({ inputs }: Model): number => inputType(Object.values(inputs)[0]!).shape.reduce((a, b) => a * b, 1)
+const inputWidth = ({ inputs }: Model): number => elementCount(inputType(Object.values(inputs)[0]!).shape)
 
 /** A model function sees automatic preprocessing as two parts: the columns from numbers and dates, and then those from categories and text. */
 function numbersAndWords(widths: Readonly<Record<string, number>>): Record<string, number> {
@@ -192,7 +192,7 @@ export function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
   const builder = GraphBuilder.from(model.graph)
   const output = builder.value(outputNamed(model.graph, 'output').value)
   const width = output.shape.slice(1).map(Number)
-  if (width.reduce((a, b) => a * b, 1) !== mean.length) return model
+  if (elementCount(width) !== mean.length) return model
   const row = (values: Float64Array) => builder.add('constant', [], { values: [...values], shape: width, dtype: 'float32' }, unitsLayer)
   const scaled = builder.add('mul', [output, row(std.map((value) => value || 1))], {}, unitsLayer)
   for (const { name, value } of model.graph.outputs)

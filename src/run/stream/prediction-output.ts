@@ -29,7 +29,7 @@ export class PredictionOutput {
     this.#isJson = format === undefined ? typeof target === 'string' && /\.(jsonl|ndjson)$/i.test(target) : format === 'jsonl'
     this.#earlier = earlier
     // The callback of a write reports the same error.
-    if (typeof target !== 'string') target.on('error', ignore)
+    if (typeof target !== 'string') target.on('error', () => {})
   }
 
   /**
@@ -75,5 +75,3 @@ export class PredictionOutput {
     this.#file = undefined
   }
 }
-
-function ignore(): void {}

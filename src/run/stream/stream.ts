@@ -11,9 +11,10 @@ import { isSameFile } from '../../base/files/local-path.ts'
 import { excerpt } from '../../data/files/file-fault.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { AbortError, asMidRun, ConfigError, DataError } from '../../base/errors.ts'
-import { isSupervised } from '../../systems/streams/parts/block.ts'
+import { isSupervised, type StreamTask } from '../../systems/streams/parts/block.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { requireWritable } from '../../base/files/replace-file.ts'
+import { isStreamSystem, type StreamSystem } from '../../systems/streams/parts/define-stream.ts'
 import { planRoles } from '../plan-roles.ts'
 import { runJob } from '../launch/run-job.ts'
 import { spreadOf } from '../launch/spread.ts'
@@ -23,12 +24,11 @@ import { notesOf } from '../options/events.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import { resolveOptions } from '../../systems/define.ts'
-import { isOwnSystem } from '../../systems/index.ts'
+import { findSystem, isOwnSystem, systems } from '../../systems/index.ts'
 import type { Question, RawShape } from '../../systems/streams/parts/live-rows.ts'
 import { streamMetrics } from '../../systems/streams/parts/stream-code.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { type Bookmark, readBookmark, rememberedOf, resumedSpec } from './bookmark.ts'
-import { chooseSystem, nameOfTask } from './choose-system.ts'
 import { type EarlierOutput, PredictionOutput } from './prediction-output.ts'
 import { type OpenReader, RowFeed } from './row-feed.ts'
 import { findTable, type TableChoices } from './rows/find-table.ts'
@@ -39,7 +39,7 @@ import { openSource } from './sources/open-source.ts'
 import type { Source } from './sources/source.ts'
 import { type DriverParts, StreamDriver } from './stream-driver.ts'
 import { modelFile } from './stream-model.ts'
-import { readingNames, type StreamRun, type StreamSpec, streamChecks } from './stream-spec.ts'
+import { readingNames, streamChecks, type StreamRun, type StreamSpec, taskNames } from './stream-spec.ts'
 
 /**
  * Predicts each row of a source and then learns from it, in constant memory. It resolves when the source ends or `signal` is aborted.
@@ -114,6 +114,42 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
     feed.close()
     stop()
   }
+}
+
+const defaultSystems: Readonly<Record<StreamTask, string>> = {
+  classification: 'st-ogd',
+  regression: 'st-ogd',
+  clustering: 'st-kmeans',
+  anomalies: 'ad-hst',
+}
+
+/** The name of a task for users. */
+function nameOfTask(task: StreamTask): keyof typeof taskNames {
+  return (Object.keys(taskNames) as (keyof typeof taskNames)[]).find((name) => taskNames[name] === task)!
+}
+
+/**
+ * Chooses the system, and the tasks among which the first rows decide.
+ * @throws {ConfigError} if the system, the task and the target do not suit each other
+ */
+function chooseSystem({ system: named, task: taskName, target }: StreamSpec): {
+  system: StreamSystem
+  tasks: readonly StreamTask[]
+} {
+  const task = taskName && taskNames[taskName]
+  const system = findSystem(named ?? defaultSystems[task ?? (target === 'none' ? 'clustering' : 'classification')])
+  if (!isStreamSystem(system)) {
+    const ids = Object.values(systems)
+      .filter(isStreamSystem)
+      .map(({ id }) => id)
+    throw new ConfigError(`stream: ${system.id} does not learn from streams — expected one of ${ids.join(', ')}`)
+  }
+  const { tasks: all } = system.stream
+  if (task && !all.includes(task))
+    throw new ConfigError(`stream: ${system.id} cannot predict ${taskName} — expected ${all.map(nameOfTask).join(' or ')} as task`)
+  const tasks = (task ? [task] : all).filter((each) => target !== 'none' || !isSupervised(each))
+  if (tasks.length === 0) throw new ConfigError(`stream: ${system.id} needs a target — expected a column as target, got none`)
+  return { system, tasks }
 }
 
 /** Starts the workers, and answers them until the feed ends. */

@@ -94,12 +94,7 @@ export class RowBatch {
   #kept: string[][] = []
 
   /** @param lastRow - The number of the last row to read */
-  constructor(
-    table: StreamTable,
-    counts: RowBatch['counts'],
-    lastRow: number,
-    onBadRow: OnBadRow,
-  ) {
+  constructor(table: StreamTable, counts: RowBatch['counts'], lastRow: number, onBadRow: OnBadRow) {
     this.table = table
     this.width = categoriesOf(table).length
     this.counts = counts

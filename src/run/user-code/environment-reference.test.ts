@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { environments } from '../../systems/reinforcement/parts/environments/index.ts'
-import { requireEnvironmentSpec } from './environment-spec.ts'
+import { requireEnvironmentSpec } from './environment-reference.ts'
 
 it('accepts all built-in environments', () => {
   for (const spec of Object.values(environments)) expect(() => requireEnvironmentSpec(spec.id, spec)).not.toThrow()

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { readCsv } from '../data/readers/read-file.ts'
 import { wholeRows } from '../data/rows/whole-rows.ts'
-import { warnOfCodes } from './warn-of-codes.ts'
+import { warnOfCodes } from './fit.ts'
 
 const path = join(mkdtempSync(join(tmpdir(), 'tutti-codes-')), 'people.csv')
 const rows = Array.from({ length: 30 }, (_, i) => `K${100 + i},${['cook', 'clerk'][i % 2]},${(i * 7) % 11}.5`)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { MetricRow, RunRecord } from '../../engine/records/record.ts'
-import { inOrder } from './assemble-record.ts'
-import { finalScore } from './final-score.ts'
+import type { MetricRow, RunRecord } from '../engine/records/record.ts'
+import { inOrder } from './launch/assemble-record.ts'
+import { finalScore } from './train-result.ts'
 
 it('the final score is that of the last step, even if the train clock went back', () => {
   const row = (step: number, time: number, metric: number): MetricRow => {
