@@ -1,3 +1,4 @@
+import { listed } from '../base/text/fault-text.ts'
 import { onChosenWorkers } from './launch/auto-workers.ts'
 import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
@@ -14,7 +15,7 @@ import { findSystem } from '../systems/index.ts'
 import { checkStatisticProgram } from '../systems/statistic-role.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { JobRows, PartitionSpec } from '../engine/job/job.ts'
-import type { Instruction, Program } from '../engine/program/program.ts'
+import { type Program, withReplaced } from '../engine/program/program.ts'
 import { inRowOrder, largestBlock } from '../engine/rows/row-plan.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
 import { built } from './prepare/build-program.ts'
@@ -29,7 +30,6 @@ import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { type Spread, spreadOf } from './launch/spread.ts'
 import { threadsAhead } from './launch/threads-ahead.ts'
 import { ownersOf } from './owners.ts'
-import { warnOfCodes } from './warn-of-codes.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
@@ -97,16 +97,10 @@ function lengthOf({ body: [main] }: Program): number {
 function programOf(system: StatisticSystem, context: StatisticBuildContext, options: Readonly<Record<string, unknown>>): Program {
   const program = built(system, () => system.build(context, options as never))
   checkStatisticProgram(system.id, program)
-  const [setup = [], body = [], drain = []] = [program.setup, program.body, program.drain].map(withoutCalls)
-  checkProgram({ ...program, setup, body, drain }, context.worldSize, system.id)
+  // The deadlock check cannot execute the calls of the learner.
+  const withoutCalls = withReplaced(program, (each) => (each.do === 'call' ? [] : [each]))
+  checkProgram(withoutCalls, context.worldSize, system.id)
   return program
-}
-
-/** Removes the calls of the learner, which the deadlock check cannot execute. */
-function withoutCalls(body: readonly Instruction[]): Instruction[] {
-  return body.flatMap((each): Instruction[] =>
-    'loop' in each ? [{ ...each, body: withoutCalls(each.body) }] : each.do === 'call' ? [] : [each],
-  )
 }
 
 /** Checks the rows and assigns them to the workers. */
@@ -179,6 +173,28 @@ async function runFit(spec: FitSpec, options: RunOptions): Promise<FitRun> {
     names.map((name) => [name, inRowOrder(joined(results.map((result) => result?.ofRows?.[name] ?? new Int32Array(0))), rows)]),
   )
   return { ...record, state: results[0]?.state ?? {}, ofRows, ...(spec.out === undefined ? {} : { dir: spec.out }) }
+}
+
+/** The datasets that {@link warnOfCodes} has seen. */
+const told = new WeakSet<Dataset>()
+
+/**
+ * Classical systems get no preprocessing. So this warns, once for each dataset, about ids, codes of categories, and rounded numbers.
+ * @param splitsColumns - Whether the learner only splits columns, as trees do, so that codes suit it
+ */
+export function warnOfCodes(data: Dataset, splitsColumns: boolean): void {
+  if (told.has(data)) return
+  told.add(data)
+  const { name, rows, assumed = [], categories = [], featureNames } = data
+  // Words that are all different are those of an id.
+  const words = categories.flatMap((column, at) => (column && column.length < rows ? [featureNames?.[at] ?? `column ${at}`] : []))
+  const notes = [
+    ...assumed.filter(({ kind }) => kind === 'id' || kind === 'precision').map(({ text }) => text),
+    ...(words.length === 0 || splitsColumns
+      ? []
+      : [`categories are treated as numbers in ${listed(words)}: OneHotEncoder encodes them as columns`]),
+  ]
+  if (notes.length > 0) process.emitWarning(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`, 'TuttiWarning')
 }
 
 /** Returns the values of a learned array. @throws {ConfigError} if the run has no array with this name */

@@ -1,10 +1,10 @@
 /** Builds the job of a system with roles. `fit`, `train`, agents and streams each say what they need, and all get their job here. */
-import { createHash } from 'node:crypto'
 import { ConfigError } from '../base/errors.ts'
 import { packageVersion } from '../base/files/versions.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import type { JobRows, RoleJob } from '../engine/job/job.ts'
+import { sha256Of } from '../engine/job/sha256.ts'
 import { learningHash } from '../engine/program/learning-hash.ts'
 import { programHash } from '../engine/program/program.ts'
 import { roleNeeds, shapeOf, withReplacedRanks } from '../engine/roles/role-rank.ts'
@@ -19,8 +19,7 @@ import { rowOrderOf } from './launch/same-rows.ts'
 import type { Spread } from './launch/spread.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
 import type { SpreadOptions } from './options/spec.ts'
-import { learnerReference } from './user-code/learner-reference.ts'
-import { availableCores } from '../base/memory/machine.ts'
+import { learnerReference } from './user-code/system-reference.ts'
 
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
@@ -112,7 +111,7 @@ export async function planRoles(
       metric: code.metric,
       steps,
       // `expectedSeconds` is left out for other systems, because each role decides how much a step computes.
-      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread, availableCores()) }),
+      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread) }),
       bytesPerStep: (2 * 8 * length * (p - 1)) / p,
       ...memory,
       ...described,
@@ -138,9 +137,7 @@ function fingerprints(
   const isFree = (name: string): boolean => known[name]?.type === 'broker' || isUnused(known[name]?.needs ?? name)
   const hashWith = (free: readonly string[]): string => {
     const kept = Object.entries(values).filter(([name]) => !isFree(name) || free.includes(name))
-    return createHash('sha256')
-      .update(JSON.stringify([id, Object.fromEntries(kept), width, classes?.length]))
-      .digest('hex')
+    return sha256Of(JSON.stringify([id, Object.fromEntries(kept), width, classes?.length]))
   }
   // Up to version 0.3, `train` also hashed the free options that the system had at that time, which may be any subset of today's.
   const subsets: string[][] = [[]]

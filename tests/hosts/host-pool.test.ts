@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type HostChange, HostPool, type Placement } from '../../dist/run/launch/host-pool.js'
+import { place } from '../../src/run/launch/host-pool.ts'
 import { readHosts } from '../../src/run/launch/host-source.ts'
-import { place } from '../../src/run/launch/placement.ts'
 import { slow } from '../slow.ts'
 
 const [a, b, c] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'] as const

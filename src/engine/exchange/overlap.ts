@@ -9,8 +9,6 @@ import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
-import { wait } from '../program/executor.ts'
-import type { OverlapChannel } from '../program/exchanges.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
 /** Whether this machine has a spare core for the service thread of each rank. Otherwise that thread would slow a rank down. */
@@ -30,7 +28,7 @@ export function overlapWords(allocate: Allocate): I32 {
 }
 
 /** The rank's side of the queue. */
-export class OverlapQueue implements OverlapChannel {
+export class OverlapQueue {
   readonly #rank: RankEnvironment
   readonly #words: Int32Array<SharedArrayBuffer>
 
@@ -39,6 +37,7 @@ export class OverlapQueue implements OverlapChannel {
     this.#words = rank.segment.shared(rank.segment.handleOf(words))
   }
 
+  /** Queues a bucket. The service thread starts at once. */
   post(bucket: number): void {
     const posted = Atomics.load(this.#words, postedWord)
     Atomics.store(this.#words, firstSlot + (posted % slots), bucket)
@@ -46,6 +45,7 @@ export class OverlapQueue implements OverlapChannel {
     this.#rank.ring()
   }
 
+  /** Completes when everything that was posted has been exchanged. */
   join(): Request {
     const posted = Atomics.load(this.#words, postedWord)
     return this.#rank.until('overlapped all-reduce', () => Atomics.load(this.#words, doneWord) >= posted)
@@ -67,12 +67,10 @@ export function* serveOverlap(
 ): RankTask {
   const shared = rank.segment.shared(rank.segment.handleOf(words))
   for (let done = 0; ; done++) {
-    yield* wait(
-      rank.until('work for the service thread', () => Atomics.load(shared, postedWord) > done || Atomics.load(shared, closedWord) === 1),
-    )
+    yield rank.until('work for the service thread', () => Atomics.load(shared, postedWord) > done || Atomics.load(shared, closedWord) === 1)
     if (Atomics.load(shared, postedWord) === done) return
     const data = bucketOf(Atomics.load(shared, firstSlot + (done % slots)))
-    yield* wait(rank.comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, { waitsAtOnce: true, phase: 'gradients' }))
+    yield rank.comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, { waitsAtOnce: true, phase: 'gradients' })
     Atomics.store(shared, doneWord, done + 1)
     rank.ring()
   }

@@ -3,10 +3,12 @@
  * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CheckpointError, StorageError } from '../../base/errors.ts'
+import { StorageError } from '../../base/errors.ts'
 import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
 import {
   type CheckpointManifest,
+  type NewManifest,
+  otherLearning,
   publishCheckpoint,
   publishOwn,
   readManifest,
@@ -50,7 +52,7 @@ export class RoleSaver {
   readonly #clock: RoleClock
   readonly #notes: NoteFile | undefined
   readonly #writes: CheckpointWrites
-  readonly #checkpoints: CheckpointClock
+  readonly checkpoints: CheckpointClock
   /** Rank 0 writes one state for all ranks. */
   readonly savesOnce: boolean
   readonly #copy: StateCopy | undefined
@@ -84,7 +86,7 @@ export class RoleSaver {
     // A run folder still gets its early checkpoints, because all workers may be killed at once.
     const isUsual = survivesLoss && !checkpoint.isTemporary
     const timing = isUsual ? { everySeconds: checkpoint.everySeconds } : checkpoint
-    this.#checkpoints = new CheckpointClock(timing, rank.now(), survivesLoss && !isUsual)
+    this.checkpoints = new CheckpointClock(timing, rank.now(), survivesLoss && !isUsual)
     if (checkpoint === undefined) return
     const { dir, resume } = checkpoint
     const saved = resume === undefined ? undefined : readManifest(resume)
@@ -110,21 +112,12 @@ export class RoleSaver {
   get isDue(): boolean {
     const { checkpoint } = this.#job
     if (checkpoint === undefined || this.#notes === undefined || this.#notes.hasUnread) return false
-    return this.#checkpoints.isDue(this.#rank.now()) || this.#notes.bytes > mostNoteBytes
-  }
-
-  /** Makes a checkpoint due now. */
-  request(): void {
-    this.#checkpoints.request()
+    return this.checkpoints.isDue(this.#rank.now()) || this.#notes.bytes > mostNoteBytes
   }
 
   /** A number that changes with every note. */
   get journalMark(): number {
     return (this.#notes?.bytes ?? 0) + this.#held.length
-  }
-
-  get savingSeconds(): number {
-    return this.#checkpoints.savingSeconds
   }
 
   /** Keeps the state of a completed step in memory, for {@link rescueRoles}. */
@@ -139,11 +132,11 @@ export class RoleSaver {
     const { rank, comm, now } = this.#rank
     const from = now()
     if (checkpoint.isOwn) {
-      this.#checkpoints.saved(from)
+      this.checkpoints.saved(from)
       const manifest = manifestOf(this.#job, step, this.#rank.worldSize, status)
       if (this.#writes.attempt(step, () => publishOwn(checkpoint.dir, manifest, state())))
         this.#rank.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
-      return this.#checkpoints.finished(now())
+      return this.checkpoints.finished(now())
     }
     if (!this.savesOnce) {
       this.#write(step, () => writeTensors(checkpoint.dir, step, rank, state()))
@@ -224,7 +217,7 @@ export class RoleSaver {
     const { checkpoint } = this.#job
     if (checkpoint === undefined) return
     const { dir } = checkpoint
-    this.#checkpoints.saved(from)
+    this.checkpoints.saved(from)
     let isPublished = false
     this.#write(step, () => {
       if (state !== undefined) writeTensors(dir, step, undefined, state())
@@ -232,7 +225,7 @@ export class RoleSaver {
       this.#notes?.begin(step)
       isPublished = publishCheckpoint(dir, { ...manifestOf(this.#job, step, this.#rank.worldSize, status), perRank: state === undefined })
     })
-    this.#checkpoints.finished(this.#rank.now())
+    this.checkpoints.finished(this.#rank.now())
     if (!isPublished) {
       this.#notes?.abandon(step)
       removeOthers(dir)
@@ -247,7 +240,7 @@ export class RoleSaver {
 
 const isOneProcess = ({ mailbox }: RankEnvironment): boolean => mailbox === undefined
 
-function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): Omit<CheckpointManifest, 'version' | 'files'> {
+function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): NewManifest {
   const state = { seed: job.seed, ...status, ...job.remembered, userFiles: userFilesOf(job) }
   return { step, worldSize, programHash: job.learns ?? job.programHash, perRank: false, state }
 }
@@ -262,21 +255,13 @@ export async function rescueRoles(job: RoleJob, process: LostProcess): Promise<v
     await writeRescue(job.checkpoint.dir, undefined, manifestOf(job, copy.step, process.worldSize, { ended: copy.ended }), copy.state)
 }
 
-/** Whether this number of workers can resume from a checkpoint. */
-function fitsWorkers(saved: CheckpointManifest, { stateFrom }: RoleCode, worldSize: number): boolean {
-  return !saved.perRank || saved.worldSize === worldSize || stateFrom !== undefined
-}
-
 function checkFits(saved: CheckpointManifest, job: RoleJob, code: RoleCode, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
   const hash = job.learns ?? job.programHash
   if (saved.programHash !== hash && !job.formerHashes?.includes(saved.programHash))
-    throw new CheckpointError(
-      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it)`,
-      { expected: saved.programHash, got: hash },
-    )
+    throw otherLearning(saved, hash, dir, 'another system, or with other options or columns', 'use those that wrote it')
   if (saved.state.seed !== job.seed)
     throw refuse('seed', saved.state.seed, job.seed, 'use the same seed, so that the random numbers continue')
-  if (!fitsWorkers(saved, code, worldSize))
+  if (saved.perRank && saved.worldSize !== worldSize && code.stateFrom === undefined)
     throw refuse('workers', saved.worldSize, worldSize, `every rank saved its own state: use --workers ${saved.worldSize}`)
 }

@@ -3,6 +3,7 @@
  * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
  */
 import { ConfigError } from '../../base/errors.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../nn/graph/graph.ts'
 import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
@@ -12,11 +13,12 @@ import type { NumericArray, F32, F64 } from '../../base/memory/dtype.ts'
 import { frameRows } from '../buffers/buffers.ts'
 import { CodedSum } from '../exchange/coded-sum.ts'
 import type { GradientSum } from '../exchange/gradient-sum.ts'
+import type { OverlapQueue } from '../exchange/overlap.ts'
 import { updatedLayout } from '../exchange/sum-plan.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import { Evaluator, type Moment } from './evaluator.ts'
 import type { Machine } from '../program/executor.ts'
-import { Exchanges, type OverlapChannel } from '../program/exchanges.ts'
+import { Exchanges } from '../program/exchanges.ts'
 import { FrameRing } from './frame-ring.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart, type ParameterLayout, type ParameterRange, tail } from '../parameters/layout.ts'
@@ -30,7 +32,7 @@ import type { RankResult } from '../job/rank-result.ts'
 import { type Restored, Saver } from './saver.ts'
 import { StateMark } from './state-mark.ts'
 import { changesParameters, rescuedState } from './surviving-state.ts'
-import type { StepClock } from '../program/step-clock.ts'
+import { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { applyRule } from '../parameters/update-rule.ts'
@@ -42,9 +44,6 @@ const reportEverySeconds = 0.1
 /** The stop flag for a diverged loss. It is larger than any sum of ordinary stop flags. */
 const diverged = 1 << 20
 
-/** The result of one rank, without its parameters. */
-type Outcome = Omit<RankResult, 'parameters' | 'best' | 'state' | 'ofRows'>
-
 export class Trainer implements Machine, WorkingRank {
   readonly #parts: TrainerParts
   readonly #rank: RankEnvironment
@@ -54,7 +53,7 @@ export class Trainer implements Machine, WorkingRank {
   readonly rows: number
   readonly kernels: Kernels
   readonly clock: StepClock
-  readonly overlap: OverlapChannel | undefined
+  readonly overlap: OverlapQueue | undefined
   readonly coded: CodedSum | undefined
   readonly gradientSum: GradientSum | undefined
   readonly #updated: ParameterLayout
@@ -90,7 +89,7 @@ export class Trainer implements Machine, WorkingRank {
     this.job = job
     this.rows = frameRows(job, rank.worldSize, rank.rank)
     this.kernels = kernelsOnThreads(rank.segment, rank.isVirtual ? 1 : job.intraOpThreads)
-    this.clock = parts.clock
+    this.clock = new StepClock(() => rank.now(), rank.rank, job.steps, !rank.isVirtual)
     this.overlap = parts.overlap
     this.store = parts.store
     this.coded = coded && new CodedSum(coded, this)
@@ -350,7 +349,7 @@ export class Trainer implements Machine, WorkingRank {
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
     if (always && (this.stopping || this.step === this.job.steps) && !this.#rank.isVirtual) this.clock.stop()
-    return this.saver.save(this)
+    return this.saver.save(this.step)
   }
 
   /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */
@@ -361,20 +360,14 @@ export class Trainer implements Machine, WorkingRank {
     for (let n = 0; n < this.job.warmUpSteps; n++) yield* this.#parts.pieces.warmUp()
   }
 
-  result(): Outcome {
-    const { compute, exchange, other } = this.clock.totals
+  /** The result of this rank, without its parameters. */
+  result(): RankResult {
     return {
       steps: this.step,
       interrupted: this.interrupted,
       ...(this.divergedAt === undefined ? {} : { divergedAt: this.divergedAt }),
-      trainSeconds: this.clock.trainSeconds,
-      computeSeconds: compute,
-      exchangeSeconds: exchange,
-      otherSeconds: other,
-      queuedSeconds: this.clock.queuedSeconds,
-      savingSeconds: this.saver.seconds,
-      stepTimes: this.clock.samples,
-      trace: this.clock.trace,
+      ...this.clock.times(),
+      savingSeconds: this.saver.checkpoints.savingSeconds,
       ...(this.store ? { staleness: this.staleness } : {}),
       ...(this.#parts.shard.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
     }
@@ -387,5 +380,5 @@ function firstWithLoss(program: Program, worldSize: number): number {
   if (pieces === undefined) return 0
   const losses = (rank: number): boolean =>
     [...instructionsOf(program, rank)].some((each) => each.do === 'run' && pieces[each.piece]?.outputs.some(({ name }) => name === 'loss'))
-  return Array.from({ length: worldSize }, (_, rank) => rank).findIndex(losses)
+  return upTo(worldSize).findIndex(losses)
 }
