@@ -1,5 +1,5 @@
 import { elementKinds } from '../data/preprocessing/rule.ts'
-import type { OnnxBuilder } from '../base/files/onnx.ts'
+import type { OnnxAttributes, OnnxBuilder } from '../base/files/onnx.ts'
 
 /** Adds float64 arithmetic to an ONNX graph. Every method returns the name of its result. */
 export class Doubles {
@@ -9,9 +9,10 @@ export class Doubles {
     this.onnx = onnx
   }
 
-  node(kind: string, inputs: readonly (string | number)[], attributes: Parameters<OnnxBuilder['node']>[2] = {}): string {
+  /** Adds a node with one output. A number among its inputs becomes a constant. */
+  readonly node = (kind: string, inputs: readonly (string | number)[], attributes: OnnxAttributes = {}): string => {
     const names = inputs.map((input) => (typeof input === 'number' ? this.constant([input]) : input))
-    return this.onnx.node(kind, names, attributes, 1)[0]
+    return this.onnx.emit(kind, names, attributes)
   }
 
   constant(values: readonly number[], shape: readonly number[] = [values.length]): string {
@@ -32,6 +33,10 @@ export class Doubles {
 
   join(columns: readonly string[]): string {
     return this.node('Concat', columns, { axis: 1 })
+  }
+
+  sum(x: string, axis: number, keepdims = 0): string {
+    return this.node('ReduceSum', [x, this.integers(axis)], { keepdims })
   }
 
   rowSums(x: string): string {

@@ -48,7 +48,7 @@ export function lowerStep(step: Step, onnx: OnnxBuilder, x: string, to: ElementK
   if (step instanceof Transformer) return lowerNext(step.fitted, onnx, x, to)
   describeCheck(onnx, x, step.takes)
   const found = hasOwnTransform(step) ? step.lowerTransform(onnx, x) : step.lower(onnx, x)
-  if ('values' in found) return step.exportsAs === to ? found.values : onnx.node('Cast', [found.values], { to: elementKinds[to] }, 1)[0]
+  if ('values' in found) return step.exportsAs === to ? found.values : onnx.emit('Cast', [found.values], { to: elementKinds[to] })
   throw new ConfigError(
     `Pipeline: the output of ${step.constructor.name} cannot be written as ONNX — expected a path that ends in .safetensors`,
   )

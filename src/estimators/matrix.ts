@@ -73,6 +73,12 @@ export function isPlainRows(x: Rows | TableRows): x is readonly Readonly<Record<
   return Array.isArray(x) && kinds.object.fits(x[0]) && !ArrayBuffer.isView(x[0])
 }
 
+/** The transpose of a matrix with this many rows. Both are in row-major order. */
+export function transposed(values: ArrayLike<number>, rows: number): F64 {
+  const columns = values.length / rows
+  return new Float64Array(values.length).map((_, at) => values[(at % rows) * columns + Math.floor(at / rows)])
+}
+
 /** Number of values in one block of {@link blocksOf}. */
 const blockValues = 2 ** 17
 

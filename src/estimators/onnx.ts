@@ -34,7 +34,7 @@ export function exportEstimator(
     return onnx.finishFile(title)
   }
   const [kind, answers] = 'clusters' in found ? ['clusters', found.clusters] : Object.entries(found)[0]
-  const [best] = onnx.node('ArgMax', [answers], { axis: 1, keepdims: 0 }, 1) as [string]
+  const best = onnx.emit('ArgMax', [answers], { axis: 1, keepdims: 0 })
   if (kind === 'clusters') {
     const cluster = onnx.unique('cluster')
     onnx.node('Identity', [best], {}, [cluster])

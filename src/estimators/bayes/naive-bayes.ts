@@ -15,7 +15,7 @@ import { logSoftmax, softmax } from '../../systems/shared/softmax.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Classifier } from '../classifier.ts'
 import { defineForm, type Lowered } from '../form.ts'
-import { blocksOf, type Rows, type Target } from '../matrix.ts'
+import { blocksOf, type Rows, type Target, transposed } from '../matrix.ts'
 import type { PartialFitOptions } from '../partial-fit.ts'
 
 const naiveBayes = defineForm<ClassScores>(
@@ -26,18 +26,17 @@ const naiveBayes = defineForm<ClassScores>(
   (model, { onnx, x, width, classes, dtype, method }) => {
     const { offset, slope, center, curve } = model
     const asked = (scores: string): Lowered =>
-      method === 'predictProba' ? { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] } : { scores }
+      method === 'predictProba' ? { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) } : { scores }
     if (slope.length > 0) {
-      const weights = Array.from({ length: slope.length }, (_, i) => slope[(i % classes) * width + Math.floor(i / classes)])
-      const [products] = onnx.node('MatMul', [x, onnx.constant(weights, [width, classes], dtype)], {}, 1) as [string]
-      return asked(onnx.node('Add', [products, onnx.constant([...offset], [classes], dtype)], {}, 1)[0])
+      const products = onnx.emit('MatMul', [x, onnx.constant([...transposed(slope, classes)], [width, classes], dtype)])
+      return asked(onnx.emit('Add', [products, onnx.constant([...offset], [classes], dtype)]))
     }
-    const [row] = onnx.node('Unsqueeze', [x, onnx.constant([1], [1], 'int64')], {}, 1) as [string]
-    const [apart] = onnx.node('Sub', [row, onnx.constant([...center], [classes, width], dtype)], {}, 1) as [string]
-    const [squares] = onnx.node('Mul', [apart, apart], {}, 1) as [string]
-    const [curved] = onnx.node('Mul', [squares, onnx.constant([...curve], [classes, width], dtype)], {}, 1) as [string]
-    const [sums] = onnx.node('ReduceSum', [curved, onnx.constant([2], [1], 'int64')], { keepdims: 0 }, 1) as [string]
-    return asked(onnx.node('Sub', [onnx.constant([...offset], [classes], dtype), sums], {}, 1)[0])
+    const row = onnx.emit('Unsqueeze', [x, onnx.constant([1], [1], 'int64')])
+    const apart = onnx.emit('Sub', [row, onnx.constant([...center], [classes, width], dtype)])
+    const squares = onnx.emit('Mul', [apart, apart])
+    const curved = onnx.emit('Mul', [squares, onnx.constant([...curve], [classes, width], dtype)])
+    const sums = onnx.emit('ReduceSum', [curved, onnx.constant([2], [1], 'int64')], { keepdims: 0 })
+    return asked(onnx.emit('Sub', [onnx.constant([...offset], [classes], dtype), sums]))
   },
 )
 

@@ -3,10 +3,11 @@ import { sparseOf } from '../../data/sparse.ts'
 import { middleOf } from '../../systems/clustering/parts/middle-of.ts'
 import { multiplyRows } from '../../data/metrics/multiply-rows.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
-import { elementKinds } from '../../data/preprocessing/rule.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import type { Graph } from '../form.ts'
 import type { RowsInMemory } from '../new-columns.ts'
+import { Doubles } from '../doubles.ts'
+import { transposed } from '../matrix.ts'
 
 /** −2c and |c|², measured from an origin near the centres, because the squares would lose precision far from 0. */
 function termsOf({ values, shape: [k = 0, d = 0] }: NamedTensor, far: number) {
@@ -41,11 +42,10 @@ export function centreDistances(centres: NamedTensor): (block: RowsInMemory) => 
 /** Adds the distances to an ONNX graph, and returns the name of their tensor. */
 export function lowerCentreDistances(centres: NamedTensor, { onnx, x, dtype }: Pick<Graph, 'onnx' | 'x' | 'dtype'>): string {
   const { k, d, origin, squares, weights } = termsOf(centres, 0)
-  const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
-  const moved = node('Sub', [node('Cast', [x], { to: elementKinds.float64 }), onnx.stored(origin, [d])])
-  const transposed = weights.map((_, at) => weights[(at % k) * d + Math.floor(at / k)])
-  const products = node('Add', [node('MatMul', [moved, onnx.stored(transposed, [d, k])]), onnx.stored(squares, [k])])
-  const lengths = node('ReduceSum', [node('Mul', [moved, moved]), onnx.constant([1], [1], 'int64')], { keepdims: 1 })
-  const distances = node('Sqrt', [node('Max', [node('Add', [products, lengths]), onnx.constant([0], [1], 'float64')])])
-  return node('Cast', [distances], { to: elementKinds[dtype] })
+  const doubles = new Doubles(onnx)
+  const { node } = doubles
+  const moved = node('Sub', [doubles.cast(x), onnx.stored(origin, [d])])
+  const products = node('Add', [node('MatMul', [moved, onnx.stored(transposed(weights, k), [d, k])]), onnx.stored(squares, [k])])
+  const lengths = doubles.sum(node('Mul', [moved, moved]), 1, 1)
+  return doubles.cast(node('Sqrt', [node('Max', [node('Add', [products, lengths]), 0])]), dtype)
 }

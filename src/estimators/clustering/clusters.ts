@@ -45,9 +45,9 @@ const centres = defineForm<Centres>(
     const at = (c: number, j: number): number => values[c * d + j] - origin[j]
     const twice = Array.from({ length: d * k }, (_, i) => 2 * at(i % k, Math.floor(i / k)))
     const squares = Array.from({ length: k }, (_, c) => Array.from({ length: d }, (_, j) => at(c, j) ** 2).reduce((a, b) => a + b, 0))
-    const [moved] = onnx.node('Sub', [x, onnx.constant(origin, [d], dtype)], {}, 1) as [string]
-    const [products] = onnx.node('MatMul', [moved, onnx.constant(twice, [d, k], dtype)], {}, 1) as [string]
-    return { clusters: onnx.node('Sub', [products, onnx.constant(squares, [k], dtype)], {}, 1)[0] }
+    const moved = onnx.emit('Sub', [x, onnx.constant(origin, [d], dtype)])
+    const products = onnx.emit('MatMul', [moved, onnx.constant(twice, [d, k], dtype)])
+    return { clusters: onnx.emit('Sub', [products, onnx.constant(squares, [k], dtype)]) }
   },
 )
 

@@ -17,8 +17,8 @@ const components = defineForm<Components>(
     const { center, scales } = model
     const k = scales.length
     const weights = Array.from({ length: width * k }, (_, i) => model.components[(i % k) * width + Math.floor(i / k)] / scales[i % k])
-    const [apart] = onnx.node('Sub', [x, onnx.constant([...center], [width], dtype)], {}, 1) as [string]
-    return { values: onnx.node('MatMul', [apart, onnx.constant(weights, [width, k], dtype)], {}, 1)[0], columns: k }
+    const apart = onnx.emit('Sub', [x, onnx.constant([...center], [width], dtype)])
+    return { values: onnx.emit('MatMul', [apart, onnx.constant(weights, [width, k], dtype)]), columns: k }
   },
 )
 

@@ -109,7 +109,7 @@ function lowerRawColumns(raw: Transformer, onnx: OnnxBuilder): string {
   if (parts[0].columns.length === columns.length) return x
   const placeOf = new Map(parts[0].columns.map((column, at) => [column, at]))
   const places = columns.map((_, column) => placeOf.get(column) ?? 0)
-  return onnx.node('Gather', [x, onnx.constant(places, [places.length], 'int64')], { axis: 1 }, 1)[0]
+  return onnx.emit('Gather', [x, onnx.constant(places, [places.length], 'int64')], { axis: 1 })
 }
 
 /** The base class of ensembles that predict classes. */

@@ -4,12 +4,12 @@ import { type GraphKernel, lowerExponents, matrix, sessionOf } from '../../syste
 import { layOutSearch, search } from '../../systems/neighbours/parts/search.ts'
 import { workbench } from '../../data/metrics/workbench.ts'
 import type { F32, F64 } from '../../base/memory/dtype.ts'
-import { elementKinds } from '../../data/preprocessing/rule.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { defineForm, type Graph, type Lowered } from '../form.ts'
 import { blocksOf } from '../matrix.ts'
 import { lowerNearest } from '../neighbours/lower-neighbours.ts'
+import { Doubles } from '../doubles.ts'
 
 /** The learned arrays. */
 export interface LabelledGraph {
@@ -89,23 +89,23 @@ function addAll(model: LabelledGraph, gamma: number, data: Dataset, sums: F64): 
 
 /** The weighted mean of all distributions. The softmax scales the weights, so that they do not all underflow for a far row. */
 function lowerAll({ rows, distributions }: LabelledGraph, gamma: number, onnx: OnnxBuilder, x: string): string {
-  const weights = onnx.node('Softmax', [lowerExponents(onnx, x, rows.values, rows.shape[1], gamma)], { axis: 1 }, 1)[0]
-  return onnx.node('MatMul', [weights, onnx.stored(distributions.values as F64, distributions.shape)], {}, 1)[0]
+  const weights = onnx.emit('Softmax', [lowerExponents(onnx, x, rows.values, rows.shape[1], gamma)], { axis: 1 })
+  return onnx.emit('MatMul', [weights, onnx.stored(distributions.values as F64, distributions.shape)])
 }
 
 /** Adds {@link probabilitiesOf} to an ONNX graph. */
 export function lowerGraph(model: LabelledGraph, { kernel, neighbours: k, gamma }: GraphKernel, graph: Graph): Lowered {
   const { onnx, x, dtype } = graph
   const { rows, distributions, prior } = model
-  const node = (kind: string, inputs: readonly string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
-  const sum = (name: string, keepdims: number): string => node('ReduceSum', [name, onnx.constant([1], [1], 'int64')], { keepdims })
+  const doubles = new Doubles(onnx)
+  const { node } = doubles
   const ofNeighbours = (): string => {
     const { neighbours } = lowerNearest({ rows: rows.values as F32 | F64, k, isCosine: false }, rows.shape[0], graph)
-    return sum(node('Gather', [onnx.stored(distributions.values as F64, distributions.shape), neighbours]), 0)
+    return doubles.sum(node('Gather', [onnx.stored(distributions.values as F64, distributions.shape), neighbours]), 1)
   }
-  const sums = kernel === 'knn' ? ofNeighbours() : lowerAll(model, gamma, onnx, node('Cast', [x], { to: elementKinds.float64 }))
-  const total = sum(sums, 1)
-  const isReached = node('Greater', [total, onnx.constant([0], [1], 'float64')])
+  const sums = kernel === 'knn' ? ofNeighbours() : lowerAll(model, gamma, onnx, doubles.cast(x))
+  const total = doubles.sum(sums, 1, 1)
+  const isReached = node('Greater', [total, 0])
   const shares = node('Where', [isReached, node('Div', [sums, total]), onnx.stored(prior.values as F64, [1, prior.values.length])])
-  return { probabilities: node('Cast', [shares], { to: elementKinds[dtype] }) }
+  return { probabilities: doubles.cast(shares, dtype) }
 }

@@ -16,7 +16,7 @@ import { Classifier, requireTwoClasses } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
-import { type Rows, withTargetInMemory } from '../matrix.ts'
+import { type Rows, transposed, withTargetInMemory } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 import { planForSystem } from './plan-for-system.ts'
@@ -53,9 +53,8 @@ function linearForm(lower: (scores: string, graph: Graph, outputs: number) => Lo
     ({ coef, intercept }, graph) => {
       const { onnx, x, width, dtype } = graph
       const outputs = intercept.values.length
-      const weights = Array.from({ length: width * outputs }, (_, i) => coef.values[(i % outputs) * width + Math.floor(i / outputs)])
-      const [products] = onnx.node('MatMul', [x, onnx.constant(weights, [width, outputs], dtype)], {}, 1) as [string]
-      const [scores] = onnx.node('Add', [products, onnx.constant([...intercept.values], [outputs], dtype)], {}, 1) as [string]
+      const products = onnx.emit('MatMul', [x, onnx.constant([...transposed(coef.values, outputs)], [width, outputs], dtype)])
+      const scores = onnx.emit('Add', [products, onnx.constant([...intercept.values], [outputs], dtype)])
       return graph.method === 'decisionFunction' ? { values: scores, columns: outputs } : lower(scores, graph, outputs)
     },
   )
@@ -73,10 +72,10 @@ const ofClasses = linearForm((scores, { onnx, dtype, method }, outputs) => {
 })
 
 const ofShares = linearForm((scores, { onnx, dtype }, outputs) => {
-  if (outputs > 1) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] }
-  const [second] = onnx.node('Sigmoid', [scores], {}, 1) as [string]
-  const [first] = onnx.node('Sub', [onnx.constant([1], [1], dtype), second], {}, 1) as [string]
-  return { probabilities: onnx.node('Concat', [first, second], { axis: 1 }, 1)[0] }
+  if (outputs > 1) return { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) }
+  const second = onnx.emit('Sigmoid', [scores])
+  const first = onnx.emit('Sub', [onnx.constant([1], [1], dtype), second])
+  return { probabilities: onnx.emit('Concat', [first, second], { axis: 1 }) }
 })
 
 /** The weight of each class number. */

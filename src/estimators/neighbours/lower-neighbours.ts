@@ -1,6 +1,7 @@
 import type { NeighbourWeights } from '../../systems/neighbours/parts/answers.ts'
-import { elementKinds } from '../../data/preprocessing/rule.ts'
 import type { Graph, Lowered } from '../form.ts'
+import { Doubles } from '../doubles.ts'
+import { upTo } from '../../base/up-to.ts'
 
 /** The training rows and the options of a nearest-neighbour model. */
 export interface Asked {
@@ -29,34 +30,33 @@ export function lowerNearest(
   n: number,
   { onnx, x, width, dtype }: Graph,
 ): { readonly neighbours: string; readonly distances: string } {
-  const { node, cast, number, whole, sum } = nodesOf(onnx)
-  const squares = (name: string, axis: number, keepdims = 0): string => sum(node('Mul', [name, name]), axis, keepdims)
-  const least = (name: string, count: number) => onnx.node('TopK', [name, whole(count)], { largest: 0 }, 2) as readonly [string, string]
+  const doubles = new Doubles(onnx)
+  const { node } = doubles
+  const squares = (name: string, axis: number, keepdims = 0): string => doubles.sum(node('Mul', [name, name]), axis, keepdims)
+  const least = (name: string, count: number) =>
+    onnx.node('TopK', [name, doubles.integers(count)], { largest: 0 }, 2) as readonly [string, string]
 
   const d = rows.length / n
   const near = Math.min(n, k + spare)
-  const known = cast(onnx.stored(dtype === 'float32' ? Float32Array.from(rows) : Float64Array.from(rows), [n, d]), 'float64')
-  const given = cast(x, 'float64')
+  const known = doubles.cast(onnx.stored(dtype === 'float32' ? Float32Array.from(rows) : Float64Array.from(rows), [n, d]))
+  const given = doubles.cast(x)
   const length = isCosine ? node('Sqrt', [squares(given, 1, 1)]) : ''
-  const isZero = isCosine ? node('Equal', [length, number(0)]) : ''
+  const isZero = isCosine ? node('Equal', [length, 0]) : ''
   /** All-zero rows are equally far from every row. */
-  const unlessZero = (distance: number, all: string): string => (isCosine ? node('Where', [isZero, number(distance), all]) : all)
+  const unlessZero = (distance: number, all: string): string => (isCosine ? node('Where', [isZero, distance, all]) : all)
   const directions = (): string => {
-    const divided = node('Div', [given, node('Where', [isZero, number(1), length])])
+    const divided = node('Div', [given, node('Where', [isZero, 1, length])])
     // The query is rounded in the same way as the stored rows.
-    const rounded = cast(cast(divided, dtype), 'float64')
-    return d > width ? node('Concat', [rounded, cast(isZero, 'float64')], { axis: 1 }) : rounded
+    const rounded = doubles.cast(doubles.cast(divided, dtype))
+    return d > width ? node('Concat', [rounded, doubles.cast(isZero)], { axis: 1 }) : rounded
   }
   const asked = isCosine ? directions() : given
-  const middle = onnx.constant(
-    Array.from({ length: d }, (_, j) => Float64Array.from({ length: n }, (_, row) => rows[row * d + j]).sort()[n >> 1]),
-    [1, d],
-    'float64',
-  )
+  const medianOf = (j: number): number => Float64Array.from({ length: n }, (_, row) => rows[row * d + j]).sort()[n >> 1]
+  const middle = doubles.constant(upTo(d).map(medianOf), [1, d])
   const fromMiddle = node('Sub', [known, middle])
   const scores = node('Gemm', [node('Sub', [asked, middle]), fromMiddle, squares(fromMiddle, 1)], { alpha: { float: -2 }, transB: 1 })
   const [places] = least(least(unlessZero(0, scores), near)[1], near)
-  const apart = node('Sub', [node('Unsqueeze', [asked, whole(1)]), node('Gather', [known, places])])
+  const apart = node('Sub', [node('Unsqueeze', [asked, doubles.integers(1)]), node('Gather', [known, places])])
   const [distances, among] = least(unlessZero(2, squares(apart, 2)), k)
   return { neighbours: node('GatherElements', [places, among], { axis: 1 }), distances }
 }
@@ -65,31 +65,22 @@ export function lowerNearest(
 export function lowerNeighbours(asked: Asked, graph: Graph): Lowered {
   const { target, k, weights, isCosine } = asked
   const { onnx, classes, dtype } = graph
-  const { node, cast, number, whole, sum } = nodesOf(onnx)
+  const doubles = new Doubles(onnx)
+  const { node } = doubles
   const n = target.length
   const { neighbours, distances } = lowerNearest(asked, n, graph)
   const answers = node('Gather', [onnx.stored(Float64Array.from(target), [n]), neighbours])
 
   /** The weight of each neighbour. Neighbours at distance 0 get all the weight. */
   const byDistance = (): string => {
-    const isThere = cast(node('Equal', [distances, number(0)]), 'float64')
-    const isAnyThere = node('Greater', [node('ReduceMax', [isThere], { axes: [1] }), number(0)])
+    const isThere = doubles.cast(node('Equal', [distances, 0]))
+    const isAnyThere = node('Greater', [node('ReduceMax', [isThere], { axes: [1] }), 0])
     const counts = node('Where', [isAnyThere, isThere, node('Reciprocal', [isCosine ? distances : node('Sqrt', [distances])])])
-    return node('Div', [counts, sum(counts, 1, 1)])
+    return node('Div', [counts, doubles.sum(counts, 1, 1)])
   }
-  const shares = weights === 'distance' ? byDistance() : onnx.constant([1 / k], [1, 1], 'float64')
-  if (classes === 0) return { values: cast(sum(node('Mul', [answers, shares]), 1, 1), dtype), columns: 1 }
-  const numbers = onnx.constant([...Array(classes).keys()], [classes], 'float64')
-  const isOfClass = cast(node('Equal', [node('Unsqueeze', [answers, whole(2)]), numbers]), 'float64')
-  return { probabilities: cast(sum(node('Mul', [isOfClass, node('Unsqueeze', [shares, whole(2)])]), 1), dtype) }
-}
-
-/** Short forms for nodes and constants. */
-function nodesOf(onnx: Graph['onnx']) {
-  const node = (kind: string, inputs: readonly string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
-  const cast = (name: string, to: keyof typeof elementKinds): string => node('Cast', [name], { to: elementKinds[to] })
-  const number = (value: number): string => onnx.constant([value], [1], 'float64')
-  const whole = (value: number): string => onnx.constant([value], [1], 'int64')
-  const sum = (name: string, axis: number, keepdims = 0): string => node('ReduceSum', [name, whole(axis)], { keepdims })
-  return { node, cast, number, whole, sum }
+  const shares = weights === 'distance' ? byDistance() : doubles.constant([1 / k], [1, 1])
+  if (classes === 0) return { values: doubles.cast(doubles.sum(node('Mul', [answers, shares]), 1, 1), dtype), columns: 1 }
+  const numbers = doubles.constant(upTo(classes))
+  const isOfClass = doubles.cast(node('Equal', [node('Unsqueeze', [answers, doubles.integers(2)]), numbers]))
+  return { probabilities: doubles.cast(doubles.sum(node('Mul', [isOfClass, node('Unsqueeze', [shares, doubles.integers(2)])]), 1), dtype) }
 }

@@ -15,7 +15,7 @@ import type { FitOptions, Plan } from '../estimator.ts'
 import { federatedFit, isFederated, lossesOf } from '../federated.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
 import type { Given } from '../given.ts'
-import { type Rows, withTargetInMemory } from '../matrix.ts'
+import { type Rows, transposed, withTargetInMemory } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { perceptron } from '../../nn/models/perceptron.ts'
@@ -39,9 +39,9 @@ function perceptronForm(lower: (outputs: string, graph: Graph) => Lowered): Form
     same,
     (state, graph) => {
       const { onnx, x, dtype } = graph
-      const floats = dtype === 'float32' ? x : onnx.node('Cast', [x], { to: elementKinds.float32 }, 1)[0]
+      const floats = dtype === 'float32' ? x : onnx.emit('Cast', [x], { to: elementKinds.float32 })
       const outputs = lowerPerceptron(state, onnx, floats)
-      return lower(dtype === 'float32' ? outputs : onnx.node('Cast', [outputs], { to: elementKinds.float64 }, 1)[0], graph)
+      return lower(dtype === 'float32' ? outputs : onnx.emit('Cast', [outputs], { to: elementKinds.float64 }), graph)
     },
   )
 }
@@ -50,22 +50,13 @@ const ofValues = perceptronForm((values) => ({ values, columns: 1 }))
 
 const ofClasses = perceptronForm((scores, { onnx, classes, method }) => {
   if (method === 'decisionFunction') return { values: scores, columns: classes > 2 ? classes : 1 }
-  if (classes > 2) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] }
-  const both = onnx.node('Concat', [onnx.node('Neg', [scores], {}, 1)[0], scores], { axis: 1 }, 1)
-  return { probabilities: onnx.node('Sigmoid', both, {}, 1)[0] }
+  if (classes > 2) return { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) }
+  const both = onnx.emit('Concat', [onnx.emit('Neg', [scores]), scores], { axis: 1 })
+  return { probabilities: onnx.emit('Sigmoid', [both]) }
 })
 
 /** The weights of each layer, transposed to `[inputs, outputs]`. */
-function coefsOf(state: State): Float64Array[] {
-  return layersOf(state).map(
-    ({
-      weight: {
-        shape: [outputs, inputs],
-        values,
-      },
-    }) => Float64Array.from(values, (_, at) => values[(at % outputs) * inputs + Math.floor(at / outputs)]),
-  )
-}
+const coefsOf = (state: State): Float64Array[] => layersOf(state).map(({ weight }) => transposed(weight.values, weight.shape[0]))
 
 const interceptsOf = (state: State): Float64Array[] => layersOf(state).map(({ bias }) => Float64Array.from(bias.values))
 

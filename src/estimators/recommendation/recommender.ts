@@ -25,18 +25,17 @@ const factors = defineForm<Known>(
   (state) => ({ ...factorsFrom(state), state }),
   ({ state }) => state,
   ({ users, items, mean, factors: f }, { onnx, x, dtype }) => {
-    const node = (kind: string, inputs: string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
-    const numbers = node('Cast', [x], { to: 7 }) // int64
+    const numbers = onnx.emit('Cast', [x], { to: 7 }) // int64
     // Each table gets a column of ones, which multiplies the bias of the other table.
     const widened = (table: Float32Array, isUser: boolean): string => {
       const rows = Array.from({ length: table.length / (f + 1) }, (_, row) => [...table.subarray(row * (f + 1), (row + 1) * (f + 1))])
       const wide = rows.map((row) => [...row.slice(0, f), ...(isUser ? [row[f], 1] : [1, row[f]])])
-      const column = node('Gather', [numbers, onnx.constant([isUser ? 0 : 1], [], 'int64')], { axis: 1 })
-      return node('Gather', [onnx.constant(wide.flat(), [rows.length, f + 2], dtype), column])
+      const column = onnx.emit('Gather', [numbers, onnx.constant([isUser ? 0 : 1], [], 'int64')], { axis: 1 })
+      return onnx.emit('Gather', [onnx.constant(wide.flat(), [rows.length, f + 2], dtype), column])
     }
-    const products = node('Mul', [widened(users, true), widened(items, false)])
-    const sums = node('MatMul', [products, onnx.constant(Array<number>(f + 2).fill(1), [f + 2, 1], dtype)])
-    return { values: node('Add', [sums, onnx.constant([mean], [1], dtype)]), columns: 1 }
+    const products = onnx.emit('Mul', [widened(users, true), widened(items, false)])
+    const sums = onnx.emit('MatMul', [products, onnx.constant(Array<number>(f + 2).fill(1), [f + 2, 1], dtype)])
+    return { values: onnx.emit('Add', [sums, onnx.constant([mean], [1], dtype)]), columns: 1 }
   },
 )
 

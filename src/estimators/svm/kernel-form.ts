@@ -10,6 +10,7 @@ import {
 import { Doubles } from '../doubles.ts'
 import { defineForm, type Graph, type Lowered } from '../form.ts'
 import { lowerCoupling, sigmoidsOf } from './pair-sigmoids.ts'
+import { transposed } from '../matrix.ts'
 
 const [id, arrays] = ['kernel-machine', ['vectors', 'coef', 'intercept', 'kernel']]
 
@@ -34,11 +35,11 @@ export const ofClasses = defineForm(id, arrays, machineFrom, machineState, (mach
 
 /** With more than two classes, each pair of classes casts one vote. */
 function votesOf(answers: string, { onnx, dtype, classes, method }: Graph): Lowered {
-  const node = (kind: string, ...inputs: string[]): string => onnx.node(kind, inputs, {}, 1)[0]
+  const node = (kind: string, ...inputs: string[]): string => onnx.emit(kind, inputs)
   const number = (value: number): string => onnx.constant([value], [1], dtype)
   if (classes === 2) {
     if (method === 'decisionFunction') return { values: answers, columns: 1 }
-    return { scores: onnx.node('Concat', [node('Neg', answers), answers], { axis: 1 }, 1)[0] }
+    return { scores: onnx.emit('Concat', [node('Neg', answers), answers], { axis: 1 }) }
   }
   const pairs = pairsOf(classes)
   const signs = pairs.flatMap(([first, second]) => Array.from({ length: classes }, (_, c) => Number(c === second) - Number(c === first)))
@@ -82,7 +83,7 @@ function lowerVote({ kernel, grid, bandwidth, locals }: SpatialMachine, graph: G
 function lowerDecisions(machine: KernelMachine, { onnx, x: given, dtype }: Graph): string {
   const { width: d, coef, intercepts, counts, ...kernel } = machine
   const constant = (values: readonly number[], ...shape: number[]) => onnx.constant(values, shape, dtype)
-  const node = (kind: string, ...inputs: string[]): string => onnx.node(kind, inputs, {}, 1)[0]
+  const node = (kind: string, ...inputs: string[]): string => onnx.emit(kind, inputs)
   /** Computes exp(z) − 1, which is precise for a small z. Subtracting 1 does not change the result, because the coefficients sum to 0. */
   const lessThanOne = (z: string): string => {
     const series = [4, 3, 2].reduce((sum, divisor) => node('Add', node('Mul', node('Mul', z, constant([1 / divisor], 1)), sum), one), one)
@@ -96,8 +97,7 @@ function lowerDecisions(machine: KernelMachine, { onnx, x: given, dtype }: Graph
   const origin = compared.isMoved && compared.isFar ? compared.origin : undefined
   const vectors = origin ? Float64Array.from(machine.vectors, (value, at) => value - origin[at % d]) : machine.vectors
   const x = origin ? node('Sub', given, constant([...origin], d)) : given
-  const columns = Array.from({ length: d * m }, (_, i) => vectors[(i % m) * d + Math.floor(i / m)])
-  let k = node('MatMul', x, constant(columns, d, m))
+  let k = node('MatMul', x, constant([...transposed(vectors, m)], d, m))
   if (kernel.kernel === 'rbf') {
     const squares = Array.from({ length: m }, (_, i) =>
       Array.from(vectors.subarray(i * d, (i + 1) * d)).reduce((sum, value) => sum + value ** 2, 0),

@@ -63,7 +63,7 @@ export const sigmoidsOf = (all: Float64Array): Sigmoid[] =>
 
 /** `couplePairs` in an ONNX graph. ONNX has no solver, so the graph has one step of Gauss–Jordan elimination per class. */
 export function lowerCoupling(decisions: string, sigmoids: readonly Sigmoid[], classes: number, graph: Doubles): string {
-  const node = graph.node.bind(graph)
+  const { node } = graph
   const [slopes, offsets] = [0, 1].map((at) => graph.constant(sigmoids.map((sigmoid) => sigmoid[at])))
   const exact = graph.fallingSigmoid(node('Add', [node('Mul', [decisions, slopes]), offsets]))
   const ofSecond = node('Min', [node('Max', [exact, leastPairShare]), 1 - leastPairShare])

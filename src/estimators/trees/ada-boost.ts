@@ -162,18 +162,18 @@ function lowerShares({ groups, votes }: Committee, graph: Graph): string {
   const { onnx, classes: K, dtype } = graph
   const groupOf = groups.flatMap((group, t) => group.map(() => t))
   const flat = treeNodes(groups.flat(), graph, { outputs: groups.length * K, outputOf: (t) => groupOf[t] * K })
-  const [weights] = onnx.node('Reshape', [flat, onnx.constant([-1, groups.length, K], [3], 'int64')], {}, 1) as [string]
-  const [sums] = onnx.node('ReduceSum', [weights, onnx.constant([2], [1], 'int64')], { keepdims: 1 }, 1) as [string]
-  const [shares] = onnx.node('Div', [weights, sums], {}, 1) as [string]
+  const weights = onnx.emit('Reshape', [flat, onnx.constant([-1, groups.length, K], [3], 'int64')])
+  const sums = onnx.emit('ReduceSum', [weights, onnx.constant([2], [1], 'int64')], { keepdims: 1 })
+  const shares = onnx.emit('Div', [weights, sums])
   const all = votes.reduce((a, b) => a + b, 0)
   const counts = onnx.constant(
     Array.from(votes, (vote) => (sharpness(K) * vote) / all),
     [votes.length, 1],
     dtype,
   )
-  const [counted] = onnx.node('Mul', [shares, counts], {}, 1) as [string]
-  const [scores] = onnx.node('ReduceSum', [counted, onnx.constant([1], [1], 'int64')], { keepdims: 0 }, 1) as [string]
-  return onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]
+  const counted = onnx.emit('Mul', [shares, counts])
+  const scores = onnx.emit('ReduceSum', [counted, onnx.constant([1], [1], 'int64')], { keepdims: 0 })
+  return onnx.emit('Softmax', [scores], { axis: 1 })
 }
 
 /** Adds the weighted median to a graph: the lowest prediction at which the cumulative votes reach half of the total. */
@@ -182,11 +182,11 @@ function lowerMedians({ groups, votes, centre }: Committee, graph: Graph): strin
   const T = groups.length
   const answers = treeNodes(groups.flat(), graph, { outputs: T, outputOf: (t) => t })
   const sorted = onnx.node('TopK', [answers, onnx.constant([T], [1], 'int64')], { axis: 1, largest: 0, sorted: 1 }, 2) as [string, string]
-  const [counts] = onnx.node('Gather', [onnx.constant([...votes], [T], dtype), sorted[1]], { axis: 0 }, 1) as [string]
-  const [sums] = onnx.node('CumSum', [counts, onnx.constant([1], [], 'int64')], {}, 1) as [string]
+  const counts = onnx.emit('Gather', [onnx.constant([...votes], [T], dtype), sorted[1]], { axis: 0 })
+  const sums = onnx.emit('CumSum', [counts, onnx.constant([1], [], 'int64')])
   const half = onnx.constant([votes.reduce((a, b) => a + b, 0) / 2], [1], dtype)
-  const [isReached] = onnx.node('GreaterOrEqual', [sums, half], {}, 1) as [string]
-  const [asNumbers] = onnx.node('Cast', [isReached], { to: 1 }, 1) as [string]
-  const [first] = onnx.node('ArgMax', [asNumbers], { axis: 1, keepdims: 1 }, 1) as [string]
-  return centred(onnx.node('GatherElements', [sorted[0], first], { axis: 1 }, 1)[0], centre, graph)
+  const isReached = onnx.emit('GreaterOrEqual', [sums, half])
+  const asNumbers = onnx.emit('Cast', [isReached], { to: 1 })
+  const first = onnx.emit('ArgMax', [asNumbers], { axis: 1, keepdims: 1 })
+  return centred(onnx.emit('GatherElements', [sorted[0], first], { axis: 1 }), centre, graph)
 }

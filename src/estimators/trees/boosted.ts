@@ -22,12 +22,12 @@ const boostedTrees = defineForm<BoostedTrees>(
     const { onnx, classes, dtype } = graph
     const outputs = prior.length
     const scores = treeNodes(trees, graph, { outputs, outputOf: (t) => t % outputs, base: prior })
-    if (classes === 0) return { values: isLog ? onnx.node('Exp', [scores], {}, 1)[0] : scores, columns: 1 }
+    if (classes === 0) return { values: isLog ? onnx.emit('Exp', [scores]) : scores, columns: 1 }
     if (graph.method === 'decisionFunction') return { values: scores, columns: outputs }
-    if (classes > 2) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] }
-    const [second] = onnx.node('Sigmoid', [scores], {}, 1) as [string]
-    const [first] = onnx.node('Sub', [onnx.constant([1], [1], dtype), second], {}, 1) as [string]
-    return { probabilities: classes === 2 ? onnx.node('Concat', [first, second], { axis: 1 }, 1)[0] : second }
+    if (classes > 2) return { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) }
+    const second = onnx.emit('Sigmoid', [scores])
+    const first = onnx.emit('Sub', [onnx.constant([1], [1], dtype), second])
+    return { probabilities: classes === 2 ? onnx.emit('Concat', [first, second], { axis: 1 }) : second }
   },
 )
 

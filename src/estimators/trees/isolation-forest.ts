@@ -51,9 +51,9 @@ const isolation = defineForm<Isolation>(
     const ofPath = (path: number): number => (c > 0 ? path / c : 1)
     const shares = trees.map((tree) => ({ ...tree, leaves: tree.leaves.map(ofPath) }))
     const paths = treeNodes(shares, graph, { outputs: 1, aggregate: 'AVERAGE' })
-    const [negative] = onnx.node('Neg', [paths], {}, 1) as [string]
-    const [scores] = onnx.node('Pow', [constant(2), negative], {}, 1) as [string]
-    return { values: onnx.node('Sub', [constant(-offset), scores], {}, 1)[0], columns: 1 }
+    const negative = onnx.emit('Neg', [paths])
+    const scores = onnx.emit('Pow', [constant(2), negative])
+    return { values: onnx.emit('Sub', [constant(-offset), scores]), columns: 1 }
   },
 )
 

@@ -2,6 +2,7 @@ import { isInSet, ofCategories, type Tree } from '../../systems/trees/parts/tree
 import { type Each, OnnxList } from '../../base/files/onnx-list.ts'
 import type { Graph } from '../form.ts'
 import { countsOf, requireOnnxSize } from './onnx-size.ts'
+import { groupBy } from '../../base/group-by.ts'
 
 /** How an ONNX graph combines the outputs of trees. */
 export interface TreeSum {
@@ -23,7 +24,7 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   const isExact = dtype === 'float64' && trees.some(({ threshold }) => threshold instanceof Float64Array)
   requireOnnxSize(trees, isExact ? 8 : 4)
   // Trees with float32 thresholds compare float32 values, so float64 rows are cast first.
-  const rows = dtype === 'float32' || isExact ? graph.x : onnx.node('Cast', [graph.x], { to: 1 }, 1)[0]
+  const rows = dtype === 'float32' || isExact ? graph.x : onnx.emit('Cast', [graph.x], { to: 1 })
   const { x, columnOf } = withSets(trees, { ...graph, x: rows, dtype: isExact ? 'float64' : 'float32' })
   /** A value for every inner node, then for every leaf, of each tree. */
   const ofNodes =
@@ -90,11 +91,11 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
       : { nodes_values: OnnxList.floats(limits, nodeCount), target_weights: OnnxList.floats(weights, weightCount) }),
     ...(base && dtype === 'float32' && { base_values: { floats: Array.from(base) } }),
   }
-  const [sums] = onnx.node('TreeEnsembleRegressor', [x], attributes, 1, 'ai.onnx.ml') as [string]
+  const sums = onnx.emit('TreeEnsembleRegressor', [x], attributes, 'ai.onnx.ml')
   if (dtype === 'float32') return sums
   // The tree operator always outputs float32.
-  const [exact] = onnx.node('Cast', [sums], { to: 11 }, 1) as [string]
-  return base ? onnx.node('Add', [exact, onnx.constant(Array.from(base), [base.length], dtype)], {}, 1)[0] : exact
+  const exact = onnx.emit('Cast', [sums], { to: 11 })
+  return base ? onnx.emit('Add', [exact, onnx.constant(Array.from(base), [base.length], dtype)]) : exact
 }
 
 /** The column that a node tests. For a set test, it is offset by `ofCategories`. */
@@ -127,7 +128,7 @@ function float32UpTo(x: number): number {
 
 /** Adds the centre that the leaf values are relative to. */
 export function centred(values: string, centre: number | undefined, { onnx, dtype }: Graph): string {
-  return centre ? onnx.node('Add', [values, onnx.constant([centre], [1], dtype)], {}, 1)[0] : values
+  return centre ? onnx.emit('Add', [values, onnx.constant([centre], [1], dtype)]) : values
 }
 
 /** Extends the rows by one column for each node that tests a set of categories. The column is 1 for members of the set, and 0 otherwise. */
@@ -135,20 +136,14 @@ function withSets(
   trees: readonly Tree[],
   { onnx, x, dtype, width }: Graph,
 ): { readonly x: string; readonly columnOf: (tree: Tree, node: number) => number } {
-  const byFeature = new Map<number, (readonly [Tree, number])[]>()
-  for (const tree of trees)
-    for (const [node, f] of tree.feature.entries()) {
-      const feature = (f < 0 ? ~f : f) - ofCategories
-      if (feature < 0) continue
-      const known = byFeature.get(feature)
-      if (known) known.push([tree, node])
-      else byFeature.set(feature, [[tree, node]])
-    }
+  const tests: (readonly [Tree, number])[] = []
+  for (const tree of trees) for (let node = 0; node < tree.feature.length; node++) if (asksSet(tree, node)) tests.push([tree, node])
   const columns = new Map<Tree, Map<number, number>>()
   const parts = [x]
   let next = width
   const number = (value: number): string => onnx.constant([value], [1], dtype)
-  for (const [feature, nodes] of byFeature) {
+  for (const nodes of groupBy(tests, (test) => columnAt(...test))) {
+    const feature = columnAt(...nodes[0]) - ofCategories
     for (const [tree, node] of nodes) {
       if (!columns.has(tree)) columns.set(tree, new Map())
       columns.get(tree)!.set(node, next++)
@@ -157,15 +152,15 @@ function withSets(
     for (let category = 0; category < 256; category++)
       for (const [at, [tree, node]] of nodes.entries())
         table[category * nodes.length + at] = Number(isInSet(tree.sets!, tree.threshold[node], category) ?? tree.feature[node] < 0)
-    const [values] = onnx.node('Gather', [x, onnx.constant([feature], [], 'int64')], { axis: 1 }, 1) as [string]
+    const values = onnx.emit('Gather', [x, onnx.constant([feature], [], 'int64')], { axis: 1 })
     // Missing values and other values that are not categories use the last row of the table.
-    const [isLow] = onnx.node('GreaterOrEqual', [values, number(0)], {}, 1) as [string]
-    const [isHigh] = onnx.node('Less', [values, number(255)], {}, 1) as [string]
-    const [isOne] = onnx.node('And', [isLow, isHigh], {}, 1) as [string]
-    const [known] = onnx.node('Where', [isOne, values, number(255)], {}, 1) as [string]
-    const [row] = onnx.node('Cast', [known], { to: 7 }, 1) as [string]
-    parts.push(onnx.node('Gather', [onnx.stored(table, [256, nodes.length]), row], { axis: 0 }, 1)[0])
+    const isLow = onnx.emit('GreaterOrEqual', [values, number(0)])
+    const isHigh = onnx.emit('Less', [values, number(255)])
+    const isOne = onnx.emit('And', [isLow, isHigh])
+    const known = onnx.emit('Where', [isOne, values, number(255)])
+    const row = onnx.emit('Cast', [known], { to: 7 })
+    parts.push(onnx.emit('Gather', [onnx.stored(table, [256, nodes.length]), row], { axis: 0 }))
   }
-  const all = parts.length === 1 ? x : onnx.node('Concat', parts, { axis: 1 }, 1)[0]
+  const all = parts.length === 1 ? x : onnx.emit('Concat', parts, { axis: 1 })
   return { x: all, columnOf: (tree, node) => columns.get(tree)!.get(node)! }
 }
