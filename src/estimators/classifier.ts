@@ -1,6 +1,6 @@
 import { alignClasses } from '../data/rows/align-classes.ts'
 import type { Dataset } from '../data/dataset.ts'
-import { tensorBlocks } from '../data/disk/blocks.ts'
+import { storedValues, tensorBlocks } from '../data/disk/blocks.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { DataError } from '../base/errors.ts'
 import { highestClass } from '../systems/shared/highest-class.ts'
@@ -60,14 +60,32 @@ export function requireTwoClasses(who: string, { classes = [] }: Dataset): void 
   if (classes.length < 2) throw new DataError(`${who}: all rows are of class ${shown(classes[0])} — expected at least two classes`)
 }
 
-type Labels = readonly (number | string)[]
+/** The number of rows of each class. */
+export function classCounts({ classes = [], target }: Dataset): number[] {
+  const counts = classes.map(() => 0)
+  for (const labels of storedValues(target!)) for (let at = 0; at < labels.length; at++) if (labels[at] >= 0) counts[labels[at]]++
+  return counts
+}
+
+/** The scores of both classes, `[rows, 2]`, from those of the second class. */
+export function bothClasses(scores: Float64Array): Float64Array {
+  const both = new Float64Array(2 * scores.length)
+  for (let row = 0; row < scores.length; row++) {
+    both[2 * row] = -scores[row]
+    both[2 * row + 1] = scores[row]
+  }
+  return both
+}
+
+export type Labels = readonly (number | string)[]
 
 /** The class with the highest score in each row, in the form that `predict` returns. @param scores - `[rows, classes]` */
 export function labelsOf(scores: Float64Array, classes: Labels): Int32Array {
   return asLabels(highestClass(scores, classes.length), classes)
 }
 
-function asLabels(best: Int32Array, classes: Labels): Int32Array {
+/** Converts class numbers to the form that `predict` returns. −1 stays −1. */
+export function asLabels(best: Int32Array, classes: Labels): Int32Array {
   return best.map((number) => {
     const label = classes[number]
     return typeof label === 'number' ? label : number

@@ -28,7 +28,7 @@ interface Able {
 export async function estimatorAnswers(model: object, x: object, asValues = false): Promise<Answers> {
   const able = model as Able
   const classes = asValues || !able.classes_?.length ? undefined : able.classes_
-  const shares = classes && (await probabilitiesOf(able, x))
+  const shares = classes && (await probabilitiesIfAny(able, x))
   // The operators of an ONNX file do not always show that its second output has decision values.
   if (shares && (!able.hasProbabilities || areProbabilities(shares)))
     return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
@@ -55,7 +55,7 @@ export async function estimatorPredictions(model: object, x: object): Promise<Pr
     const scores = able.scoreSamples(x)
     return predictions.map((each, row) => ({ ...each, score: -scores[row] }))
   }
-  const shares = await probabilitiesOf(able, x)
+  const shares = await probabilitiesIfAny(able, x)
   if (!shares) return predictions
   const { rows } = answers
   return predictionsOf({ rows, values: shares, classes: upTo(shares.length / rows), scores: 'probabilities' })
@@ -64,9 +64,10 @@ export async function estimatorPredictions(model: object, x: object): Promise<Pr
 const areProbabilities = (values: Float64Array): boolean => values.every((value) => value > -1e-4 && value < 1 + 1e-4)
 
 /** Undefined if the model has no probabilities, at least with its options, such as a hinge loss. */
-async function probabilitiesOf(model: Able, x: object): Promise<Float64Array | undefined> {
+export async function probabilitiesIfAny(model: object, x: object): Promise<Float64Array | undefined> {
+  const able = model as Able
   try {
-    return model.hasProbabilities === false ? undefined : await model.predictProba?.(x)
+    return able.hasProbabilities === false ? undefined : await able.predictProba?.(x)
   } catch (error) {
     if (error instanceof ConfigError) return undefined
     throw error

@@ -117,8 +117,7 @@ export function toDataset(who: string, x: Rows, y: Target | undefined, task: Tas
     if ('features' in x) throw new DataError(`${who}: ${x.name} has the wrong kind of target — expected ${task}, got ${has}`)
     throw new DataError(`${who}: the target is missing — expected ${task} as y, one per row, got nothing`)
   }
-  if (y.length !== rows.rows)
-    throw new ShapeError(`${who}: y has the wrong length — expected ${rows.rows}, one value per row, got ${y.length}`)
+  requireLength(who, y, rows.rows)
   if (task === 'values' && typeof y[0] === 'string')
     throw new DataError(`${who}: y is not a regression target — expected numbers, got ${shown(y[0])}`)
   if (task !== 'classes' || typeof y[0] === 'string')
@@ -131,6 +130,11 @@ export function toDataset(who: string, x: Rows, y: Target | undefined, task: Tas
   const numbers = new Map(labels.map((label, number) => [label, number]))
   const target = Int32Array.from(given, (label) => numbers.get(label) as number)
   return { data: withTarget(rows, { target, classes: labels.map(String) }), labels }
+}
+
+/** @throws {ShapeError} unless the target has one value per row */
+export function requireLength(who: string, y: ArrayLike<unknown>, rows: number): void {
+  if (y.length !== rows) throw new ShapeError(`${who}: y has the wrong length — expected ${rows}, one value per row, got ${y.length}`)
 }
 
 /** The rows with their target in memory. A lazy target is copied, so that the given dataset stays on the disk. */

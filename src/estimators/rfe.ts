@@ -14,6 +14,7 @@ import { MetaEstimator, type Parts } from './meta-estimator.ts'
 import type { RawRows } from './pipeline.ts'
 import type { AnyEstimator } from './table.ts'
 import { unrecorded } from './unrecorded.ts'
+import { columnFields } from './seen.ts'
 
 /** An estimator that says how important each column is. */
 type Ranking = AnyEstimator & { score(x: Rows, y?: Target, weighted?: Weighted): unknown } & (
@@ -101,9 +102,8 @@ export class RFE<Inner extends Ranking = Ranking> extends MetaEstimator<RFEOptio
   /** The rows with only the kept columns. */
   transform(x: RawRows): Dataset {
     const { columns } = this.seen
-    const categories = columns?.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined
-    const dates = columns?.some(({ date }) => date) ? columns.map(({ date }) => date ?? null) : undefined
-    const rows = changeDataset(this.rowsOf(x), { featureNames: this.featureNamesIn_, categories, dates, amounts: undefined })
+    const fields = columnFields({ columns: columns ?? [], isNamed: columns !== undefined })
+    const rows = changeDataset(this.rowsOf(x), { ...fields, amounts: undefined })
     return keepColumns(rows, this.model.facts.kept)
   }
 

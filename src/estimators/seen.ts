@@ -73,6 +73,15 @@ export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Se
   return fromArrays({ features: valuesIn(table), shape: [table.rows, width] })
 }
 
+/** The fields of a dataset that describe these columns. */
+export function columnFields({ columns, isNamed }: Pick<Table, 'columns' | 'isNamed'>) {
+  return {
+    featureNames: isNamed ? columns.map(({ name }) => name) : undefined,
+    categories: columns.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined,
+    dates: columns.some(({ date }) => date) ? columns.map(({ date }) => date ?? null) : undefined,
+  }
+}
+
 /** The values of a table in row-major order. */
 export function valuesIn(table: Table): F64 {
   const values = new Float64Array(table.rows * table.columns.length)

@@ -5,6 +5,7 @@ import { fitTemperature } from './calibration/temperature.ts'
 import { softmax } from '../../systems/shared/softmax.ts'
 import type { Doubles } from '../doubles.ts'
 import type { Method } from './members.ts'
+import { bothClasses } from '../classifier.ts'
 
 /** The ways to calibrate. */
 export type CalibrationMethod = 'sigmoid' | 'isotonic' | 'temperature'
@@ -27,11 +28,9 @@ const widthOf = ({ method, classes }: Scoring): number => (classes === 2 && meth
 
 /** Converts scores to the logits that a temperature divides, `[rows, classes]`. */
 export function logitsOf(scores: Float64Array, scoring: Scoring): Float64Array {
-  const isShares = scoring.method === 'predictProba'
-  if (!isShares && widthOf(scoring) > 1) return scores
-  const logits = new Float64Array(isShares ? scores.length : 2 * scores.length)
-  if (isShares) for (let at = 0; at < logits.length; at++) logits[at] = Math.log(scores[at] + least)
-  else for (let at = 0; at < logits.length; at++) logits[at] = at % 2 === 0 ? -scores[at >> 1] : scores[at >> 1]
+  if (scoring.method !== 'predictProba') return widthOf(scoring) > 1 ? scores : bothClasses(scores)
+  const logits = new Float64Array(scores.length)
+  for (let at = 0; at < logits.length; at++) logits[at] = Math.log(scores[at] + least)
   return logits
 }
 

@@ -12,12 +12,12 @@ import { type Member, MetaEstimator } from '../meta-estimator.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { warn } from '../../base/warn.ts'
 import { unseenClasses } from '../model-selection/fold-classes.ts'
-import { KFold } from '../model-selection/folds.ts'
+import { type Fold, KFold } from '../model-selection/folds.ts'
 import type { GroupedFitOptions } from '../model-selection/groups.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { ask, fitMember, type Method } from './members.ts'
 
-type Folds = readonly (readonly [train: Int32Array, test: Int32Array])[]
+type Folds = readonly Fold[]
 
 /** A number of folds, which keep the class proportions for a classifier, or a splitter such as `new KFold({ shuffle: true })`. */
 export type Splitting = number | { split(x: Dataset, y?: ArrayLike<Label>, groups?: ArrayLike<Label>): Folds }

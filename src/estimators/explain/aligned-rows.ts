@@ -10,6 +10,7 @@ import { countRows, pickRows } from '../model-selection/rows.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import { rng } from '../../base/rng.ts'
+import { columnFields, valuesIn } from '../seen.ts'
 
 /** A value as the user wrote it: a number, the text of a category or a date, or null if it is missing. */
 export type ShownValue = number | string | null
@@ -42,9 +43,7 @@ export function datasetOf({ columns, isNamed, dtype, scaled }: RowLayout, values
     name: 'the rows',
     features: { dtype, shape: [values.length / columns.length, columns.length], values: stored } as Dataset['features'],
     normalize: { scale: 1, shift: 0 },
-    featureNames: isNamed ? columns.map(({ name }) => name) : undefined,
-    categories: columns.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined,
-    dates: columns.some(({ date }) => date) ? columns.map(({ date }) => date ?? null) : undefined,
+    ...columnFields({ columns, isNamed }),
     missingTexts: columns.find(({ missing }) => missing)?.missing,
     scaled,
   })
@@ -98,11 +97,7 @@ export function alignRows(who: string, sets: readonly TableRows[], known?: reado
       throw new ConfigError(`${who}: too many rows for one call — expected at most ${most} of ${width} columns, got ${rows} (split them)`)
     }
     const matched = matchColumns(table, { columns, isNamed })
-    const values = new Float64Array(rows * width)
-    for (let column = 0; column < width; column++) {
-      const some = matched.read(column, 0, rows)
-      for (let row = 0; row < rows; row++) values[row * width + column] = some[row]
-    }
+    const values = valuesIn(matched)
     // Reading may have added categories, which keep their codes in the next set.
     columns = matched.columns.map((column) => (column.words ? { ...column, words: [...column.words] } : column))
     return values

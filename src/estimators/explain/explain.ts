@@ -2,7 +2,7 @@ import { givenWorkers } from '../../run/launch/spread.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
-import { type KnownOptions, kinds, oneOf, requireOptions } from '../../base/option-checks.ts'
+import { integerIn, kinds, type KnownOptions, oneOf, requireOptions } from '../../base/option-checks.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { alignRows, sampleRows, type ShownValue, shownValue } from './aligned-rows.ts'
 import { backgroundSize } from './background.ts'
@@ -85,7 +85,7 @@ const known: KnownOptions = {
   method: oneOf('auto', ...methodNames),
   class: className,
   maxBackground: kinds.count,
-  maxEvaluations: { expected: 'an integer from 1 to 1000000', fits: (value) => kinds.count.fits(value) && (value as number) <= 1e6 },
+  maxEvaluations: integerIn(1, 1e6),
 }
 
 /** The number of rows that a worker explains in one step with a fast method. */

@@ -15,6 +15,7 @@ import { listed } from '../../base/text/fault-text.ts'
 import { type Kind, shown } from '../../base/option-checks.ts'
 import type { TableRows } from '../../data/preprocessing/table.ts'
 import { upTo } from '../../base/up-to.ts'
+import { probabilitiesIfAny } from '../estimator-answers.ts'
 
 /** A fitted model of any kind. */
 export type Explainable = AnyEstimator | Pipeline | OnnxModel | TrainedModel
@@ -91,16 +92,8 @@ export async function openOutputs(model: Explainable, rows: TableRows): Promise<
     if (width === 1) return values
     throw new ConfigError(`explain: the model predicts ${width} values per row — expected one value, or classes`)
   }
-  if (members.predictProba && !(last instanceof OnnxModel && !last.hasProbabilities)) {
-    const probabilities = outputs('probability', classes, (x) => members.predictProba!(x))
-    try {
-      const width = (await probabilities.of(example)).length
-      return classes.length > 0 ? probabilities : { ...probabilities, classes: upTo(width) }
-    } catch (error) {
-      // Some options, such as a hinge loss, give no probabilities.
-      if (!(error instanceof ConfigError)) throw error
-    }
-  }
+  const shares = await probabilitiesIfAny(model, example)
+  if (shares) return outputs('probability', classes.length > 0 ? classes : upTo(shares.length), (x) => members.predictProba!(x))
   if (last instanceof Classifier) return outputs('score', classes, (x) => last['classScores'](x))
   if (members.scoreSamples) return outputs('score', [], (x) => members.scoreSamples!(x))
   const labels = members.clusterCenters_ ? upTo(members.clusterCenters_.length / last.nFeaturesIn_) : classes

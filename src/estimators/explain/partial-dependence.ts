@@ -5,7 +5,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
-import { type KnownOptions, kinds, requireOptions, shown } from '../../base/option-checks.ts'
+import { integerIn, kinds, type KnownOptions, requireOptions, shown } from '../../base/option-checks.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import type { Work } from '../../systems/explain/parts/explaining.ts'
 import { alignRows, rowRange, sampleRows, type ShownValue, shownValue, withValues } from './aligned-rows.ts'
@@ -52,10 +52,7 @@ const known: KnownOptions = {
   ...workOptions,
   columns: { expected: 'a list of names or positions', fits: (value) => Array.isArray(value) && value.length > 0 },
   class: className,
-  gridResolution: {
-    expected: 'an integer from 2 to 1000',
-    fits: (value) => kinds.count.fits(value) && (value as number) >= 2 && (value as number) <= 1000,
-  },
+  gridResolution: integerIn(2, 1000),
   maxSamples: kinds.count,
 }
 

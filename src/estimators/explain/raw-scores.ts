@@ -2,10 +2,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { Explainable } from './model-outputs.ts'
-
-/** The scores of both classes from those of the second class. */
-export const bothClasses = (scores: Float64Array): Float64Array =>
-  Float64Array.from({ length: 2 * scores.length }, (_, at) => (at % 2 === 0 ? -scores[at >> 1] : scores[at >> 1]))
+import { bothClasses } from '../classifier.ts'
 
 /** The `decisionFunction` of a classifier as `[rows, classes]`, or the predictions of a regressor. */
 export function rawScores(model: Explainable, rows: Dataset): Float64Array {

@@ -7,7 +7,7 @@ import { committeeShares } from '../../systems/trees/parts/committee.ts'
 import { forestMeans } from '../../systems/trees/parts/forest.ts'
 import type { Tree } from '../../systems/trees/parts/tree.ts'
 import type { Unit } from './model-outputs.ts'
-import { bothClasses } from './raw-scores.ts'
+import { bothClasses } from '../classifier.ts'
 
 /** A model whose output for each class is a sum over trees. */
 export interface TreeSum {

@@ -6,7 +6,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
-import { Classifier } from '../classifier.ts'
+import { asLabels, Classifier } from '../classifier.ts'
 import { afterRows, type FitOptions, type Plan } from '../estimator.ts'
 import type { Lowered } from '../form.ts'
 import type { Given } from '../given.ts'
@@ -14,7 +14,7 @@ import type { PartialTarget, Rows, Target } from '../matrix.ts'
 import { seenOf } from '../seen.ts'
 import { storedRows } from '../stored-rows.ts'
 import { type LabelledGraph, labelledGraph, lowerGraph, normaliseRows, probabilitiesOf } from './labelled-graph.ts'
-import { asPredicted, partlyLabelled, requireTwoLabelled, scoredRows } from './partly-labelled.ts'
+import { partlyLabelled, requireTwoLabelled, scoredRows } from './partly-labelled.ts'
 import { scoreOptions } from '../score-options.ts'
 import { forDistances, type UnitLimits, warnOfUnits } from '../warn-of-units.ts'
 
@@ -137,7 +137,7 @@ abstract class GraphClassifier<Options extends LabelSpreadingOptions> extends Cl
   get transduction_(): Int32Array {
     const { labelDistributions_: all, classes_: classes } = this
     const best = highestClass(all, classes.length).map((c, row) => (all[row * classes.length + c] > 0 ? c : unlabelled))
-    return asPredicted(best, classes)
+    return asLabels(best, classes)
   }
 
   /** The number of steps that the fit took. */

@@ -5,10 +5,8 @@ import { take } from '../../data/rows/take.ts'
 import { classNumbers, rowsThatAre, unlabelled } from '../../data/rows/unlabelled.ts'
 import { DataError, ShapeError } from '../../base/errors.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
-import { accuracyOf } from '../classifier.ts'
-import { type Labelled, type PartialTarget, type Rows, rowsAsDataset, type Target, toDataset } from '../matrix.ts'
-
-type Labels = readonly (number | string)[]
+import { accuracyOf, type Labels } from '../classifier.ts'
+import { type Labelled, type PartialTarget, requireLength, type Rows, rowsAsDataset, type Target, toDataset } from '../matrix.ts'
 
 /** Whether an estimator, or the last step of a pipeline, learns from unlabelled rows. */
 export function takesUnlabelled(model: object): boolean {
@@ -28,8 +26,7 @@ export function withLabels(data: Dataset, labels: Int32Array<ArrayBuffer>, class
 export function partlyLabelled(who: string, x: Rows, y: PartialTarget | undefined): Labelled {
   const rows = rowsAsDataset(x)
   if (y === undefined) return rows.classes && rows.target?.shape.length === 1 ? { data: rows } : toDataset(who, x, y, 'classes')
-  if (y.length !== rows.rows)
-    throw new ShapeError(`${who}: y has the wrong length — expected ${rows.rows}, one value per row, got ${y.length}`)
+  requireLength(who, y, rows.rows)
   const given = Array.from<number | string | null>(y)
   const isKnown = (label: number | string | null): boolean => label !== null && label !== unlabelled
   const some = given.find(isKnown)
@@ -52,11 +49,6 @@ export function requireTwoLabelled(who: string, labels: Int32Array): void {
     throw new DataError(
       `${who}: too few classes have a label — expected at least 2, got ${length} (label more rows; rowsToLabel or tutti label suggests some)`,
     )
-}
-
-/** Converts class numbers to the form that `predict` returns. −1 stays −1. */
-export function asPredicted(numbers: ArrayLike<number>, classes: Labels): Int32Array {
-  return Int32Array.from(numbers, (number) => (typeof classes[number] === 'number' ? classes[number] : number))
 }
 
 /**

@@ -20,8 +20,9 @@ import type { RawRows } from '../pipeline.ts'
 import { numericRows } from '../raw-rows.ts'
 import { seenOf } from '../seen.ts'
 import { unrecorded } from '../unrecorded.ts'
-import { asPredicted, partlyLabelled, requireTwoLabelled, scoredRows, weightsOf, withLabels } from './partly-labelled.ts'
+import { partlyLabelled, requireTwoLabelled, scoredRows, weightsOf, withLabels } from './partly-labelled.ts'
 import { scoreOptions } from '../score-options.ts'
+import { asLabels } from '../classifier.ts'
 
 /** The check of a classifier or a pipeline that must have probabilities. */
 export const withProbabilities: Kind = {
@@ -165,7 +166,7 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
 
   /** The label of every training row in the last fit, in the form that `predict` returns. It is −1 if the row got none. */
   get transduction_(): Int32Array {
-    return asPredicted(this.model.facts.labels, this.classes_)
+    return asLabels(Int32Array.from(this.model.facts.labels), this.classes_)
   }
 
   /** The iteration in which each row got its label: 0 for a given label, and −1 for none. */

@@ -39,45 +39,41 @@ const known = {
   seed: kinds.wholeNumber,
 }
 
-/** A weight stays 0 unless the covariance of its column and the target exceeds `alpha`. */
-function limitsOf({ alpha }: Required<LassoOptions>): UnitLimits {
-  const limits = { minSpan: Math.min(0.1, 100 * alpha), fix: 'standardise it, or lower alpha' }
-  return { features: limits, target: limits }
-}
+/** The base class of both estimators. A lasso has no option `l1Ratio`, because its whole penalty is L1. */
+abstract class SparseRegressor<Options extends ElasticNetOptions> extends LinearRegressor<Options> {
+  /** A weight stays 0 unless the covariance of its column and the target exceeds `alpha`. */
+  protected override unitLimits(): UnitLimits {
+    const { alpha } = this.options as Required<LassoOptions>
+    const limits = { minSpan: Math.min(0.1, 100 * alpha), fix: 'standardise it, or lower alpha' }
+    return { features: limits, target: limits }
+  }
 
-function planOf({ alpha, fitIntercept, positive, maxIter: maxSteps, tol }: Required<LassoOptions>, l1Ratio: number): Plan {
-  const penalties = { l1: alpha * l1Ratio, l2: alpha * (1 - l1Ratio), meanLoss: true }
-  return { system: 'lin-newton', maxSteps, systemOptions: { loss: 'squared', ...penalties, fitIntercept, positive, tol } }
+  protected plan(): Plan {
+    const {
+      alpha,
+      l1Ratio = 1,
+      fitIntercept,
+      positive,
+      maxIter: maxSteps,
+      tol,
+    } = this.options as Required<LassoOptions> & ElasticNetOptions
+    const penalties = { l1: alpha * l1Ratio, l2: alpha * (1 - l1Ratio), meanLoss: true }
+    return { system: 'lin-newton', maxSteps, systemOptions: { loss: 'squared', ...penalties, fitIntercept, positive, tol } }
+  }
 }
 
 /**
  * Least squares with an L1 penalty, which makes many coefficients 0. @see Tibshirani, Journal of the Royal Statistical Society B 58, 1996
  */
-export class Lasso extends LinearRegressor<LassoOptions> {
+export class Lasso extends SparseRegressor<LassoOptions> {
   constructor(options: Given<LassoOptions> = {}) {
     super(defaults, options, { known })
-  }
-
-  protected override unitLimits(): UnitLimits {
-    return limitsOf(this.options)
-  }
-
-  protected plan(): Plan {
-    return planOf(this.options, 1)
   }
 }
 
 /** Least squares with both an L1 and an L2 penalty. @see Zou, Hastie, Journal of the Royal Statistical Society B 67, 2005 */
-export class ElasticNet extends LinearRegressor<ElasticNetOptions> {
+export class ElasticNet extends SparseRegressor<ElasticNetOptions> {
   constructor(options: Given<ElasticNetOptions> = {}) {
     super({ ...defaults, l1Ratio: 0.5 }, options, { known: { ...known, l1Ratio: kinds.share } })
-  }
-
-  protected override unitLimits(): UnitLimits {
-    return limitsOf(this.options)
-  }
-
-  protected plan(): Plan {
-    return planOf(this.options, this.options.l1Ratio)
   }
 }

@@ -12,7 +12,7 @@ import { type Kind, kinds } from '../../base/option-checks.ts'
 import type { State } from '../../engine/roles/role.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { type ClassWeight, weightsOfLabels, withClassWeight } from '../class-weight.ts'
-import { Classifier, requireTwoClasses } from '../classifier.ts'
+import { bothClasses, Classifier, requireTwoClasses } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
@@ -174,13 +174,7 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
 
   #scoresOf(rows: Dataset): Float64Array {
     const scores = multiplyRows(rows, this.coef_, this.intercept_)
-    if (this.intercept_.length > 1) return scores
-    const both = new Float64Array(2 * scores.length)
-    for (let row = 0; row < scores.length; row++) {
-      both[2 * row] = -scores[row]
-      both[2 * row + 1] = scores[row]
-    }
-    return both
+    return this.intercept_.length > 1 ? scores : bothClasses(scores)
   }
 
   /** Coefficients, float64 `[d]` for two classes, or `[classes, d]`. */

@@ -14,6 +14,7 @@ import { isLargeOnProcesses, LinearClassifier, LinearRegressor } from './linear-
 import { findSystem } from '../../systems/index.ts'
 import { builtInOf } from '../chosen-system.ts'
 import { type ColumnLimits, forPenalty, type UnitLimits } from '../warn-of-units.ts'
+import { classCounts } from '../classifier.ts'
 
 interface LinearSVMOptions {
   /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
@@ -152,9 +153,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     if (penalty === 'l1' && loss === 'hinge')
       throw new ConfigError('LinearSVC: penalty l1 does not support this loss — expected loss squaredHinge, got hinge')
     // As in LIBLINEAR, the tolerance is scaled by the fraction of rows in the smallest class, which adds little to the initial gradient.
-    const counts = new Int32Array(data.classes!.length)
-    for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]++
-    const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...counts))) / data.rows })
+    const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...classCounts(data)))) / data.rows })
     if (penalty === 'l1') {
       const systemOptions = { ...plan.systemOptions, l1: 1 / C, l2: 0, interceptL2: 0 }
       return { ...plan, system: 'lin-newton', systemOptions }

@@ -5,15 +5,15 @@ import { unseenClasses } from './fold-classes.ts'
 import { checkGroups, splitLike, splittersIn } from './groups.ts'
 import { countRows } from './rows.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
-import { ConfigError, ShapeError } from '../../base/errors.ts'
+import { ConfigError } from '../../base/errors.ts'
 import { afterRows, type FitOptions } from '../estimator.ts'
-import { type Target, withTargetInMemory } from '../matrix.ts'
-import { Pipeline, type RawRows } from '../pipeline.ts'
+import { requireLength, type Target, withTargetInMemory } from '../matrix.ts'
+import type { RawRows } from '../pipeline.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { type Fold, type FoldMaker, KFold, StratifiedKFold } from './folds.ts'
 import { type FoldRun, type FoldScore, scoreFolds } from './score-folds.ts'
-import type { AnyEstimator } from '../table.ts'
 import { type AnyModel, type Scoring, scorersOf, warnOfFrequentPositive, warnOfUnweighted } from './scoring.ts'
+import { lastStep } from '../ensemble/members.ts'
 
 /** Options of {@link crossValidate}, in addition to those of `fit`. `workers` is the total for all folds. */
 export interface CrossValidateOptions {
@@ -107,10 +107,10 @@ export function foldsOf(
 ): readonly Fold[] {
   const { groups, sampleWeight: weights } = how
   const rows = countRows(x)
-  const isClassifier = 'classes_' in (model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model)
+  const isClassifier = 'classes_' in lastStep(model)
   if (isClassifier && y === undefined && !(isDataset(x) && x.classes))
     throw new ConfigError(`${who}: the rows have no classes — expected classes as y, one per row`)
-  if (y && y.length !== rows) throw new ShapeError(`${who}: y has the wrong length — expected ${rows}, one value per row, got ${y.length}`)
+  if (y) requireLength(who, y, rows)
   requireKind(who, 'cv', cvKind, cv)
   if (weights) {
     requireWeights(who, weights, rows)

@@ -109,7 +109,7 @@ export type Scoring = keyof typeof scorers | Scorer
  * @throws {ConfigError} for an unknown metric, or one that does not suit the task of the model
  */
 export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[] = byItself): ReadonlyMap<string, Scorer> {
-  const last = model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model
+  const last = lastStep(model)
   const [predictions, fitting] =
     last instanceof Regressor ? ['values', ofValues] : 'classes_' in last ? ['classes', { ...ofClasses, ...ofGroups }] : ['groups', scorers]
   return withUniqueNames(

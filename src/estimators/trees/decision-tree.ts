@@ -5,6 +5,7 @@ import type { Plan, Reading } from '../estimator.ts'
 import { ForestClassifier, ForestRegressor } from './forest.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import { readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
+import { classCounts } from '../classifier.ts'
 
 /** Options of a single tree, in addition to {@link TreeOptions}. */
 export interface DecisionTreeOptions extends TreeOptions {
@@ -29,10 +30,8 @@ function planOf(who: string, options: Required<DecisionTreeOptions>, data: Datas
 }
 
 /** A single tree balances classes by their number of rows and ignores `sampleWeight`. Forests use the weights instead. */
-function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Record<string, number>> {
-  const counts = new Float64Array(classes.length)
-  for (const label of target!.values) counts[label]++
-  return Object.fromEntries(classes.map((name, label) => [name, rows / Math.max(1, counts[label])]))
+function balancedByRows(data: Dataset): Readonly<Record<string, number>> {
+  return Object.fromEntries(classCounts(data).map((count, label) => [data.classes![label], data.rows / Math.max(1, count)]))
 }
 
 /**

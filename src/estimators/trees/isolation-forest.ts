@@ -8,6 +8,7 @@ import { afterRows, Estimator, type FitOptions, type Plan } from '../estimator.t
 import { defineForm } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { treeNodes } from './tree-nodes.ts'
+import { ofSorted } from '../../base/quantile.ts'
 
 /** Options of {@link IsolationForest}, with scikit-learn's names and meanings. */
 export interface IsolationForestOptions {
@@ -105,11 +106,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
     if (weights.some((weight) => weight !== weights[0]))
       process.emitWarning('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)', 'TuttiWarning')
     const { contamination } = this.options
-    if (contamination === 'auto') return this
-    const scores = this.scoreSamples(x).sort()
-    const at = contamination * (scores.length - 1)
-    const [below, above] = [scores[Math.floor(at)], scores[Math.ceil(at)]]
-    this.model.offset = below + (at % 1) * (above - below)
+    if (contamination !== 'auto') this.model.offset = ofSorted(this.scoreSamples(x).sort(), contamination)
     return this
   }
 

@@ -1,4 +1,3 @@
-import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { mostDots } from '../charts/value-plots.ts'
 import { labelsOf } from '../classifier.ts'
@@ -6,6 +5,7 @@ import { KNeighborsClassifier } from '../neighbours/k-neighbors-classifier.ts'
 import type { Pipeline } from '../pipeline.ts'
 import type { Predictor } from './held-out-scores.ts'
 import { evenRows, evenSample, evenValues } from './sample.ts'
+import { probabilitiesIfAny } from '../estimator-answers.ts'
 
 /** The outputs of a model for some of the scored rows. */
 export interface PredictedSample {
@@ -52,15 +52,9 @@ export async function predictSample(model: Pipeline, all: Dataset, weights?: Flo
 
 /** The probabilities of the classes, or else the values of the decision function. Undefined if the model has neither. */
 async function classScoresOf(model: Pipeline, rows: Dataset): Promise<{ values: Float64Array; areProbabilities: boolean } | undefined> {
-  const last = model.estimator_ as Partial<
-    Record<'predictProba' | 'decisionFunction', (x: Dataset) => Float64Array | Promise<Float64Array>>
-  >
+  const last = model.estimator_ as { decisionFunction?(x: Dataset): Float64Array | Promise<Float64Array> }
   const x = model.transform(rows)
-  try {
-    if (last.predictProba) return { values: await last.predictProba(x), areProbabilities: true }
-  } catch (error) {
-    // Some options, such as a hinge loss, give no probabilities.
-    if (!(error instanceof ConfigError)) throw error
-  }
+  const values = await probabilitiesIfAny(last, x)
+  if (values) return { values, areProbabilities: true }
   return last.decisionFunction && { values: await last.decisionFunction(x), areProbabilities: false }
 }

@@ -1,23 +1,16 @@
 import type { Search } from '../charts/leaderboard.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { storedValues } from '../../data/disk/blocks.ts'
 import { type AnyEstimator, estimators } from '../table.ts'
 import type { ClassScores } from './held-out-scores.ts'
 import type { Warning } from './warning.ts'
 import { counted, formatShare } from '../../base/text/format.ts'
+import { classCounts } from '../classifier.ts'
 
 /** A class is rare if it has less than this fraction of the mean size of a class. */
 const rareShare = 0.25
 /** Class weights would help little if the model already finds this fraction of a class. */
 const goodRecall = 0.8
 const namedClasses = 3
-
-/** The number of rows of each class. */
-export function classCounts({ classes = [], target }: Dataset): number[] {
-  const counts = classes.map(() => 0)
-  for (const labels of storedValues(target!)) for (let at = 0; at < labels.length; at++) if (labels[at] >= 0) counts[labels[at]]++
-  return counts
-}
 
 /**
  * Warns about classes that the training rows lack, and about rare classes that the model often misses or that were not scored.

@@ -42,8 +42,7 @@ export async function fitChosen(
     listener?.onWork?.({ done: ++done, total: members.length })
   })
   const model = combined(chosen, fitted, data.classes !== undefined)
-  const steps = model instanceof Pipeline ? model.steps_ : [model]
-  return Pipeline.ofFitted([...(first ? [first] : []), ...steps] as unknown as [...Transformer[], AnyEstimator])
+  return Pipeline.ofFitted([...(first ? [first] : []), ...fittedSteps(model)] as unknown as [...Transformer[], AnyEstimator])
 }
 
 function combined({ members, temperature }: Chosen, fitted: readonly Member[], hasClasses: boolean): Member {

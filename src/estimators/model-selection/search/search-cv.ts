@@ -11,7 +11,7 @@ import { type Labelled, type Rows, type Target, type Task, toDataset } from '../
 import { memberKind } from '../../meta-estimator.ts'
 import { Pipeline, type RawRows } from '../../pipeline.ts'
 import { modelFromBytes, withOptions } from '../../recipe.ts'
-import { seenOf, valuesIn } from '../../seen.ts'
+import { columnFields, seenOf, valuesIn } from '../../seen.ts'
 import { drawCandidates } from '../../../systems/search/parts/draw-candidates.ts'
 import { byLoss, type Candidate, requireSpace, type Space } from '../../../systems/search/parts/space.ts'
 import type { Weighted } from '../../../data/metrics/weights.ts'
@@ -332,9 +332,7 @@ function tableDataset(list: TableRows): Dataset {
     name: table.name,
     features: { dtype: 'float64', shape: [rows, columns.length], values },
     normalize: { scale: 1, shift: 0 },
-    featureNames: table.isNamed ? columns.map(({ name }) => name) : undefined,
-    categories: columns.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined,
-    dates: columns.some(({ date }) => date) ? columns.map(({ date }) => date ?? null) : undefined,
+    ...columnFields(table),
     missingValues: values.reduce((count, value) => count + Number(Number.isNaN(value)), 0),
   })
 }
