@@ -1,6 +1,5 @@
 /** Baselines that ignore the columns. A useful model must score better than they do. */
 import { throwIfAborted } from '../base/abort.ts'
-import type { Dataset } from '../data/dataset.ts'
 import { requireFinite } from '../data/require-finite.ts'
 import { ConfigError } from '../base/errors.ts'
 import { highestClass } from '../systems/shared/highest-class.ts'
@@ -17,7 +16,7 @@ import type { Given } from './given.ts'
 import { type Rows, type Target, type Task, toDataset, withTargetInMemory } from './matrix.ts'
 import { requireWeights } from './partial-fit.ts'
 import { Regressor } from './regressor.ts'
-import { type Seen, seenOf } from './seen.ts'
+import { seenOf } from './seen.ts'
 
 /** Options of {@link DummyClassifier}, with scikit-learn's names and meanings. */
 export interface DummyClassifierOptions {
@@ -68,14 +67,8 @@ const drawStream = 48
 
 const label: Kind = { expected: 'a class', fits: (value) => kinds.text.fits(value) || kinds.number.fits(value) }
 
-interface Checked {
-  readonly data: Dataset
-  readonly seen: Seen
-  readonly weights: ArrayLike<number> | undefined
-}
-
 /** Makes the checks that a run would make. */
-function checked(who: string, task: Task, x: Rows, second?: Target | FitOptions, third?: FitOptions): Checked {
+function checked(who: string, task: Task, x: Rows, second?: Target | FitOptions, third?: FitOptions) {
   const { y, how } = afterRows(second, third)
   requireOptions('fit', how, fitOptions)
   throwIfAborted(how.signal)

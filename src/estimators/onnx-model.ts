@@ -132,17 +132,16 @@ export class OnnxModel {
   }
 
   static #decode(bytes: Uint8Array, path: string): OnnxModel {
-    const refuse = (got: string, cause: unknown): DataError => unreadable(path, got, cause)
     let file: OnnxFile
     try {
       file = readOnnx(bytes)
     } catch (cause) {
-      throw refuse(cause instanceof DataError ? 'one whose checksum shows that bytes have changed' : 'a different format', cause)
+      throw unreadable(path, cause instanceof DataError ? 'one whose checksum shows that bytes have changed' : 'a different format', cause)
     }
     const { model } = file
-    if (!model.graph?.node?.length) throw refuse('one without a graph', undefined)
+    if (!model.graph?.node?.length) throw unreadable(path, 'one without a graph')
     const larger = model.graph.input?.find(({ type }) => (type?.tensorType?.shape?.dim?.length ?? 0) > 2)
-    if (larger) throw refuse(`one whose input ${larger.name} has more than two dimensions (read networks with load)`, undefined)
+    if (larger) throw unreadable(path, `one whose input ${larger.name} has more than two dimensions (read networks with load)`)
     return new OnnxModel(path.replace(/^.*[\\/]|\.onnx$/gi, ''), file, bytes)
   }
 
@@ -282,7 +281,7 @@ export class OnnxModel {
   }
 }
 
-const unreadable = (path: string, got: string, cause: unknown): DataError =>
+const unreadable = (path: string, got: string, cause?: unknown): DataError =>
   new DataError(`onnx: cannot read ${path} — expected an ONNX file, got ${got}`, { path }, cause)
 
 const inputOf = ({ name, input = name }: ColumnJSON): string => input

@@ -29,24 +29,19 @@ export function exportEstimator(
     else onnx.node('Identity', [tensor], {}, [as])
     onnx.output(as, ['batch', columns], dtype)
   }
-  if ('values' in found) {
-    named(found.values, 'value', found.columns)
-    return onnx.finishFile(title)
-  }
-  const [kind, answers] = 'clusters' in found ? ['clusters', found.clusters] : Object.entries(found)[0]
-  const best = onnx.emit('ArgMax', [answers], { axis: 1, keepdims: 0 })
-  if (kind === 'clusters') {
-    const cluster = onnx.unique('cluster')
-    onnx.node('Identity', [best], {}, [cluster])
+  const best = (scores: string): string => onnx.emit('ArgMax', [scores], { axis: 1, keepdims: 0 })
+  if ('values' in found) named(found.values, 'value', found.columns)
+  else if ('clusters' in found) {
+    const [cluster] = onnx.node('Identity', [best(found.clusters)], {}, [onnx.unique('cluster')])
     onnx.output(cluster, ['batch'], 'int64')
-    if ('clusters' in found && found.memberships) named(found.memberships.tensor, 'probabilities', found.memberships.columns)
-    return onnx.finishFile(title)
+    if (found.memberships) named(found.memberships.tensor, 'probabilities', found.memberships.columns)
+  } else {
+    const [[kind, answers]] = Object.entries(found)
+    const labels = { keys_int64s: classes.map((_, number) => number), values_strings: classes.map(String) }
+    const [label] = onnx.node('LabelEncoder', [best(answers)], labels, [onnx.unique('class')], 'ai.onnx.ml')
+    onnx.output(label, ['batch'], 'string')
+    if ('votes' in found) named(found.probabilities, 'probabilities', classes.length)
+    else named(answers, kind, classes.length)
   }
-  const labels = { keys_int64s: classes.map((_, number) => number), values_strings: classes.map(String) }
-  const label = onnx.unique('class')
-  onnx.node('LabelEncoder', [best], labels, [label], 'ai.onnx.ml')
-  onnx.output(label, ['batch'], 'string')
-  if ('votes' in found) named(found.probabilities, 'probabilities', classes.length)
-  else named(answers, kind, classes.length)
   return onnx.finishFile(title)
 }

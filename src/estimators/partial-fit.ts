@@ -12,6 +12,7 @@ import { ConfigError, DataError } from '../base/errors.ts'
 import { shown } from '../base/option-checks.ts'
 import { type Rows, rowsAsDataset, type Target, type Task, toDataset } from './matrix.ts'
 import { asSeen, type Seen, seenOf } from './seen.ts'
+import type { Eventually } from './eventually.ts'
 
 /** Options of `partialFit`. */
 export interface PartialFitOptions extends Stoppable {
@@ -21,14 +22,11 @@ export interface PartialFitOptions extends Stoppable {
   readonly sampleWeight?: ArrayLike<number>
 }
 
-/** The model after a block, and the record if a run has computed it. */
-export interface Updated<Model> {
-  readonly model: Model
-  readonly run?: FitRun
-}
-
-/** Learns from one block. It must not change `before`, so that a block that fails leaves the estimator as it was. */
-export type Update<Model, How> = (data: Dataset, before: Model | undefined, how: How) => Updated<Model> | Promise<Updated<Model>>
+/**
+ * Learns from one block, and also returns the record if a run has computed the model. It must not change `before`, so that a block that
+ * fails leaves the estimator as it was.
+ */
+export type Update<Model, How> = (data: Dataset, before: Model | undefined, how: How) => Eventually<{ model: Model; run?: FitRun }>
 
 type Labels = Seen['classes']
 

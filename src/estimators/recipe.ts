@@ -8,8 +8,6 @@ import type { Member } from './meta-estimator.ts'
 import { Pipeline } from './pipeline.ts'
 import { build, fromPlain, isModel, restore, toPlain } from './registry.ts'
 
-export type { Recipe }
-
 type Model = Estimator<object, unknown> | Pipeline | Transformer
 type Options = Readonly<Record<string, unknown>>
 

@@ -8,7 +8,7 @@ import type { Candidate } from '../../systems/search/parts/space.ts'
 import { mean } from '../../base/statistics.ts'
 import type { TrialResult } from '../../systems/search/parts/trials.ts'
 import { type MetricId, searchMetrics, shownMetrics, signed } from './search-metrics.ts'
-import type { SearchSetup } from './search-setup.ts'
+import { type SearchSetup, stdOf } from './search-setup.ts'
 
 /** One estimator with one set of options, and what the search knows about it. */
 export interface Entry {
@@ -112,7 +112,6 @@ export class FoldScores {
       })
       if (!Number.isNaN(score)) scores.push(score)
     }
-    const score = mean(scores)
-    return { score, std: Math.sqrt(mean(scores.map((each) => (each - score) ** 2))) }
+    return { score: mean(scores), std: stdOf(scores) }
   }
 }

@@ -78,11 +78,11 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   }
 }
 
-/** The standard deviation of a target. */
+/** The standard deviation of a target or of scores. */
 export function stdOf(values: ArrayLike<number>): number {
-  const targets = Array.from(values)
-  const middle = mean(targets)
-  return Math.sqrt(mean(targets.map((target) => (target - middle) ** 2)))
+  const list = Array.from(values)
+  const middle = mean(list)
+  return Math.sqrt(mean(list.map((value) => (value - middle) ** 2)))
 }
 
 /** The numbers of workers with which the search began. They are in the journal, so that a run can resume with other numbers. */

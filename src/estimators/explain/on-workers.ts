@@ -18,6 +18,7 @@ import { averageRows } from './partial-dependence.ts'
 import { type Scoring, shuffleColumns } from './permutation-importance.ts'
 import type { Request } from './run-work.ts'
 import { chooseMethod, splitRows } from './split-rows.ts'
+import type { Setting } from './explainer.ts'
 
 /** Each system has only some of these options. */
 type Options = Partial<Readonly<Record<'repeats' | 'grid' | 'background' | 'evaluations' | 'rowsPerStep', number>>>
@@ -63,7 +64,7 @@ export async function openWork(method: ExplainingId, site: ExplainingSite, examp
 async function openRows(
   method: Exclude<ExplainingId, 'pdp' | 'permutation'>,
   site: ExplainingSite,
-  { model, outputs }: Pick<Parameters<typeof chooseMethod>[0], 'model' | 'outputs'>,
+  { model, outputs }: Pick<Setting, 'model' | 'outputs'>,
   rows: Dataset,
   request: Request<RowDetails> | undefined,
 ): Promise<Work> {

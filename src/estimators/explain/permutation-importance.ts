@@ -15,6 +15,7 @@ import { upTo } from '../../base/up-to.ts'
 import { alignRows } from './aligned-rows.ts'
 import { type Explainable, taskOf } from './model-outputs.ts'
 import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
+import type { RowRange } from '../../data/rows/row-numbers.ts'
 
 /** The importance of one feature to a model. */
 export interface Importance {
@@ -125,11 +126,7 @@ export function shuffleColumns(model: Scoring, rows: Dataset, repeats: number, s
 }
 
 /** The part of the accuracy or of R² that comes from the rows `[start, end)`, apart from a constant. */
-async function partOfScore(
-  model: Scoring,
-  all: Dataset,
-  { start, end }: { readonly start: number; readonly end: number },
-): Promise<number> {
+async function partOfScore(model: Scoring, all: Dataset, { start, end }: RowRange): Promise<number> {
   const own = take(
     all,
     upTo(end - start).map((i) => start + i),

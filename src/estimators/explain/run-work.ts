@@ -104,7 +104,7 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
     else if (event.type === 'waiting') warn(event.message)
     return event.type === 'step' && onProgress?.({ done: event.step, total: steps })
   }
-  const { state, ...record } = await fit(
+  const record = await fit(
     {
       // A step of a slow model can take minutes, and the other workers wait for it.
       timeoutMs: 3_600_000,
@@ -121,5 +121,5 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
     { ...(signal && { signal }), onEvent },
   )
   if (record.summary.steps < steps) throwIfAborted(signal)
-  return stateArray({ state, ...record }, 'results') as Float64Array
+  return stateArray(record, 'results') as Float64Array
 }

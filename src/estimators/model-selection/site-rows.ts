@@ -19,18 +19,13 @@ export function rowNamesOf(data: Dataset): RowNames {
   return Object.defineProperty({ ...names, amounts, declared, foldRule }, 'toJSON', { value: () => names })
 }
 
-/** The rows of a worker, without a copy: all rows for a system with `rows: 'all'`, and otherwise its own block. */
-export function siteRows({ data, range, classes }: Site, names?: RowNames, which: 'all' | 'own' = 'all'): Dataset {
-  const { width, features, targets, targetWidth, scale, shift, sparse } = data
-  const { start, end } = which === 'all' ? { start: 0, end: data.rows } : range
-  const rows = end - start
-  const dense = { dtype: dtypeOf(features), shape: [rows, width], values: features.subarray(start * width, end * width) }
-  const target = {
-    dtype: dtypeOf(targets),
-    shape: targetWidth === 1 ? [rows] : [rows, targetWidth],
-    values: targets.subarray(start * targetWidth, end * targetWidth),
-  }
-  const placed = sparse && which === 'all' ? sparseFeatures(sparse, width, 'these rows') : (dense as Dataset['features'])
+/** The rows of a worker in a system with `rows: 'all'`, without a copy. */
+export function siteRows({ data, classes }: Site, names?: RowNames): Dataset {
+  const { rows, width, features, targets, targetWidth, scale, shift, sparse } = data
+  const dense = { dtype: dtypeOf(features), shape: [rows, width], values: features.subarray(0, rows * width) }
+  const shape = targetWidth === 1 ? [rows] : [rows, targetWidth]
+  const target = { dtype: dtypeOf(targets), shape, values: targets.subarray(0, rows * targetWidth) }
+  const placed = sparse ? sparseFeatures(sparse, width, 'these rows') : (dense as Dataset['features'])
   const { foldRule, ...named } = names ?? {}
   const made = makeDataset({
     name: 'rows',
@@ -41,5 +36,5 @@ export function siteRows({ data, range, classes }: Site, names?: RowNames, which
     normalize: { scale, shift },
     missingValues: countMissing({ features: placed, missingValues: 1 }),
   })
-  return setFoldRule(made, typeof foldRule === 'object' ? () => Array.from(foldRule).slice(start, end) : foldRule)
+  return setFoldRule(made, typeof foldRule === 'object' ? () => Array.from(foldRule).slice(0, rows) : foldRule)
 }
