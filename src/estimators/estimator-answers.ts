@@ -3,7 +3,7 @@ import { ConfigError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { type Answers, type Prediction, predictionsOf } from '../nn/inference/prediction.ts'
-import type { Eventually } from './eventually.ts'
+import { after, type Eventually } from './eventually.ts'
 
 /** The members that only some models have. */
 interface Able {
@@ -78,4 +78,18 @@ function transformed(model: Able, x: object): Answers {
   if (!model.transform) throw new ConfigError(`${model.constructor.name}: predicts nothing — expected a model with predict or transform`)
   const { rows, features } = model.transform(x)
   return { rows, values: features.values, isVector: true }
+}
+
+/**
+ * Converts the result of `predict` to the names of the classes. `predict` returns numeric labels directly, and the index of other labels.
+ * @throws {ConfigError} if there are no classes
+ */
+export function classNames(
+  who: string,
+  classes: readonly (number | string)[],
+  predict: () => Eventually<ArrayLike<number>>,
+): Eventually<string[]> {
+  if (classes.length === 0) throw new ConfigError(`${who}: there are no class names — expected a classifier (use predict)`)
+  const nameOf = typeof classes[0] === 'number' ? String : (number: number): string => classes[number] as string
+  return after(predict(), (predicted) => Array.from(predicted, nameOf))
 }

@@ -8,8 +8,11 @@ import { widthOf } from '../data/sparse.ts'
 import { hasUnlabelled, requireLabels } from '../data/rows/unlabelled.ts'
 import { DataError, ShapeError } from '../base/errors.ts'
 import type { F64, NumericArray } from '../base/memory/dtype.ts'
-import type { Cell, TableRows } from '../data/preprocessing/table.ts'
+import { type Cell, tableOf, type TableRows } from '../data/preprocessing/table.ts'
 import { kinds, shown } from '../base/option-checks.ts'
+import type { NamedTensor } from '../base/files/safetensors.ts'
+import type { RawRows } from './pipeline.ts'
+import { columnFields, valuesIn } from './seen.ts'
 
 /** Rows as one flat array in row-major order. */
 export interface Matrix {
@@ -55,6 +58,15 @@ export function rowsAsDataset(x: Rows, isExact = false): Dataset {
   if (!Number.isInteger(width))
     throw new ShapeError(`matrix: wrong number of values — expected a multiple of ${x.rows} rows, got ${values.length}`)
   return fromArrays({ features: values, shape: [x.rows, width] })
+}
+
+/** Converts a table to a dataset, and keeps numeric rows. Texts become categories, and the keys of plain objects become the names of the columns. */
+export function numericRows(x: RawRows): Rows {
+  const isNumeric = (row: unknown): boolean =>
+    ArrayBuffer.isView(row) || typeof row === 'number' || (Array.isArray(row) && row.every((cell) => typeof cell === 'number'))
+  if (!Array.isArray(x) || x.every(isNumeric)) return x as Rows
+  const table = tableOf(x as TableRows)
+  return changeDataset(rowsAsDataset({ values: valuesIn(table), rows: table.rows }), columnFields(table))
 }
 
 /** Whether the rows are an empty list. */
@@ -146,4 +158,20 @@ export function withTargetInMemory(data: Dataset): Dataset {
 function withTarget(rows: Dataset, given: Pick<Parameters<typeof fromArrays>[0], 'target' | 'task' | 'classes'>): Dataset {
   const { target, classes } = fromArrays({ features: new Uint8Array(rows.rows), shape: [rows.rows, 1], ...given })
   return changeDataset(rows, { target, classes, source: undefined, test: undefined })
+}
+
+/** Copies normalised rows, as float32 if that is exact. @param numbers - Ascending row numbers (default: all rows) */
+export function storedRows(data: Dataset, numbers?: Int32Array): NamedTensor {
+  const { features, normalize } = data
+  const [count, d] = [numbers?.length ?? data.rows, widthOf(data)]
+  const isNarrow = (features.dtype === 'float32' || features.dtype === 'uint8') && normalize.scale === 1 && normalize.shift === 0
+  const stored = isNarrow ? new Float32Array(count * d) : new Float64Array(count * d)
+  let next = 0
+  for (const { first, values } of blocksOf(data))
+    for (; next < count; next++) {
+      const from = ((numbers ? numbers[next] : next) - first) * d
+      if (from >= values.length) break
+      for (let j = 0; j < d; j++) stored[next * d + j] = values[from + j]
+    }
+  return { shape: [count, d], values: stored }
 }

@@ -5,9 +5,8 @@ import { decodeSafetensors, encodeSafetensors } from '../base/files/safetensors.
 import { afterRows, Estimator, type FitOptions, type Plan } from './estimator.ts'
 import type { Form } from './form.ts'
 import { type Labelled, type Rows, type Target, toDataset } from './matrix.ts'
-import { type ModelNotes, packModel, unpackModel } from './nested-files.ts'
+import { fromPlain, isModel, type ModelNotes, packModel, toPlain, unpackModel } from './registry.ts'
 import type { Pipeline } from './pipeline.ts'
-import { fromPlain, isModel, toPlain } from './registry.ts'
 import { seenOf } from './seen.ts'
 import type { AnyEstimator } from './table.ts'
 

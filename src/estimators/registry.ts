@@ -7,7 +7,13 @@ import type { Recipe } from '../systems/shared/recipe.ts'
 import { streamModelKind } from '../nn/inference/is-estimator.ts'
 import { nearestName } from '../base/nearest-name.ts'
 import { kinds, requireOptions, shown } from '../base/option-checks.ts'
-import { buildFromSafetensors } from '../base/files/safetensors.ts'
+import {
+  buildFromSafetensors,
+  decodeSafetensors,
+  encodeSafetensors,
+  type NamedTensor,
+  type Safetensors,
+} from '../base/files/safetensors.ts'
 
 interface ModelClass {
   new (...given: never[]): object
@@ -111,4 +117,29 @@ function restoreWith({ estimator, options = '{}' }: Readonly<Record<string, stri
   const given = Object.entries(JSON.parse(options) as object).filter(([, value]) => value !== null)
   const model = build({ kind: estimator, options: Object.fromEntries(given) })
   return (model as { fromBytes(bytes: Uint8Array, path: string): object }).fromBytes(bytes, path)
+}
+
+type Tensors = Record<string, NamedTensor>
+
+/** The metadata of a model's own file. */
+export type ModelNotes = Readonly<Record<string, string>>
+
+/** Stores a fitted model in the file of the model that contains it: adds its tensors with the prefix `at.`, and returns its metadata. */
+export function packModel(model: { toBytes(write?: typeof encodeSafetensors): Uint8Array }, at: number, tensors: Tensors): ModelNotes {
+  // Most models hand over their tensors, which saves two copies of a large forest.
+  let own: Safetensors | undefined
+  const bytes = model.toBytes((given, metadata = {}) => {
+    own = { tensors: given, metadata }
+    return new Uint8Array()
+  })
+  own ??= decodeSafetensors(bytes, model.constructor.name)
+  for (const [name, tensor] of Object.entries(own.tensors)) tensors[`${at}.${name}`] = tensor
+  return own.metadata
+}
+
+/** The inverse of {@link packModel}. @param path - For error messages */
+export function unpackModel(notes: ModelNotes, at: number, tensors: Tensors, path: string): object {
+  const own = Object.entries(tensors).filter(([name]) => name.startsWith(`${at}.`))
+  const named = Object.fromEntries(own.map(([name, tensor]) => [name.slice(`${at}.`.length), tensor]))
+  return restore(encodeSafetensors(named, notes), path)
 }

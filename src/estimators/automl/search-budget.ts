@@ -1,6 +1,6 @@
 /** Decides before a search which estimators, folds and test rows its limits of time and memory allow. */
 import { inputOf } from '../preparation-for.ts'
-import { estimatorFor } from './member-recipe.ts'
+import { estimatorFor } from './describe-member.ts'
 import { type PreparedSize, rowSize } from './prepared-size.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { machineMemory } from '../../base/memory/machine.ts'

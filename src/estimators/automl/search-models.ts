@@ -2,7 +2,6 @@
 import { upTo } from '../../base/up-to.ts'
 import { isTable } from '../../data/is-table.ts'
 import { pick } from '../model-selection/rows.ts'
-import { isPositiveTarget } from './positive-target.ts'
 import { withEmbeddings, withoutEmbedder } from './prepared-folds.ts'
 import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
@@ -32,7 +31,7 @@ import { fit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Search } from '../charts/leaderboard.ts'
 import { type Encoding, encodeTable } from './encode-table.ts'
-import { estimatorFor } from './member-recipe.ts'
+import { estimatorFor } from './describe-member.ts'
 import {
   hasPositive,
   type MetricId,
@@ -304,6 +303,23 @@ function requireLearnableTarget(data: Dataset): void {
     for (let at = 0; at < values.length; at++) if (values[at] !== first) return
   }
   throw new DataError(`autofit: ${targetName} is the same in all training rows — expected at least two values (name another target)`)
+}
+
+/** A target with a higher skewness has a long tail. */
+const leastSkewness = 0.5
+
+/** Whether the target is never negative, and has counts, several zeros or a long tail. A negative prediction is then a clear mistake. */
+function isPositiveTarget({ target, classes, rows }: Dataset): boolean {
+  if (classes || !target) return false
+  const meanOf = (term: (value: number) => number): number => {
+    let sum = 0
+    for (const values of storedValues(target)) for (let at = 0; at < values.length; at++) sum += term(values[at])
+    return sum / rows
+  }
+  if (meanOf((value) => Number(value < 0)) > 0) return false
+  if (meanOf((value) => value % 1) === 0 || meanOf((value) => Number(value === 0)) > 1 / rows) return true
+  const mean = meanOf((value) => value)
+  return meanOf((value) => (value - mean) ** 3) > leastSkewness * meanOf((value) => (value - mean) ** 2) ** 1.5
 }
 
 function unknownEstimator(id: string, task: 'classes' | 'values', data: Dataset): ConfigError {

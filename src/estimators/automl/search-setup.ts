@@ -9,7 +9,7 @@ import { mean } from '../../base/statistics.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type ColumnLayout, families, type TableShape } from './families.ts'
-import { estimatorFor } from './member-recipe.ts'
+import { estimatorFor } from './describe-member.ts'
 import { type MetricId, shownMetrics } from './search-metrics.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 

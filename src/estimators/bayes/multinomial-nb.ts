@@ -1,10 +1,9 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { addCounts } from '../../systems/bayes/parts/add-rows.ts'
 import type { ClassScores } from '../../systems/bayes/parts/class-scores.ts'
 import { cannotContinue } from '../partial-fit.ts'
 import { kinds } from '../../base/option-checks.ts'
-import type { Plan } from '../estimator.ts'
 import { NaiveBayes, priorFor } from './naive-bayes.ts'
 
 /** Options of {@link MultinomialNB}, with scikit-learn's names and meanings. */

@@ -6,9 +6,8 @@ import { clusterVotes, type TreeClusters, treeClustersFrom, treeClustersState } 
 import { type Kind, kinds, shown } from '../../base/option-checks.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { Classifier } from '../classifier.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import { defineForm } from '../form.ts'
-import type { Given } from '../given.ts'
 import type { Rows } from '../matrix.ts'
 
 /** Options of {@link ClusteredTreesClassifier}. */

@@ -14,7 +14,7 @@ import { newFeatures, withNewColumns } from '../new-columns.ts'
 import { centreDistances, inertiaOf, lowerCentreDistances, nearestCentres } from './centre-distances.ts'
 import { builtInOf } from '../chosen-system.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
-import { scoreWeights } from './score-weights.ts'
+import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Centres `[k, d]`. */

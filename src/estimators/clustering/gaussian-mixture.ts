@@ -23,14 +23,13 @@ import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-che
 import { rng } from '../../base/rng.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { mixtureInits, requireNarrow } from '../../systems/clustering/gmm-em.ts'
-import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
-import type { Given } from '../given.ts'
+import { Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { requireSquares } from '../require-squares.ts'
 import { defineForm } from '../form.ts'
 import { bestRun } from './best-run.ts'
 import { type Weighted, weightAt } from '../../data/metrics/weights.ts'
-import { scoreWeights } from './score-weights.ts'
+import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Numbers as a flat array, or as nested lists. */

@@ -1,11 +1,10 @@
-import type { Given } from '../given.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { anySteps } from '../../engine/records/record.ts'
 import { findSystem } from '../../systems/index.ts'
 import { bestRun } from './best-run.ts'
 import { Clusters, type Init } from './clusters.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
 import { kinds } from '../../base/option-checks.ts'
 
 /** Options of {@link KMeans}, with scikit-learn's meanings. */

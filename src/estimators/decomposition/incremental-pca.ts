@@ -1,12 +1,11 @@
 import { throwIfAborted } from '../../base/abort.ts'
-import type { Given } from '../given.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import { fitOptions } from '../../run/options/known-options.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Components, stateOfComponents } from '../../systems/decomposition/parts/components.ts'
 import { kinds } from '../../base/option-checks.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { Decomposition } from './decomposition.ts'
 

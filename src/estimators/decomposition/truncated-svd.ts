@@ -1,11 +1,10 @@
-import type { Given } from '../given.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { builtInOf, unsuitedSystem } from '../chosen-system.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
 import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link TruncatedSVD}, with scikit-learn's names and meanings. */

@@ -15,11 +15,10 @@ import { afterRows, type FitOptions, type Reading } from '../estimator.ts'
 import { type AsLateAs, after, type Eventually } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
 import { inputKind, lowerFirstStep } from '../lower-steps.ts'
-import { type Target, toDataset, withTargetInMemory } from '../matrix.ts'
+import { numericRows, type Target, toDataset, withTargetInMemory } from '../matrix.ts'
 import { type Member, MetaEstimator, type Parts } from '../meta-estimator.ts'
 import { describeCheck } from '../onnx-checks.ts'
 import type { RawRows } from '../pipeline.ts'
-import { numericRows } from '../raw-rows.ts'
 import { classesOf, fittedSteps, lastStep, type Method, requireTask } from './members.ts'
 
 /** The result of a method of an ensemble. It is a promise if a member predicts asynchronously. */

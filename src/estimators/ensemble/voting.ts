@@ -2,16 +2,14 @@ import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import type { Doubles } from '../doubles.ts'
-import type { FitOptions } from '../estimator.ts'
+import type { FitOptions, Given } from '../estimator.ts'
 import { after, type Eventually, inTurn } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
-import type { Given } from '../given.ts'
 import type { Labelled } from '../matrix.ts'
 import type { Member, Parts } from '../meta-estimator.ts'
 import type { RawRows } from '../pipeline.ts'
 import { type Answer, ClassEnsemble, ValueEnsemble } from './ensemble.ts'
-import { lowerMember } from './lower-member.ts'
-import { ask, firstMethod, fitMember, type NamedMembers, namedMembers, weightedMean } from './members.ts'
+import { ask, firstMethod, fitMember, lowerMember, type NamedMembers, namedMembers, weightedMean } from './members.ts'
 
 /** Options of {@link VotingRegressor}, with scikit-learn's names and meanings. */
 export interface VotingOptions<List extends NamedMembers = NamedMembers> {

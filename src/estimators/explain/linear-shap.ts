@@ -2,8 +2,7 @@
 import { LinearClassifier, LinearRegressor } from '../linear/linear-model.ts'
 import { columnMeans, type Explainer, type Setting, type Suited } from './explainer.ts'
 import { inputsOf } from './model-inputs.ts'
-import { estimatorOf, outputWidth } from './model-outputs.ts'
-import { rawScores } from './raw-scores.ts'
+import { estimatorOf, outputWidth, rawScores } from './model-outputs.ts'
 
 /** The exact method, if the model is linear and each of its inputs depends on one column. */
 export function linearShap({ model, outputs, background }: Setting): Suited | undefined {

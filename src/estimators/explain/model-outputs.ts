@@ -1,6 +1,6 @@
 /** One view of what all kinds of models predict: a number for each row and class. */
 import { ConfigError } from '../../base/errors.ts'
-import { Classifier } from '../classifier.ts'
+import { bothClasses, Classifier } from '../classifier.ts'
 import { Estimator } from '../estimator.ts'
 import type { Task } from '../matrix.ts'
 import { OnnxModel } from '../onnx-model.ts'
@@ -16,6 +16,7 @@ import { type Kind, shown } from '../../base/option-checks.ts'
 import type { TableRows } from '../../data/preprocessing/table.ts'
 import { upTo } from '../../base/up-to.ts'
 import { probabilitiesIfAny } from '../estimator-answers.ts'
+import type { Dataset } from '../../data/dataset.ts'
 
 /** A fitted model of any kind. */
 export type Explainable = AnyEstimator | Pipeline | OnnxModel | TrainedModel
@@ -132,6 +133,15 @@ async function networkOutputs(trained: TrainedModel): Promise<ModelOutputs> {
     },
     [Symbol.asyncDispose]: () => predictor.close(),
   }
+}
+
+/** The outputs of a linear model or a perceptron before they become probabilities: `[rows, classes]`, or the predicted values. */
+export function rawScores(model: Explainable, rows: Dataset): Float64Array {
+  const [last, prepared] = model instanceof Pipeline ? [model.estimator_, model.transform(rows)] : [model, rows]
+  const { classes_: classes } = last as { readonly classes_?: readonly unknown[] }
+  if (!classes) return last.predict(prepared) as Float64Array
+  const scores = (last as unknown as { decisionFunction(rows: Dataset): Float64Array }).decisionFunction(prepared)
+  return classes.length === 2 ? bothClasses(scores) : scores
 }
 
 /** The number of outputs per row. */

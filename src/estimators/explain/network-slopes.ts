@@ -10,8 +10,7 @@ import { inputType } from '../../nn/model.ts'
 import { scoresOf } from '../../nn/scores.ts'
 import { inferenceGraph } from '../../nn/training-graph.ts'
 import { compile } from '../../nn/runtime/compile.ts'
-import { type Explainable, estimatorOf, type ModelOutputs, outputWidth, type Unit } from './model-outputs.ts'
-import { rawScores } from './raw-scores.ts'
+import { estimatorOf, type Explainable, type ModelOutputs, outputWidth, rawScores, type Unit } from './model-outputs.ts'
 
 /** A network whose outputs can be differentiated. */
 export interface Differentiable {

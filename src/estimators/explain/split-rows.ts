@@ -5,12 +5,16 @@ import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Work } from '../../systems/explain/parts/explaining.ts'
 import { rowRange } from './aligned-rows.ts'
-import type { Setting, Suited } from './explainer.ts'
+import type { Setting, Split, Suited } from './explainer.ts'
 import { integratedGradients } from './integrated-gradients.ts'
 import { linearShap } from './linear-shap.ts'
 import { sampledShapley } from './sampled-shapley.ts'
-import { throughTemperature } from './through-temperature.ts'
 import { treeShap } from './tree-shap.ts'
+import type { Transformer } from '../../data/preprocessing/transformer.ts'
+import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
+import { Pipeline } from '../pipeline.ts'
+import type { AnyEstimator } from '../table.ts'
+import { estimatorOf } from './model-outputs.ts'
 
 /** The methods, from the most to the least preferred. */
 const methods = {
@@ -34,6 +38,34 @@ export function chooseMethod(setting: Setting, requested: Method | 'auto'): Suit
   }
   const expected = methodNames.filter((method) => methods[method](setting)).join(' or ')
   throw new ConfigError(`explain: the method ${requested} does not suit this model — expected ${expected}`)
+}
+
+const stepsOf = (model: object): readonly object[] => (model instanceof Pipeline ? model.steps_ : [model])
+
+/** Applies an exact method to a classifier that is calibrated with a temperature, as in a search. That only scales its scores. */
+function throughTemperature(method: (setting: Setting) => Suited | undefined, setting: Setting): Suited | undefined {
+  const last: object = estimatorOf(setting.model)
+  if (!(last instanceof CalibratedClassifierCV)) return method(setting)
+  const { members, facts } = last['model']
+  const [temperature] = facts.calibrations
+  if (members.length > 1 || typeof temperature !== 'number' || facts.method !== 'decisionFunction') return undefined
+  const steps = [...stepsOf(setting.model).slice(0, -1), ...stepsOf(members[0])] as [...Transformer[], AnyEstimator]
+  const suited = method({ ...setting, model: Pipeline.ofFitted(steps) })
+  if (suited?.unit !== 'score' && suited?.unit !== 'log-odds') return undefined
+  // Two classes get the logits −s and s, whose difference is 2s.
+  const factor = (last.classes_.length === 2 ? 2 : 1) / temperature
+  const scaled = ({ prediction, base, contributions }: Split): Split => ({
+    prediction: factor * prediction,
+    base: factor * base,
+    contributions: contributions.map((part) => factor * part),
+  })
+  return {
+    ...suited,
+    async open() {
+      const explainer = await suited.open()
+      return { explain: async (rows, classes) => (await explainer.explain(rows, classes)).map(scaled) }
+    },
+  }
 }
 
 /** The result for a row is its prediction, its base value, its gap, and then the contributions. */

@@ -8,7 +8,7 @@ import { type Dataset, isDataset } from '../../data/dataset.ts'
 import type { DateOrder } from '../../data/dates/date-text.ts'
 import { regularSeries } from '../../data/series/regular-series.ts'
 import { textAt } from '../../data/series/timeline.ts'
-import { type ModelNotes, packModel, unpackModel } from '../nested-files.ts'
+import { type ModelNotes, packModel, unpackModel } from '../registry.ts'
 // This module registers the classes that `unpackModel` restores.
 import '../pipeline.ts'
 import { type Band, bandsOf, type Calibration, usualLevel } from './intervals.ts'

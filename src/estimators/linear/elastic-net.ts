@@ -1,6 +1,5 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import { kinds } from '../../base/option-checks.ts'
-import type { Plan } from '../estimator.ts'
 import { LinearRegressor } from './linear-model.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
 

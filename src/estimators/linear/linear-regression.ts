@@ -1,6 +1,5 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import { kinds } from '../../base/option-checks.ts'
-import type { Plan } from '../estimator.ts'
 import { LeastSquares } from './least-squares.ts'
 
 /** Options of {@link LinearRegression}, with scikit-learn's meanings (`alpha` as in Ridge). */

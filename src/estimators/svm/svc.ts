@@ -1,16 +1,15 @@
 import { throwIfAborted } from '../../base/abort.ts'
-import type { Given } from '../given.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
-import { couplePairs } from '../ensemble/calibration/couple-pairs.ts'
+import { couplePairs, fitPairSigmoids, sigmoidsOf } from './pair-sigmoids.ts'
 import { deciderOf, type KernelMachine, sayOf } from '../../systems/svm/parts/kernel-machine.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { type ClassWeight, withClassWeight } from '../class-weight.ts'
 import { Classifier, requireTwoClasses } from '../classifier.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
 import type { Rows } from '../matrix.ts'
 import { requireSquares } from '../require-squares.ts'
 import { unrecorded } from '../unrecorded.ts'
@@ -24,7 +23,6 @@ import {
   warnIfUnfinished,
   withGamma,
 } from './kernel-options.ts'
-import { fitPairSigmoids, sigmoidsOf } from './pair-sigmoids.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link SVC} in addition to {@link KernelOptions}, with scikit-learn's names and meanings. */

@@ -1,7 +1,6 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan, Reading } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { oneOf } from '../../base/option-checks.ts'
-import type { Plan, Reading } from '../estimator.ts'
 import { ForestClassifier, ForestRegressor } from './forest.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import { readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'

@@ -1,7 +1,6 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type KnownOptions, kinds, oneOf } from '../../base/option-checks.ts'
-import type { Plan } from '../estimator.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { countOrInfinity } from './tree-options.ts'
 import type { UnitLimits } from '../warn-of-units.ts'

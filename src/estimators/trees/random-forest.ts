@@ -1,6 +1,5 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import type { Plan } from '../estimator.ts'
 import { ForestClassifier, ForestRegressor, outOfBag } from './forest.ts'
 import { type ForestClassWeight, readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
 

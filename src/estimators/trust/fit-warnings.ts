@@ -2,7 +2,6 @@ import type { Search } from '../charts/leaderboard.ts'
 import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
-import { isUnseen } from './unseen-columns.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
 import { counted, formatPercent } from '../../base/text/format.ts'
@@ -13,6 +12,9 @@ import { rareClassWarnings } from './rare-classes.ts'
 import { sampleColumns } from './sample.ts'
 import { timeOrderWarnings } from './time-order.ts'
 import type { Warning } from './warning.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
 
 /** The best of many models beats the baseline a little even on noise, so it must be better by this many standard deviations of the folds. */
 const deviations = 1
@@ -101,4 +103,29 @@ export function scoreGapWarnings(scores: Scores, { leaderboard, metric }: Search
       : 'The held-out rows may be easier, or the folds had too few rows. Check the model on more rows with tutti evaluate.'
   const message = `The leaderboard and the held-out rows disagree: the ${name} is ${shown(promised)} in cross-validation, but ${shown(mainScore(scores))} on the held-out rows. ${advice}`
   return [{ code: 'score-gap', message }]
+}
+
+/** Whether the values of a column repeat among the training rows, but are mostly new in other groups or at later times, as names are. */
+function isUnseen({ rule, train, test }: Omit<HeldOut, 'folds'>, at: number): boolean {
+  if (rule.kind === 'random' || !test) return false
+  const known = countValues(train, at)
+  const repeated = shareOf(known, (value) => known.get(value)! > 1)
+  return shareOf(countValues(test, at), (value) => known.has(value)) < repeated / 2
+}
+
+/** The number of rows with each value that is not missing. */
+function countValues(data: Dataset, at: number): Map<number, number> {
+  const [table, counts] = [tableOf(data), new Map<number, number>()]
+  for (const { start, end } of cutRange({ start: 0, end: data.rows }, table.blockRows ?? data.rows))
+    for (const value of table.read(at, start, end)) if (!Number.isNaN(value)) counts.set(value, (counts.get(value) ?? 0) + 1)
+  return counts
+}
+
+function shareOf(counts: ReadonlyMap<number, number>, isChosen: (value: number) => boolean): number {
+  let [chosen, all] = [0, 0]
+  for (const [value, count] of counts) {
+    all += count
+    if (isChosen(value)) chosen += count
+  }
+  return chosen / all
 }

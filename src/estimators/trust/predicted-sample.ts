@@ -1,7 +1,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { mostDots } from '../charts/value-plots.ts'
 import { labelsOf } from '../classifier.ts'
-import { KNeighborsClassifier } from '../neighbours/k-neighbors-classifier.ts'
+import { KNeighborsClassifier } from '../neighbours/k-neighbors.ts'
 import type { Pipeline } from '../pipeline.ts'
 import type { Predictor } from './held-out-scores.ts'
 import { evenRows, evenSample, evenValues } from './sample.ts'

@@ -1,13 +1,46 @@
 import { tell } from '../../run/options/events.ts'
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
-import { AbortError } from '../../base/errors.ts'
+import { AbortError, TuttiError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
-import { type Found, planSearch, type SearchPlan, type SearchProgress, searchModels } from '../automl/search-models.ts'
-import { saveEarlyModel } from './early-model.ts'
-import { fitChosen } from './fit-chosen.ts'
-import type { AutofitOptions, Candidate, Workflow } from './workflow.ts'
+import {
+  type Found,
+  planSearch,
+  relativeWeights,
+  requestOf,
+  searchedRows,
+  searchModels,
+  type SearchPlan,
+  type SearchProgress,
+  searchWorkers,
+} from '../automl/search-models.ts'
+import type { AutofitOptions, Candidate, Workflow, WorkflowListener } from './workflow.ts'
+import { existsSync } from 'node:fs'
+import { take } from '../../data/rows/take.ts'
+import { widthOf } from '../../data/sparse.ts'
+import { families, untuned } from '../automl/families.ts'
+import { describeMember } from '../automl/describe-member.ts'
+import { costsOf } from '../automl/search-budget.ts'
+import { stdOf } from '../automl/search-setup.ts'
+import { withTargetInMemory } from '../matrix.ts'
+import { pick } from '../model-selection/rows.ts'
+import { modelFrom } from '../recipe.ts'
+import { evenRows } from '../trust/sample.ts'
+import { atMostWorkers } from '../at-most-workers.ts'
+import { availableCores } from '../../base/memory/machine.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import type { Transformer } from '../../data/preprocessing/transformer.ts'
+import type { Chosen } from '../automl/search-outcome.ts'
+import { type SharedPreparation, sharedPreparation } from '../automl/shared-preparation.ts'
+import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
+import { fittedSteps } from '../ensemble/members.ts'
+import { VotingClassifier, VotingRegressor } from '../ensemble/voting.ts'
+import type { Member } from '../meta-estimator.ts'
+import { inLanes } from '../model-selection/in-lanes.ts'
+import { Pipeline } from '../pipeline.ts'
+import type { AnyEstimator } from '../table.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
@@ -67,4 +100,91 @@ async function searchWithEarlyModel(workflow: Workflow, how: AutofitOptions, pla
     early.catch(() => undefined)
   }
   return await searchModels(workflow.parts, { ...how, onEvent, onProgress }, plan, embedded).finally(() => early)
+}
+
+/** The early model takes time from the search, and an interrupt waits for it, so it must be cheap. */
+const most = { rows: 4000, seconds: 2 } as const
+/** An estimator that needs at most this many seconds is preferred. */
+const instant = 0.5
+
+/**
+ * Fits the first cheap estimator of a search with quick options, and saves it. It never replaces a model, which may be better.
+ * @returns the path, if a model was saved
+ */
+async function saveEarlyModel(
+  { parts, folder }: Workflow,
+  how: AutofitOptions,
+  plan: SearchPlan,
+  embedded?: Embedded,
+): Promise<string | undefined> {
+  if (!folder || existsSync(folder.file.path)) return undefined
+  const { train, weights } = parts
+  const { estimators, fixed } = requestOf(parts, how)
+  const rows = Math.min(train.rows, most.rows)
+  const firstWithin = (seconds: number): string | undefined =>
+    (plan.estimators ?? estimators).find((each) => costsOf(each, train, plan.sizes)(rows).seconds <= seconds)
+  const id = firstWithin(instant) ?? firstWithin(most.seconds)
+  if (id === undefined) return undefined
+  try {
+    const numbers = evenRows(train.rows, rows)
+    const sample = withTargetInMemory(take(train, numbers))
+    const { columns, encoder, preparation } = searchedRows(sample, plan, embedded)
+    const target = { classes: train.classes?.length ?? 0, targetStd: stdOf(sample.target!.values), isPositive: false }
+    const shape = { ...columns, ...target, rows, width: plan.derived?.width ?? widthOf(train) }
+    const family = families[id] ?? untuned
+    const member = describeMember(id, { ...family.starts(shape)[0], ...family.early }, { shape, fixed, preparation }, how.seed ?? 1)
+    // Two classes with one score s get the logits −s and s, so the temperature 2 keeps their probabilities.
+    const temperature = target.classes === 2 && 'decisionFunction' in modelFrom(member.model) ? 2 : 1
+    const chosen = { members: [{ ...member, weight: 1, temperature }], temperature: 1 }
+    const model = await fitChosen({ chosen, encoder, plan, embedded }, sample, weights && pick(weights.train, numbers), { workers: 1 })
+    model.save(folder.file.path)
+    return folder.file.path
+  } catch (error) {
+    // The search reports an estimator that fails, and a folder that cannot be written.
+    if (error instanceof TuttiError) return undefined
+    throw error
+  }
+}
+
+/** A model to fit, with the decisions about its preprocessing. */
+type Choice = Pick<Found, 'chosen' | 'encoder'> & { readonly plan: SearchPlan; readonly embedded: Embedded | undefined }
+
+/** Fits the model that a search has chosen, on threads of this machine. Its members are fitted at the same time. */
+async function fitChosen(
+  choice: Choice,
+  data: Dataset,
+  weights: Float64Array | undefined,
+  how: AutofitOptions,
+  listener?: WorkflowListener,
+): Promise<Pipeline> {
+  const { chosen, plan } = choice
+  const { first, members } = prepare(choice, changeDataset(data, { test: undefined, assumed: undefined }))
+  const threads = Math.min(searchWorkers(how), availableCores())
+  const lanes = Math.min(threads, members.length)
+  const each = atMostWorkers(Math.floor(threads / lanes), { workers: 'auto', ...(weights && { sampleWeight: relativeWeights(weights) }) })
+  const fitted: Member[] = []
+  let done = 0
+  await inLanes(members, { lanes, signal: how.signal }, async ({ rows, selector }, signal, at) => {
+    const model = await modelFrom<AnyEstimator>(chosen.members[at].model).fit(rows, { ...each, signal })
+    if (plan.isPositive) (fittedSteps(model).at(-1) as AnyEstimator).keepAbove(0)
+    fitted[at] = selector ? Pipeline.ofFitted([selector, model]) : model
+    listener?.onWork?.({ done: ++done, total: members.length })
+  })
+  const model = combined(chosen, fitted, data.classes !== undefined)
+  return Pipeline.ofFitted([...(first ? [first] : []), ...fittedSteps(model)] as unknown as [...Transformer[], AnyEstimator])
+}
+
+function combined({ members, temperature }: Chosen, fitted: readonly Member[], hasClasses: boolean): Member {
+  const weights = members.map(({ weight }) => weight)
+  if (!hasClasses) return fitted.length === 1 ? fitted[0] : VotingRegressor.ofFitted(fitted, weights)
+  const calibrated = fitted.map((model, at) => CalibratedClassifierCV.ofFitted(model, members[at].temperature))
+  return fitted.length === 1 ? calibrated[0] : CalibratedClassifierCV.ofFitted(VotingClassifier.ofFitted(calibrated, weights), temperature)
+}
+
+function prepare({ chosen, encoder, embedded }: Choice, raw: Dataset): SharedPreparation {
+  const inputs = chosen.members.flatMap(({ input }) => input ?? [])
+  if (!encoder && inputs.length > 0) return sharedPreparation(raw, inputs, embedded)
+  const first = encoder?.clone()
+  const rows = first?.fitTransform(raw) ?? raw
+  return { first, members: chosen.members.map(() => ({ rows })) }
 }

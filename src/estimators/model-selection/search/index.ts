@@ -2,7 +2,6 @@
 export type { Space } from '../../../systems/search/parts/space.ts'
 export { searchHistory } from '../../../systems/search/parts/define-search.ts'
 export type { CvResults } from './cv-results.ts'
-export { loguniform, randint, uniform } from './distributions.ts'
 export { GridSearchCV, type GridSearchOptions } from './grid-search-cv.ts'
 export {
   HalvingGridSearchCV,
@@ -10,4 +9,4 @@ export {
   HalvingRandomSearchCV,
   type HalvingRandomSearchOptions,
 } from './halving-search-cv.ts'
-export { RandomizedSearchCV, type RandomizedSearchOptions } from './randomized-search-cv.ts'
+export { loguniform, RandomizedSearchCV, type RandomizedSearchOptions, randint, uniform } from './randomized-search-cv.ts'

@@ -1,4 +1,4 @@
-import type { Space } from '../../../systems/search/parts/space.ts'
+import type { Interval, Space } from '../../../systems/search/parts/space.ts'
 import { kinds } from '../../../base/option-checks.ts'
 import type { AnyModel } from '../scoring.ts'
 import { SearchCV, type SearchOptions, type SearchPlan } from './search-cv.ts'
@@ -34,3 +34,14 @@ export class RandomizedSearchCV<Model extends AnyModel = AnyModel> extends Searc
     return { systems: ['automl-random', 'automl-tpe', 'automl-gp'], systemOptions: { candidates: nIter }, seed }
   }
 }
+
+// The distributions for `paramDistributions` have the arguments that they have in scipy.stats.
+
+/** Numbers from `loc` to `loc + scale`. */
+export const uniform = (loc = 0, scale = 1): Interval => ({ low: loc, high: loc + scale })
+
+/** Numbers from `low` to `high`, with the same probability for each power of ten. */
+export const loguniform = (low: number, high: number): Interval => ({ low, high, log: true })
+
+/** Integers from `low` to `high − 1`. */
+export const randint = (low: number, high: number): Interval => ({ low, high: high - 1, integer: true })

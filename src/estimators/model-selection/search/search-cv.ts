@@ -24,12 +24,13 @@ import { findSystem } from '../../../systems/index.ts'
 import { cvKind, foldsOf, hasWeight } from '../cross-validate.ts'
 import { type GroupedFitOptions, optionsForRows, splitLike } from '../groups.ts'
 import type { FoldMaker } from '../folds.ts'
-import { type AnyModel, rankingOf, type Scorer, type Scoring, scorersOf } from '../scoring.ts'
+import { type AnyModel, rankingOf, type Scorer, scorersOf, type Scoring } from '../scoring.ts'
 import { columnOf, type CvResults, cvResultsOf } from './cv-results.ts'
 import { searchHere } from './search-here.ts'
-import type { SearchJob } from './search-job.ts'
 import { searchOnWorkers, setupOf, withSearchWorkers } from './search-on-workers.ts'
 import { makeDataset } from '../../../data/make-dataset.ts'
+import type { FitRun } from '../../../run/fit.ts'
+import type { FoldRun } from '../score-folds.ts'
 
 /** The options that all searches have. */
 export interface SearchOptions<Model extends AnyModel = AnyModel> {
@@ -58,6 +59,29 @@ export interface SearchPlan extends Pick<Plan, 'systemOptions' | 'seed'> {
   /** The ids of the systems that the caller may choose. The first is the default. */
   readonly systems: readonly string[]
   readonly resource?: string | undefined
+}
+
+/** A search with checked options. It runs on workers if it can be written as data, and otherwise in this thread. */
+export interface SearchJob extends Labelled, Pick<FoldRun, 'y' | 'folds' | 'returnTrainScore'> {
+  readonly system: SearchSystem
+  readonly systemOptions: Readonly<Record<string, unknown>>
+  readonly model: AnyModel
+  readonly spaces: readonly Space[]
+  readonly resource: string | undefined
+  readonly seed: number
+  /** The rows as the caller gave them. `data` has the same rows with their target. */
+  readonly x: RawRows
+  /** The first one guides the search. */
+  readonly scorers: ReadonlyMap<string, Scorer>
+  readonly errorScore: number | 'raise'
+  readonly how: Omit<GroupedFitOptions, 'system' | 'systemOptions' | 'seed'>
+}
+
+/** The result of a {@link SearchJob}. */
+export interface Searched {
+  readonly history: readonly Evaluation[]
+  /** The record, if the search ran on workers. */
+  readonly run?: FitRun
 }
 
 interface Found {

@@ -7,7 +7,7 @@ import type { TrialResult } from '../../../systems/search/parts/trials.ts'
 import { resolveOptions } from '../../../systems/define.ts'
 import { scoreFolds } from '../score-folds.ts'
 import { sampleOf } from '../trial.ts'
-import type { Searched, SearchJob } from './search-job.ts'
+import type { Searched, SearchJob } from './search-cv.ts'
 
 /**
  * Runs the strategy of a system in this thread, because the model or a scorer is the user's own code. The fits still run on workers.

@@ -15,7 +15,7 @@ import { type SearchSetup, searchHistory } from '../../../systems/search/parts/d
 import type { Fold } from '../folds.ts'
 import { scorersOf } from '../scoring.ts'
 import { rowNamesOf } from '../site-rows.ts'
-import type { Searched, SearchJob } from './search-job.ts'
+import type { Searched, SearchJob } from './search-cv.ts'
 
 /** The `input` of the run, or undefined if the search has parts that cannot be sent to workers. */
 export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: SearchJob): SearchSetup | undefined {

@@ -1,16 +1,25 @@
 import { costText } from '../../../engine/records/run-outcome.ts'
 import type { Restart } from '../../../engine/records/record.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
-import { capital, counted, formatCount, formatSeconds, formatShare, joinWords } from '../../../base/text/format.ts'
+import {
+  capital,
+  counted,
+  formatCount,
+  formatDeviation,
+  formatMetric,
+  formatSeconds,
+  formatShare,
+  formatShort,
+  joinWords,
+} from '../../../base/text/format.ts'
 import { ownersOf } from '../../../run/owners.ts'
 import type { Found } from '../../automl/search-models.ts'
-import type { Search } from '../../charts/leaderboard.ts'
+import { historyChart, leaderboard, type LeaderboardRow, ranked, type Search } from '../../charts/leaderboard.ts'
 import type { HeldOut } from '../../model-selection/hold-out.ts'
 import type { Pipeline } from '../../pipeline.ts'
 import type { ColumnUse } from '../column-uses.ts'
 import { type Findings, findingsPage } from './findings.ts'
-import { facts, table } from './parts.ts'
-import { optionSection, searchSection } from './search.ts'
+import { facts, figure, figures, table } from './parts.ts'
 
 /** The contents of the report of a fit. The scores are those of `parts.test`, or of `parts.train` if no rows were held out. */
 export interface FitReport extends Findings {
@@ -101,4 +110,48 @@ function untriedSection({ search, columns, encoder }: FitReport): Markup | false
   if (!encoder && columns?.some(({ use }) => use === 'text'))
     lines.push(['A pretrained text model', 'To use the meaning of free text, add --embed hf:sentence-transformers/all-MiniLM-L6-v2.'])
   return lines.length > 0 && html`<h2>Not tried</h2>${facts(lines)}`
+}
+
+const mostRows = 30
+
+/** The leaderboard of a search as a chart and a table, the progress of the search, and the options of its models. */
+function searchSection({ leaderboard: all, metric, history = [] }: Search): Markup {
+  const shown = ranked(all, metric).filter(({ kind, isChosen }, at) => at < mostRows || isChosen || kind === 'baseline')
+  const others = [...new Set(shown.flatMap(({ scores }) => Object.keys(scores)))].filter((name) => name !== metric.name)
+  const rows = shown.map((row) => ({
+    name: row.name,
+    note: noteOf(row),
+    isChosen: row.isChosen,
+    cells: [
+      `${formatMetric(metric.name, row.score)} ± ${formatDeviation(metric.name, row.std)}`,
+      ...others.map((name) => formatMetric(name, row.scores[name])),
+      formatSeconds(row.fitSeconds),
+      formatSeconds(row.predictSeconds),
+    ],
+  }))
+  const captions = {
+    scores: 'Each bar spans one standard deviation over the folds on both sides, so models whose bars overlap may be equally good.',
+    history: 'If the line is flat at the end, a longer search will probably gain little.',
+  }
+  return html`<h2>Leaderboard</h2>
+<p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${metric.positive !== undefined && ` The ${metric.name} is that of the class '${metric.positive}'.`}${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
+${figures([figure(leaderboard(all, metric), captions.scores), history.length > 1 && figure(historyChart(history, metric), captions.history)])}
+${table(['Model', metric.name, ...others, 'Fit', 'Predict 1,000 rows'], rows, 'models')}
+${optionSection(shown.map(({ name, score, options }) => ({ name: `${name} (${formatMetric(metric.name, score)})`, options })))}`
+}
+
+function noteOf({ name, kind, weight }: LeaderboardRow): string {
+  return [kind !== name && kind, weight !== undefined && `weight ${formatShort(weight, 2)} in the ensemble`].filter(Boolean).join(' · ')
+}
+
+/** The options of the models, in the order of the leaderboard. */
+function optionSection(models: readonly Pick<LeaderboardRow, 'name' | 'options'>[]): Markup {
+  const rounded = (_: string, value: unknown): unknown =>
+    typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(3)) : value
+  const lines = models.flatMap(({ name, options }) => {
+    const given = Object.entries(options).filter(([, value]) => value !== undefined)
+    const settings = given.map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value, rounded)}`)
+    return settings.length > 0 ? [[name, settings.join(', ')] as const] : []
+  })
+  return html`${lines.length > 0 && html`<h2>Options</h2>${facts(lines)}`}`
 }
