@@ -1,5 +1,5 @@
 import { ConfigError } from '../base/errors.ts'
-import { type KnownOptions, requireOptions } from '../base/option-checks.ts'
+import { type Kind, type KnownOptions, requireOptions } from '../base/option-checks.ts'
 import { respelled, type Spellings } from '../base/spellings.ts'
 
 /** The options that a constructor accepts: `null` is scikit-learn's `None`, and `randomState` is an alias of `seed`. */
@@ -46,4 +46,15 @@ export function readOptions<Options extends object>(
   const twice = set.find(([name], at) => set.findIndex(([other]) => other === name) < at)
   if (twice) throw new ConfigError(`${who}: ${twice[0]} is set twice, under different names — expected only one of them`)
   return { options: { ...defaults, ...Object.fromEntries(set) }, aliases: all }
+}
+
+/** Splits a table with the default and the check of each option. An option without a check accepts any value. */
+export function optionTable<Options extends object>(
+  table: { readonly [Name in keyof Options]-?: readonly [byDefault: Required<Options>[Name], check?: Kind] },
+): { readonly defaults: Required<Options>; readonly known: KnownOptions } {
+  const rows = Object.entries(table) as [string, readonly [unknown, Kind?]][]
+  return {
+    defaults: Object.fromEntries(rows.map(([name, [byDefault]]) => [name, byDefault])) as Required<Options>,
+    known: Object.fromEntries(rows.map(([name, [, check]]) => [name, check ?? true])),
+  }
 }

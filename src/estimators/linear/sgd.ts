@@ -17,6 +17,7 @@ import { cannotContinue, type PartialFitOptions } from '../partial-fit.ts'
 import { requireSquares } from '../require-squares.ts'
 import { isLargeOnProcesses, type Linear, LinearClassifier, LinearRegressor, penaltyNames } from './linear-model.ts'
 import { forGradientSteps, type UnitLimits } from '../warn-of-units.ts'
+import { optionTable } from '../read-options.ts'
 
 /** Options of {@link SGDRegressor}, with scikit-learn's names and meanings. */
 export interface SGDRegressorOptions {
@@ -63,43 +64,28 @@ export interface SGDClassifierOptions extends Omit<SGDRegressorOptions, 'loss'> 
   readonly classWeight?: ClassWeight
 }
 
-const defaults: Omit<Required<SGDRegressorOptions>, 'loss' | 'learningRate' | 'powerT'> = {
-  penalty: 'l2',
-  alpha: 1e-4,
-  l1Ratio: 0.15,
-  fitIntercept: true,
-  maxIter: 1000,
-  tol: 1e-3,
-  nIterNoChange: 5,
-  shuffle: true,
-  epsilon: 0.1,
-  eta0: 0.01,
-  average: false,
-  seed: 1,
-}
-
 /** `null` has already been converted to Infinity here. */
 const tolerance: Kind = {
   expected: 'a number of at least 0, or null',
   fits: (value) => value === Infinity || kinds.notNegative.fits(value),
 }
 const averaging: Kind = { expected: 'true, false or a step', fits: (value) => kinds.flag.fits(value) || kinds.wholeNumber.fits(value) }
-const known = {
-  loss: oneOf(...sgdLosses, 'auto'),
-  penalty: oneOf(...penaltyNames),
-  alpha: kinds.notNegative,
-  l1Ratio: kinds.share,
-  fitIntercept: kinds.flag,
-  maxIter: kinds.count,
-  tol: tolerance,
-  nIterNoChange: kinds.count,
-  shuffle: kinds.flag,
-  epsilon: kinds.notNegative,
-  learningRate: oneOf(...schedules),
-  eta0: kinds.notNegative,
-  powerT: kinds.number,
-  average: averaging,
-}
+
+const { defaults, known: sharedChecks } = optionTable<Omit<SGDRegressorOptions, 'loss' | 'learningRate' | 'powerT'>>({
+  penalty: ['l2', oneOf(...penaltyNames)],
+  alpha: [1e-4, kinds.notNegative],
+  l1Ratio: [0.15, kinds.share],
+  fitIntercept: [true, kinds.flag],
+  maxIter: [1000, kinds.count],
+  tol: [1e-3, tolerance],
+  nIterNoChange: [5, kinds.count],
+  shuffle: [true, kinds.flag],
+  epsilon: [0.1, kinds.notNegative],
+  eta0: [0.01, kinds.notNegative],
+  average: [false, averaging],
+  seed: [1],
+})
+const known = { ...sharedChecks, loss: oneOf(...sgdLosses, 'auto'), learningRate: oneOf(...schedules), powerT: kinds.number }
 
 function planOf(who: string, options: Omit<Required<SGDRegressorOptions>, 'loss'> & { readonly loss: string }): Plan {
   const { penalty, alpha, l1Ratio, maxIter: maxSteps, nIterNoChange, tol, average, seed, ...systemOptions } = options

@@ -5,6 +5,7 @@ import { quantileBins } from '../../systems/networks/parts/quantile-bins.ts'
 import { type Activation, activationNames } from '../../nn/models/perceptron.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import type { Plan } from '../estimator.ts'
+import { optionTable } from '../read-options.ts'
 
 /** Options of `MLPClassifier`, with scikit-learn's names and meanings. `dropout`, `weightDecay` and `numericBins` are additions. */
 export interface MLPOptions {
@@ -50,58 +51,36 @@ export interface MLPOptions {
   readonly seed?: number
 }
 
-/** The default of each option. */
-export const mlpDefaults: Required<MLPOptions> = {
-  hiddenLayerSizes: [100],
-  activation: 'relu',
-  solver: 'adam',
-  alpha: 1e-4,
-  batchSize: 'auto',
-  learningRate: 'constant',
-  learningRateInit: 1e-3,
-  maxIter: 200,
-  shuffle: true,
-  tol: 1e-4,
-  nIterNoChange: 10,
-  earlyStopping: false,
-  validationFraction: 0.1,
-  beta1: 0.9,
-  beta2: 0.999,
-  epsilon: 1e-8,
-  dropout: 0,
-  weightDecay: 0,
-  numericBins: 0,
-  seed: 1,
-}
-
 const belowOne: Kind = { expected: 'a number of at least 0 and below 1', fits: (value) => kinds.share.fits(value) && value !== 1 }
-
-/** The rule of each option. */
-export const mlpKinds = {
-  hiddenLayerSizes: {
-    expected: 'a list of positive integers, such as [64, 32]',
-    fits: (value: unknown) => [value].flat().every(kinds.count.fits),
-  },
-  activation: oneOf(...activationNames),
-  solver: oneOf('adam'),
-  alpha: kinds.notNegative,
-  batchSize: { expected: 'a positive integer or "auto"', fits: (value: unknown) => value === 'auto' || kinds.count.fits(value) },
-  learningRate: oneOf('constant', 'cosine'),
-  learningRateInit: kinds.positive,
-  maxIter: kinds.count,
-  shuffle: kinds.flag,
-  tol: kinds.notNegative,
-  nIterNoChange: kinds.count,
-  earlyStopping: kinds.flag,
-  validationFraction: { expected: 'a number above 0 and below 1', fits: (value: unknown) => belowOne.fits(value) && value !== 0 },
-  beta1: belowOne,
-  beta2: belowOne,
-  epsilon: kinds.positive,
-  dropout: belowOne,
-  weightDecay: kinds.notNegative,
-  numericBins: kinds.wholeNumber,
-  seed: kinds.wholeNumber,
+const properFraction: Kind = { expected: 'a number above 0 and below 1', fits: (value) => belowOne.fits(value) && value !== 0 }
+const countOrAuto: Kind = { expected: 'a positive integer or "auto"', fits: (value) => value === 'auto' || kinds.count.fits(value) }
+const layerSizes: Kind = {
+  expected: 'a list of positive integers, such as [64, 32]',
+  fits: (value) => [value].flat().every(kinds.count.fits),
 }
+
+export const { defaults: mlpDefaults, known: mlpKinds } = optionTable<MLPOptions>({
+  hiddenLayerSizes: [[100], layerSizes],
+  activation: ['relu', oneOf(...activationNames)],
+  solver: ['adam', oneOf('adam')],
+  alpha: [1e-4, kinds.notNegative],
+  batchSize: ['auto', countOrAuto],
+  learningRate: ['constant', oneOf('constant', 'cosine')],
+  learningRateInit: [1e-3, kinds.positive],
+  maxIter: [200, kinds.count],
+  shuffle: [true, kinds.flag],
+  tol: [1e-4, kinds.notNegative],
+  nIterNoChange: [10, kinds.count],
+  earlyStopping: [false, kinds.flag],
+  validationFraction: [0.1, properFraction],
+  beta1: [0.9, belowOne],
+  beta2: [0.999, belowOne],
+  epsilon: [1e-8, kinds.positive],
+  dropout: [0, belowOne],
+  weightDecay: [0, kinds.notNegative],
+  numericBins: [0, kinds.wholeNumber],
+  seed: [1, kinds.wholeNumber],
+})
 
 /** Maximum number of weights. With their gradients and Adam's moments, they take 1.6 GB. */
 const mostWeights = 1e8

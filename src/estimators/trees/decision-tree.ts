@@ -1,6 +1,5 @@
-import type { Given, Plan, Reading } from '../estimator.ts'
+import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { oneOf } from '../../base/option-checks.ts'
 import { ForestClassifier, ForestRegressor } from './forest.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import { readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
@@ -18,11 +17,6 @@ export interface DecisionTreeClassifierOptions extends DecisionTreeOptions {
   readonly classWeight?: ClassWeight
 }
 
-const reading = (task: 'classes' | 'values'): Reading => ({
-  ...readingOf(task),
-  known: { ...readingOf(task).known, splitter: oneOf('best', 'random') },
-})
-
 function planOf(who: string, options: Required<DecisionTreeOptions>, data: Dataset): Plan {
   const plan = treePlan(who, options, data)
   return { ...plan, systemOptions: { ...plan.systemOptions, thresholds: options.splitter } }
@@ -39,7 +33,7 @@ function balancedByRows(data: Dataset): Readonly<Record<string, number>> {
  */
 export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassifierOptions> {
   constructor(options: Given<DecisionTreeClassifierOptions> = {}) {
-    super({ ...treeDefaults, criterion: 'gini', splitter: 'best', classWeight: 'none' }, options, reading('classes'))
+    super({ ...treeDefaults, criterion: 'gini', splitter: 'best', classWeight: 'none' }, options, readingOf('classes'))
   }
 
   protected plan(data: Dataset): Plan {
@@ -52,7 +46,7 @@ export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassif
 /** A decision tree regressor. Otherwise it works like {@link DecisionTreeClassifier}. */
 export class DecisionTreeRegressor extends ForestRegressor<DecisionTreeOptions> {
   constructor(options: Given<DecisionTreeOptions> = {}) {
-    super({ ...treeDefaults, criterion: 'squared_error', splitter: 'best' }, options, reading('values'))
+    super({ ...treeDefaults, criterion: 'squared_error', splitter: 'best' }, options, readingOf('values'))
   }
 
   protected plan(data: Dataset): Plan {

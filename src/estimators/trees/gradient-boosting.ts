@@ -1,9 +1,10 @@
 import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { type KnownOptions, kinds, oneOf } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { countOrInfinity } from './tree-options.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
+import { optionTable } from '../read-options.ts'
 
 /** Options of {@link GradientBoostingClassifier} and {@link GradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface GradientBoostingOptions {
@@ -48,31 +49,21 @@ export interface GradientBoostingRegressorOptions extends GradientBoostingOption
   readonly alpha?: number
 }
 
-const defaults: Required<GradientBoostingOptions> = {
-  nEstimators: 100,
-  learningRate: 0.1,
-  maxDepth: 3,
-  maxLeafNodes: Number.POSITIVE_INFINITY,
-  minSamplesLeaf: 1,
-  subsample: 1,
-  l2Regularization: 0,
-  maxBins: 255,
-  nIterNoChange: 0,
-  validationFraction: 0.1,
-  seed: 1,
-}
+const fraction: Kind = { expected: 'a fraction above 0, up to 1', fits: (value) => kinds.positive.fits(value) && (value as number) <= 1 }
 
-const known: KnownOptions = {
-  nEstimators: kinds.count,
-  learningRate: kinds.positive,
-  maxDepth: countOrInfinity,
-  minSamplesLeaf: kinds.count,
-  subsample: { expected: 'a fraction above 0, up to 1', fits: (value) => kinds.positive.fits(value) && (value as number) <= 1 },
-  l2Regularization: kinds.notNegative,
-  maxBins: kinds.count,
-  nIterNoChange: kinds.wholeNumber,
-  validationFraction: heldOutShare,
-}
+const { defaults, known } = optionTable<GradientBoostingOptions>({
+  nEstimators: [100, kinds.count],
+  learningRate: [0.1, kinds.positive],
+  maxDepth: [3, countOrInfinity],
+  maxLeafNodes: [Number.POSITIVE_INFINITY],
+  minSamplesLeaf: [1, kinds.count],
+  subsample: [1, fraction],
+  l2Regularization: [0, kinds.notNegative],
+  maxBins: [255, kinds.count],
+  nIterNoChange: [0, kinds.wholeNumber],
+  validationFraction: [0.1, heldOutShare],
+  seed: [1],
+})
 
 /** The plan for the system `gbt-hist`. */
 function planOf(options: Required<GradientBoostingOptions>, rows: number, loss: ReturnType<typeof systemLoss>): Plan {

@@ -1,14 +1,15 @@
-import type { FitOptions, Given, Plan, Reading } from '../estimator.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { kinds, oneOf, shown } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { type ClassWeight, withClassWeight } from '../class-weight.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { categoriesOf, columnOf } from './categorical-columns.ts'
 import { countOrInfinity } from './tree-options.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
+import { optionTable } from '../read-options.ts'
 
 /** Options of {@link HistGradientBoostingClassifier} and {@link HistGradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface HistGradientBoostingOptions {
@@ -67,41 +68,31 @@ export interface HistGradientBoostingRegressorOptions extends HistGradientBoosti
   readonly quantile?: number
 }
 
-const defaults: Required<HistGradientBoostingOptions> = {
-  maxIter: 100,
-  learningRate: 0.1,
-  maxLeafNodes: 31,
-  maxDepth: Number.POSITIVE_INFINITY,
-  minSamplesLeaf: 20,
-  l2Regularization: 0,
-  maxFeatures: 1,
-  maxBins: 255,
-  categoricalFeatures: 'from_dtype',
-  monotonicCst: [],
-  earlyStopping: 'auto',
-  nIterNoChange: 10,
-  tol: 1e-7,
-  validationFraction: 0.1,
-  seed: 1,
-}
+const flagOrAuto: Kind = { expected: '"auto", true or false', fits: (value) => value === 'auto' || typeof value === 'boolean' }
+const columns: Kind = { expected: '"from_dtype" or a list of columns', fits: (value) => value === 'from_dtype' || kinds.array.fits(value) }
+const fraction: Kind = { expected: 'a fraction from 0.001 to 1', fits: (value) => kinds.share.fits(value) && (value as number) >= 0.001 }
+const signs: Kind = { expected: '1, 0 or -1 for each column', fits: (value) => kinds.array.fits(value) || kinds.object.fits(value) }
 
-const reading: Reading = {
-  // `null` means no categorical features, and early stopping on the training rows.
-  ifNull: { categoricalFeatures: [], validationFraction: 0 },
-  known: {
-    maxIter: kinds.count,
-    maxLeafNodes: countOrInfinity,
-    maxDepth: countOrInfinity,
-    earlyStopping: { expected: '"auto", true or false', fits: (value) => value === 'auto' || typeof value === 'boolean' },
-    categoricalFeatures: {
-      expected: '"from_dtype" or a list of columns',
-      fits: (value) => value === 'from_dtype' || kinds.array.fits(value),
-    },
-    maxFeatures: { expected: 'a fraction from 0.001 to 1', fits: (value) => typeof value === 'number' && value >= 0.001 && value <= 1 },
-    validationFraction: heldOutShare,
-    monotonicCst: { expected: '1, 0 or -1 for each column', fits: (value) => kinds.array.fits(value) || kinds.object.fits(value) },
-  },
-}
+const { defaults, known } = optionTable<HistGradientBoostingOptions>({
+  maxIter: [100, kinds.count],
+  learningRate: [0.1],
+  maxLeafNodes: [31, countOrInfinity],
+  maxDepth: [Number.POSITIVE_INFINITY, countOrInfinity],
+  minSamplesLeaf: [20],
+  l2Regularization: [0],
+  maxFeatures: [1, fraction],
+  maxBins: [255],
+  categoricalFeatures: ['from_dtype', columns],
+  monotonicCst: [[], signs],
+  earlyStopping: ['auto', flagOrAuto],
+  nIterNoChange: [10],
+  tol: [1e-7],
+  validationFraction: [0.1, heldOutShare],
+  seed: [1],
+})
+
+/** `null` means no categorical features, and early stopping on the training rows. */
+const ifNull = { categoricalFeatures: [], validationFraction: 0 }
 
 function planOf(who: string, options: Required<HistGradientBoostingOptions>, data: Dataset): Plan {
   const { maxIter: maxSteps, learningRate, maxLeafNodes, maxDepth, minSamplesLeaf, l2Regularization, maxBins, seed } = options
@@ -152,7 +143,7 @@ function monotonicOf(who: string, given: Required<HistGradientBoostingOptions>['
  */
 export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradientBoostingClassifierOptions> {
   constructor(options: Given<HistGradientBoostingClassifierOptions> = {}) {
-    super({ ...defaults, classWeight: 'none' }, options, reading)
+    super({ ...defaults, classWeight: 'none' }, options, { known, ifNull })
   }
 
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
@@ -175,10 +166,7 @@ export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradie
 export class HistGradientBoostingRegressor extends BoostedRegressor<HistGradientBoostingRegressorOptions> {
   constructor(options: Given<HistGradientBoostingRegressorOptions> = {}) {
     const loss = oneOf('squaredError', 'absoluteError', 'poisson', 'gamma', 'quantile')
-    super({ ...defaults, loss: 'squaredError', quantile: 0.5 }, options, {
-      ...reading,
-      known: { ...reading.known, loss, quantile: kinds.share },
-    })
+    super({ ...defaults, loss: 'squaredError', quantile: 0.5 }, options, { known: { ...known, loss, quantile: kinds.share }, ifNull })
   }
 
   protected override unitLimits({ rows }: Dataset): UnitLimits {

@@ -1,9 +1,10 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { type Kind, type KnownOptions, kinds, oneOf } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { type ClassWeight, weightsOfLabels } from '../class-weight.ts'
 import type { Plan, Reading } from '../estimator.ts'
+import { optionTable } from '../read-options.ts'
 
 /** Options of single trees and forests, with scikit-learn's names and meanings. */
 export interface TreeOptions {
@@ -38,19 +39,6 @@ export interface TreeOptions {
 /** The class weights of a forest. `balanced_subsample` balances the classes within the sample of each tree. */
 export type ForestClassWeight = ClassWeight | 'balanced_subsample'
 
-/** The defaults of {@link TreeOptions}. */
-export const treeDefaults = {
-  maxDepth: Number.POSITIVE_INFINITY,
-  minSamplesSplit: 2,
-  minSamplesLeaf: 1,
-  minWeightFractionLeaf: 0,
-  maxFeatures: 1,
-  maxLeafNodes: Number.POSITIVE_INFINITY,
-  minImpurityDecrease: 0,
-  ccpAlpha: 0,
-  seed: 1,
-} as const
-
 /** The rule for a limit such as `maxDepth`, where Infinity means no limit. */
 export const countOrInfinity: Kind = {
   expected: 'a positive integer, or Infinity',
@@ -75,26 +63,25 @@ const criteria = {
   values: { squared_error: 'squared_error', friedman_mse: 'squared_error', poisson: 'poisson' },
 } as const
 
-/** The validation rules for the options of trees. */
+export const { defaults: treeDefaults, known: treeKinds } = optionTable<Omit<TreeOptions, 'criterion'>>({
+  maxDepth: [Number.POSITIVE_INFINITY, countOrInfinity],
+  minSamplesSplit: [2, rowsOrShare],
+  minSamplesLeaf: [1, rowsOrShare],
+  minWeightFractionLeaf: [0, kinds.notNegative],
+  maxFeatures: [1, some],
+  maxLeafNodes: [Number.POSITIVE_INFINITY, countOrInfinity],
+  minImpurityDecrease: [0, kinds.notNegative],
+  ccpAlpha: [0, kinds.notNegative],
+  seed: [1],
+})
+
+const ofForests = { nEstimators: kinds.count, bootstrap: kinds.flag, oobScore: kinds.flag, maxSamples: some }
+
+/** The validation rules for the options of single trees and forests. Each estimator accepts only the options that it has defaults for. */
 export function readingOf(task: keyof typeof criteria): Reading {
-  const known: KnownOptions = {
-    criterion: oneOf(...Object.keys(criteria[task])),
-    maxDepth: countOrInfinity,
-    minSamplesSplit: rowsOrShare,
-    minSamplesLeaf: rowsOrShare,
-    minWeightFractionLeaf: kinds.notNegative,
-    maxFeatures: some,
-    maxLeafNodes: countOrInfinity,
-    minImpurityDecrease: kinds.notNegative,
-    ccpAlpha: kinds.notNegative,
-    nEstimators: kinds.count,
-    bootstrap: kinds.flag,
-    oobScore: kinds.flag,
-    maxSamples: some,
-    classWeight: weightsOfClasses,
-  }
+  const others = { criterion: oneOf(...Object.keys(criteria[task])), splitter: oneOf('best', 'random'), classWeight: weightsOfClasses }
   // `maxFeatures: null` means all features.
-  return { known, ifNull: { maxFeatures: 1 } }
+  return { known: { ...treeKinds, ...ofForests, ...others }, ifNull: { maxFeatures: 1 } }
 }
 
 /** The plan for a single tree on the system `rf-dist`. */
