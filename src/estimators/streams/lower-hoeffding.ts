@@ -12,6 +12,7 @@ const impossible = -1e30
 
 export function lowerHoeffding({ tree, statistics }: HoeffdingModel, graph: Graph): Lowered {
   const { onnx, x, classes, dtype } = graph
+  const { emit } = onnx
   const integers = (values: readonly number[]): string => onnx.constant(values, [values.length], 'int64')
   const numbers = (values: readonly number[]): string => onnx.constant(values, [values.length], dtype)
   const table = (values: readonly number[], shape: readonly number[]): string =>
@@ -27,10 +28,10 @@ export function lowerHoeffding({ tree, statistics }: HoeffdingModel, graph: Grap
     return [...priors, usesBayes ? bayes.push(statistics.of(leaf)) - 1 : 0]
   })
   const outputs = treeNodes([binary], graph, { outputs: classes + 1 })
-  let scores = onnx.emit('Slice', [outputs, integers([0]), integers([classes]), integers([1])])
-  if (bayes.length === 1) return { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) }
-  const place = onnx.emit('Gather', [outputs, onnx.constant([classes], [], 'int64')], { axis: 1 })
-  const row = onnx.emit('Cast', [place], { to: 7 })
+  let scores = emit('Slice', [outputs, integers([0]), integers([classes]), integers([1])])
+  if (bayes.length === 1) return { probabilities: emit('Softmax', [scores], { axis: 1 }) }
+  const place = emit('Gather', [outputs, onnx.constant([classes], [], 'int64')], { axis: 1 })
+  const row = emit('Cast', [place], { to: 7 })
   const all = Array.from(statistics.categories.keys())
 
   const numeric = all.filter((column) => statistics.categories[column] === 0)
@@ -43,34 +44,29 @@ export function lowerHoeffding({ tree, statistics }: HoeffdingModel, graph: Grap
           return at === 0 ? 0 : of(records[p], records[p + 1], records[p + 2] > 0 ? (records[p] - 1) / records[p + 2] : 0)
         }),
       )
-      return onnx.emit('Gather', [table(values, [bayes.length, classes, numeric.length]), row], { axis: 0 })
+      return emit('Gather', [table(values, [bayes.length, classes, numeric.length]), row], { axis: 0 })
     }
-    const values = onnx.emit('Unsqueeze', [onnx.emit('Gather', [x, integers(numeric)], { axis: 1 }), integers([1])])
-    const apart = onnx.emit('Sub', [values, term((_, mean) => mean)])
-    const scaled = onnx.emit('Mul', [apart, term((_n, _mean, precision) => Math.sqrt(precision / 2))])
+    const values = emit('Unsqueeze', [emit('Gather', [x, integers(numeric)], { axis: 1 }), integers([1])])
+    const apart = emit('Sub', [values, term((_, mean) => mean)])
+    const scaled = emit('Mul', [apart, term((_n, _mean, precision) => Math.sqrt(precision / 2))])
     const peak = term((_n, _mean, precision) => (precision > 0 ? 0.5 * Math.log(precision / (2 * Math.PI)) : 0))
     const unseen = term((n, _mean, precision) => (precision > 0 ? 0 : Math.log(unseenShare(n))))
-    const ofConstant = onnx.emit('Mul', [onnx.emit('Abs', [onnx.emit('Sign', [apart])]), unseen])
-    const logs = onnx.emit('Add', [onnx.emit('Sub', [peak, onnx.emit('Mul', [scaled, scaled])]), ofConstant])
-    const known = onnx.emit('Where', [onnx.emit('IsNaN', [apart]), numbers([0]), logs])
-    scores = onnx.emit('Add', [scores, onnx.emit('ReduceSum', [known, integers([2])], { keepdims: 0 })])
+    const ofConstant = emit('Mul', [emit('Abs', [emit('Sign', [apart])]), unseen])
+    const logs = emit('Add', [emit('Sub', [peak, emit('Mul', [scaled, scaled])]), ofConstant])
+    const known = emit('Where', [emit('IsNaN', [apart]), numbers([0]), logs])
+    scores = emit('Add', [scores, emit('ReduceSum', [known, integers([2])], { keepdims: 0 })])
   }
 
   for (const column of all.filter((each) => statistics.categories[each] > 0)) {
     const count = statistics.categories[column]
-    const value = onnx.emit('Gather', [x, onnx.constant([column], [], 'int64')], { axis: 1 })
-    const isCode = onnx.emit('And', [
-      onnx.emit('GreaterOrEqual', [value, numbers([0])]),
-      onnx.emit('Less', [value, numbers([categoryLimit])]),
-    ])
-    const code = onnx.emit('Cast', [onnx.emit('Where', [isCode, onnx.emit('Min', [value, numbers([count])]), numbers([count + 1])])], {
-      to: 7,
-    })
+    const value = emit('Gather', [x, onnx.constant([column], [], 'int64')], { axis: 1 })
+    const isCode = emit('And', [emit('GreaterOrEqual', [value, numbers([0])]), emit('Less', [value, numbers([categoryLimit])])])
+    const code = emit('Cast', [emit('Where', [isCode, emit('Min', [value, numbers([count])]), numbers([count + 1])])], { to: 7 })
     const logs = bayes.flatMap((records, at) => categoryLogs(statistics, records, column).map((log) => (at === 0 ? 0 : log)))
-    const position = onnx.emit('Add', [onnx.emit('Mul', [row, integers([count + 2])]), code])
-    scores = onnx.emit('Add', [scores, onnx.emit('Gather', [table(logs, [bayes.length * (count + 2), classes]), position], { axis: 0 })])
+    const position = emit('Add', [emit('Mul', [row, integers([count + 2])]), code])
+    scores = emit('Add', [scores, emit('Gather', [table(logs, [bayes.length * (count + 2), classes]), position], { axis: 0 })])
   }
-  return { probabilities: onnx.emit('Softmax', [scores], { axis: 1 }) }
+  return { probabilities: emit('Softmax', [scores], { axis: 1 }) }
 }
 
 /** log P(code | class), `[categories + 2, classes]`. The last two rows are for a new category and for a missing value. */
