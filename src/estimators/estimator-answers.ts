@@ -3,7 +3,7 @@ import { ConfigError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { type Answers, type Prediction, predictionsOf } from '../nn/inference/prediction.ts'
-import type { Eventually } from './eventually.ts'
+import { after, type Eventually } from './eventually.ts'
 
 /** The members that only some models have. */
 interface Able {
@@ -28,7 +28,7 @@ interface Able {
 export async function estimatorAnswers(model: object, x: object, asValues = false): Promise<Answers> {
   const able = model as Able
   const classes = asValues || !able.classes_?.length ? undefined : able.classes_
-  const shares = classes && (await probabilitiesOf(able, x))
+  const shares = classes && (await probabilitiesIfAny(able, x))
   // The operators of an ONNX file do not always show that its second output has decision values.
   if (shares && (!able.hasProbabilities || areProbabilities(shares)))
     return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
@@ -55,7 +55,7 @@ export async function estimatorPredictions(model: object, x: object): Promise<Pr
     const scores = able.scoreSamples(x)
     return predictions.map((each, row) => ({ ...each, score: -scores[row] }))
   }
-  const shares = await probabilitiesOf(able, x)
+  const shares = await probabilitiesIfAny(able, x)
   if (!shares) return predictions
   const { rows } = answers
   return predictionsOf({ rows, values: shares, classes: upTo(shares.length / rows), scores: 'probabilities' })
@@ -64,9 +64,10 @@ export async function estimatorPredictions(model: object, x: object): Promise<Pr
 const areProbabilities = (values: Float64Array): boolean => values.every((value) => value > -1e-4 && value < 1 + 1e-4)
 
 /** Undefined if the model has no probabilities, at least with its options, such as a hinge loss. */
-async function probabilitiesOf(model: Able, x: object): Promise<Float64Array | undefined> {
+export async function probabilitiesIfAny(model: object, x: object): Promise<Float64Array | undefined> {
+  const able = model as Able
   try {
-    return model.hasProbabilities === false ? undefined : await model.predictProba?.(x)
+    return able.hasProbabilities === false ? undefined : await able.predictProba?.(x)
   } catch (error) {
     if (error instanceof ConfigError) return undefined
     throw error
@@ -77,4 +78,18 @@ function transformed(model: Able, x: object): Answers {
   if (!model.transform) throw new ConfigError(`${model.constructor.name}: predicts nothing — expected a model with predict or transform`)
   const { rows, features } = model.transform(x)
   return { rows, values: features.values, isVector: true }
+}
+
+/**
+ * Converts the result of `predict` to the names of the classes. `predict` returns numeric labels directly, and the index of other labels.
+ * @throws {ConfigError} if there are no classes
+ */
+export function classNames(
+  who: string,
+  classes: readonly (number | string)[],
+  predict: () => Eventually<ArrayLike<number>>,
+): Eventually<string[]> {
+  if (classes.length === 0) throw new ConfigError(`${who}: there are no class names — expected a classifier (use predict)`)
+  const nameOf = typeof classes[0] === 'number' ? String : (number: number): string => classes[number] as string
+  return after(predict(), (predicted) => Array.from(predicted, nameOf))
 }

@@ -8,8 +8,11 @@ import { widthOf } from '../data/sparse.ts'
 import { hasUnlabelled, requireLabels } from '../data/rows/unlabelled.ts'
 import { DataError, ShapeError } from '../base/errors.ts'
 import type { F64, NumericArray } from '../base/memory/dtype.ts'
-import type { Cell, TableRows } from '../data/preprocessing/table.ts'
+import { type Cell, tableOf, type TableRows } from '../data/preprocessing/table.ts'
 import { kinds, shown } from '../base/option-checks.ts'
+import type { NamedTensor } from '../base/files/safetensors.ts'
+import type { RawRows } from './pipeline.ts'
+import { columnFields, valuesIn } from './seen.ts'
 
 /** Rows as one flat array in row-major order. */
 export interface Matrix {
@@ -57,6 +60,15 @@ export function rowsAsDataset(x: Rows, isExact = false): Dataset {
   return fromArrays({ features: values, shape: [x.rows, width] })
 }
 
+/** Converts a table to a dataset, and keeps numeric rows. Texts become categories, and the keys of plain objects become the names of the columns. */
+export function numericRows(x: RawRows): Rows {
+  const isNumeric = (row: unknown): boolean =>
+    ArrayBuffer.isView(row) || typeof row === 'number' || (Array.isArray(row) && row.every((cell) => typeof cell === 'number'))
+  if (!Array.isArray(x) || x.every(isNumeric)) return x as Rows
+  const table = tableOf(x as TableRows)
+  return changeDataset(rowsAsDataset({ values: valuesIn(table), rows: table.rows }), columnFields(table))
+}
+
 /** Whether the rows are an empty list. */
 export const isEmptyList = (x: unknown): boolean => Array.isArray(x) && x.length === 0
 
@@ -71,6 +83,12 @@ export const noRows = (width: number): Dataset =>
 /** Whether the rows are plain objects, which can only be read by column name. */
 export function isPlainRows(x: Rows | TableRows): x is readonly Readonly<Record<string, Cell>>[] {
   return Array.isArray(x) && kinds.object.fits(x[0]) && !ArrayBuffer.isView(x[0])
+}
+
+/** The transpose of a matrix with this many rows. Both are in row-major order. */
+export function transposed(values: ArrayLike<number>, rows: number): F64 {
+  const columns = values.length / rows
+  return new Float64Array(values.length).map((_, at) => values[(at % rows) * columns + Math.floor(at / rows)])
 }
 
 /** Number of values in one block of {@link blocksOf}. */
@@ -111,8 +129,7 @@ export function toDataset(who: string, x: Rows, y: Target | undefined, task: Tas
     if ('features' in x) throw new DataError(`${who}: ${x.name} has the wrong kind of target — expected ${task}, got ${has}`)
     throw new DataError(`${who}: the target is missing — expected ${task} as y, one per row, got nothing`)
   }
-  if (y.length !== rows.rows)
-    throw new ShapeError(`${who}: y has the wrong length — expected ${rows.rows}, one value per row, got ${y.length}`)
+  requireLength(who, y, rows.rows)
   if (task === 'values' && typeof y[0] === 'string')
     throw new DataError(`${who}: y is not a regression target — expected numbers, got ${shown(y[0])}`)
   if (task !== 'classes' || typeof y[0] === 'string')
@@ -127,6 +144,11 @@ export function toDataset(who: string, x: Rows, y: Target | undefined, task: Tas
   return { data: withTarget(rows, { target, classes: labels.map(String) }), labels }
 }
 
+/** @throws {ShapeError} unless the target has one value per row */
+export function requireLength(who: string, y: ArrayLike<unknown>, rows: number): void {
+  if (y.length !== rows) throw new ShapeError(`${who}: y has the wrong length — expected ${rows}, one value per row, got ${y.length}`)
+}
+
 /** The rows with their target in memory. A lazy target is copied, so that the given dataset stays on the disk. */
 export function withTargetInMemory(data: Dataset): Dataset {
   return lazyOf(data.target) ? changeDataset(data, { target: copiedRows(data.target!, { start: 0, end: data.rows }) }) : data
@@ -136,4 +158,20 @@ export function withTargetInMemory(data: Dataset): Dataset {
 function withTarget(rows: Dataset, given: Pick<Parameters<typeof fromArrays>[0], 'target' | 'task' | 'classes'>): Dataset {
   const { target, classes } = fromArrays({ features: new Uint8Array(rows.rows), shape: [rows.rows, 1], ...given })
   return changeDataset(rows, { target, classes, source: undefined, test: undefined })
+}
+
+/** Copies normalised rows, as float32 if that is exact. @param numbers - Ascending row numbers (default: all rows) */
+export function storedRows(data: Dataset, numbers?: Int32Array): NamedTensor {
+  const { features, normalize } = data
+  const [count, d] = [numbers?.length ?? data.rows, widthOf(data)]
+  const isNarrow = (features.dtype === 'float32' || features.dtype === 'uint8') && normalize.scale === 1 && normalize.shift === 0
+  const stored = isNarrow ? new Float32Array(count * d) : new Float64Array(count * d)
+  let next = 0
+  for (const { first, values } of blocksOf(data))
+    for (; next < count; next++) {
+      const from = ((numbers ? numbers[next] : next) - first) * d
+      if (from >= values.length) break
+      for (let j = 0; j < d; j++) stored[next * d + j] = values[from + j]
+    }
+  return { shape: [count, d], values: stored }
 }

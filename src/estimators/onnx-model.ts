@@ -12,12 +12,10 @@ import { matchedTable } from '../data/preprocessing/matched-table.ts'
 import type { ColumnInfo, TableRows } from '../data/preprocessing/table.ts'
 import type { messages } from '../base/files/onnx-proto.ts'
 import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
-import { classNames } from './class-names.ts'
-import { estimatorPredictions } from './estimator-answers.ts'
+import { classNames, estimatorPredictions } from './estimator-answers.ts'
 import { blocksOf, isEmptyList, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
-import { handlesMissing, hasDecisionValues } from './onnx-abilities.ts'
+import { classesOf, givesPositions, handlesMissing, hasDecisionValues } from './onnx-abilities.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
-import { classesOf, givesPositions } from './onnx-classes.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
 import { loadOnnxruntime } from '../nn/runtime/ort-package.ts'
 
@@ -132,17 +130,16 @@ export class OnnxModel {
   }
 
   static #decode(bytes: Uint8Array, path: string): OnnxModel {
-    const refuse = (got: string, cause: unknown): DataError => unreadable(path, got, cause)
     let file: OnnxFile
     try {
       file = readOnnx(bytes)
     } catch (cause) {
-      throw refuse(cause instanceof DataError ? 'one whose checksum shows that bytes have changed' : 'a different format', cause)
+      throw unreadable(path, cause instanceof DataError ? 'one whose checksum shows that bytes have changed' : 'a different format', cause)
     }
     const { model } = file
-    if (!model.graph?.node?.length) throw refuse('one without a graph', undefined)
+    if (!model.graph?.node?.length) throw unreadable(path, 'one without a graph')
     const larger = model.graph.input?.find(({ type }) => (type?.tensorType?.shape?.dim?.length ?? 0) > 2)
-    if (larger) throw refuse(`one whose input ${larger.name} has more than two dimensions (read networks with load)`, undefined)
+    if (larger) throw unreadable(path, `one whose input ${larger.name} has more than two dimensions (read networks with load)`)
     return new OnnxModel(path.replace(/^.*[\\/]|\.onnx$/gi, ''), file, bytes)
   }
 
@@ -282,7 +279,7 @@ export class OnnxModel {
   }
 }
 
-const unreadable = (path: string, got: string, cause: unknown): DataError =>
+const unreadable = (path: string, got: string, cause?: unknown): DataError =>
   new DataError(`onnx: cannot read ${path} — expected an ONNX file, got ${got}`, { path }, cause)
 
 const inputOf = ({ name, input = name }: ColumnJSON): string => input

@@ -1,6 +1,11 @@
 import { ConfigError } from '../base/errors.ts'
-import { type KnownOptions, requireOptions } from '../base/option-checks.ts'
-import { respelled } from '../base/spellings.ts'
+import { type Kind, type KnownOptions, requireOptions } from '../base/option-checks.ts'
+import { respelled, type Spellings } from '../base/spellings.ts'
+
+/** The options that a constructor accepts: `null` is scikit-learn's `None`, and `randomState` is an alias of `seed`. */
+export type Given<Options extends object> = {
+  readonly [Name in keyof Options]: Options[Name] | NoInfer<Spellings<Options[Name]>> | null
+} & ('seed' extends keyof Options ? { readonly randomState?: number | null } : unknown)
 
 /** How an estimator validates and interprets the options of its constructor. */
 export interface Reading {
@@ -41,4 +46,15 @@ export function readOptions<Options extends object>(
   const twice = set.find(([name], at) => set.findIndex(([other]) => other === name) < at)
   if (twice) throw new ConfigError(`${who}: ${twice[0]} is set twice, under different names — expected only one of them`)
   return { options: { ...defaults, ...Object.fromEntries(set) }, aliases: all }
+}
+
+/** Splits a table with the default and the check of each option. An option without a check accepts any value. */
+export function optionTable<Options extends object>(
+  table: { readonly [Name in keyof Options]-?: readonly [byDefault: Required<Options>[Name], check?: Kind] },
+): { readonly defaults: Required<Options>; readonly known: KnownOptions } {
+  const rows = Object.entries(table) as [string, readonly [unknown, Kind?]][]
+  return {
+    defaults: Object.fromEntries(rows.map(([name, [byDefault]]) => [name, byDefault])) as Required<Options>,
+    known: Object.fromEntries(rows.map(([name, [, check]]) => [name, check ?? true])),
+  }
 }

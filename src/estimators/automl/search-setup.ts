@@ -9,7 +9,7 @@ import { mean } from '../../base/statistics.ts'
 import type { Site } from '../../engine/roles/role.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type ColumnLayout, families, type TableShape } from './families.ts'
-import { estimatorFor } from './member-recipe.ts'
+import { estimatorFor } from './describe-member.ts'
 import { type MetricId, shownMetrics } from './search-metrics.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
@@ -78,11 +78,11 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   }
 }
 
-/** The standard deviation of a target. */
+/** The standard deviation of a target or of scores. */
 export function stdOf(values: ArrayLike<number>): number {
-  const targets = Array.from(values)
-  const middle = mean(targets)
-  return Math.sqrt(mean(targets.map((target) => (target - middle) ** 2)))
+  const list = Array.from(values)
+  const middle = mean(list)
+  return Math.sqrt(mean(list.map((value) => (value - middle) ** 2)))
 }
 
 /** The numbers of workers with which the search began. They are in the journal, so that a run can resume with other numbers. */

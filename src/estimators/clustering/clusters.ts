@@ -11,11 +11,10 @@ import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm, type Lowered } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { newFeatures, withNewColumns } from '../new-columns.ts'
-import { centreDistances, lowerCentreDistances } from './centre-distances.ts'
-import { inertiaOf, nearestCentres } from './nearest-centres.ts'
+import { centreDistances, inertiaOf, lowerCentreDistances, nearestCentres } from './centre-distances.ts'
 import { builtInOf } from '../chosen-system.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
-import { scoreWeights } from './score-weights.ts'
+import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Centres `[k, d]`. */
@@ -45,9 +44,9 @@ const centres = defineForm<Centres>(
     const at = (c: number, j: number): number => values[c * d + j] - origin[j]
     const twice = Array.from({ length: d * k }, (_, i) => 2 * at(i % k, Math.floor(i / k)))
     const squares = Array.from({ length: k }, (_, c) => Array.from({ length: d }, (_, j) => at(c, j) ** 2).reduce((a, b) => a + b, 0))
-    const [moved] = onnx.node('Sub', [x, onnx.constant(origin, [d], dtype)], {}, 1) as [string]
-    const [products] = onnx.node('MatMul', [moved, onnx.constant(twice, [d, k], dtype)], {}, 1) as [string]
-    return { clusters: onnx.node('Sub', [products, onnx.constant(squares, [k], dtype)], {}, 1)[0] }
+    const moved = onnx.emit('Sub', [x, onnx.constant(origin, [d], dtype)])
+    const products = onnx.emit('MatMul', [moved, onnx.constant(twice, [d, k], dtype)])
+    return { clusters: onnx.emit('Sub', [products, onnx.constant(squares, [k], dtype)]) }
   },
 )
 

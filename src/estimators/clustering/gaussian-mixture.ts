@@ -23,14 +23,13 @@ import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-che
 import { rng } from '../../base/rng.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { mixtureInits, requireNarrow } from '../../systems/clustering/gmm-em.ts'
-import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
-import type { Given } from '../given.ts'
+import { Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { requireSquares } from '../require-squares.ts'
 import { defineForm } from '../form.ts'
 import { bestRun } from './best-run.ts'
 import { type Weighted, weightAt } from '../../data/metrics/weights.ts'
-import { scoreWeights } from './score-weights.ts'
+import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 
 /** Numbers as a flat array, or as nested lists. */
@@ -309,17 +308,16 @@ const mixtureForm = defineForm<FittedMixture>(
   stateOfMixture,
   ({ type, means, factors, offsets }, { onnx, x, width: d, dtype }) => {
     const k = offsets.length
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const stored = (values: Float64Array, ...shape: number[]) => onnx.stored(dtype === 'float32' ? new Float32Array(values) : values, shape)
     const transposed = (_: number, at: number): number => factors[at - (at % (d * d)) + (at % d) * d + (Math.floor(at / d) % d)]
     // These tensors are [k, batch, d].
-    const apart = node('Sub', [x, stored(means, k, 1, d)])
+    const apart = onnx.emit('Sub', [x, stored(means, k, 1, d)])
     const whitened = isDiagonal(type)
-      ? node('Mul', [apart, stored(factors, k, 1, d)])
-      : node('MatMul', [apart, stored(factors.map(transposed), k, d, d)])
-    const squares = node('ReduceSum', [node('Mul', [whitened, whitened]), onnx.constant([2], [1], 'int64')], { keepdims: 0 })
-    const halves = node('Mul', [node('Transpose', [squares], { perm: [1, 0] }), onnx.constant([0.5], [1], dtype)])
-    const clusters = node('Sub', [stored(offsets, k), halves])
-    return { clusters, memberships: { tensor: node('Softmax', [clusters], { axis: 1 }), columns: k } }
+      ? onnx.emit('Mul', [apart, stored(factors, k, 1, d)])
+      : onnx.emit('MatMul', [apart, stored(factors.map(transposed), k, d, d)])
+    const squares = onnx.emit('ReduceSum', [onnx.emit('Mul', [whitened, whitened]), onnx.constant([2], [1], 'int64')], { keepdims: 0 })
+    const halves = onnx.emit('Mul', [onnx.emit('Transpose', [squares], { perm: [1, 0] }), onnx.constant([0.5], [1], dtype)])
+    const clusters = onnx.emit('Sub', [stored(offsets, k), halves])
+    return { clusters, memberships: { tensor: onnx.emit('Softmax', [clusters], { axis: 1 }), columns: k } }
   },
 )

@@ -15,11 +15,10 @@ import { afterRows, type FitOptions, type Reading } from '../estimator.ts'
 import { type AsLateAs, after, type Eventually } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
 import { inputKind, lowerFirstStep } from '../lower-steps.ts'
-import { type Target, toDataset, withTargetInMemory } from '../matrix.ts'
+import { numericRows, type Target, toDataset, withTargetInMemory } from '../matrix.ts'
 import { type Member, MetaEstimator, type Parts } from '../meta-estimator.ts'
 import { describeCheck } from '../onnx-checks.ts'
 import type { RawRows } from '../pipeline.ts'
-import { numericRows } from '../raw-rows.ts'
 import { classesOf, fittedSteps, lastStep, type Method, requireTask } from './members.ts'
 
 /** The result of a method of an ensemble. It is a promise if a member predicts asynchronously. */
@@ -109,7 +108,7 @@ function lowerRawColumns(raw: Transformer, onnx: OnnxBuilder): string {
   if (parts[0].columns.length === columns.length) return x
   const placeOf = new Map(parts[0].columns.map((column, at) => [column, at]))
   const places = columns.map((_, column) => placeOf.get(column) ?? 0)
-  return onnx.node('Gather', [x, onnx.constant(places, [places.length], 'int64')], { axis: 1 }, 1)[0]
+  return onnx.emit('Gather', [x, onnx.constant(places, [places.length], 'int64')], { axis: 1 })
 }
 
 /** The base class of ensembles that predict classes. */

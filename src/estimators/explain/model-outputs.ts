@@ -1,6 +1,6 @@
 /** One view of what all kinds of models predict: a number for each row and class. */
 import { ConfigError } from '../../base/errors.ts'
-import { Classifier } from '../classifier.ts'
+import { bothClasses, Classifier } from '../classifier.ts'
 import { Estimator } from '../estimator.ts'
 import type { Task } from '../matrix.ts'
 import { OnnxModel } from '../onnx-model.ts'
@@ -15,6 +15,8 @@ import { listed } from '../../base/text/fault-text.ts'
 import { type Kind, shown } from '../../base/option-checks.ts'
 import type { TableRows } from '../../data/preprocessing/table.ts'
 import { upTo } from '../../base/up-to.ts'
+import { probabilitiesIfAny } from '../estimator-answers.ts'
+import type { Dataset } from '../../data/dataset.ts'
 
 /** A fitted model of any kind. */
 export type Explainable = AnyEstimator | Pipeline | OnnxModel | TrainedModel
@@ -91,16 +93,8 @@ export async function openOutputs(model: Explainable, rows: TableRows): Promise<
     if (width === 1) return values
     throw new ConfigError(`explain: the model predicts ${width} values per row — expected one value, or classes`)
   }
-  if (members.predictProba && !(last instanceof OnnxModel && !last.hasProbabilities)) {
-    const probabilities = outputs('probability', classes, (x) => members.predictProba!(x))
-    try {
-      const width = (await probabilities.of(example)).length
-      return classes.length > 0 ? probabilities : { ...probabilities, classes: upTo(width) }
-    } catch (error) {
-      // Some options, such as a hinge loss, give no probabilities.
-      if (!(error instanceof ConfigError)) throw error
-    }
-  }
+  const shares = await probabilitiesIfAny(model, example)
+  if (shares) return outputs('probability', classes.length > 0 ? classes : upTo(shares.length), (x) => members.predictProba!(x))
   if (last instanceof Classifier) return outputs('score', classes, (x) => last['classScores'](x))
   if (members.scoreSamples) return outputs('score', [], (x) => members.scoreSamples!(x))
   const labels = members.clusterCenters_ ? upTo(members.clusterCenters_.length / last.nFeaturesIn_) : classes
@@ -139,6 +133,15 @@ async function networkOutputs(trained: TrainedModel): Promise<ModelOutputs> {
     },
     [Symbol.asyncDispose]: () => predictor.close(),
   }
+}
+
+/** The outputs of a linear model or a perceptron before they become probabilities: `[rows, classes]`, or the predicted values. */
+export function rawScores(model: Explainable, rows: Dataset): Float64Array {
+  const [last, prepared] = model instanceof Pipeline ? [model.estimator_, model.transform(rows)] : [model, rows]
+  const { classes_: classes } = last as { readonly classes_?: readonly unknown[] }
+  if (!classes) return last.predict(prepared) as Float64Array
+  const scores = (last as unknown as { decisionFunction(rows: Dataset): Float64Array }).decisionFunction(prepared)
+  return classes.length === 2 ? bothClasses(scores) : scores
 }
 
 /** The number of outputs per row. */

@@ -7,21 +7,19 @@ import type { Weighted } from '../../data/metrics/weights.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import type { Doubles } from '../doubles.ts'
 import { type Answer, ClassEnsemble } from '../ensemble/ensemble.ts'
-import { lowerMember } from '../ensemble/lower-member.ts'
-import { ask, lastStep } from '../ensemble/members.ts'
-import { afterRows, type FitOptions } from '../estimator.ts'
+import { ask, lastStep, lowerMember } from '../ensemble/members.ts'
+import { afterRows, type FitOptions, type Given } from '../estimator.ts'
 import { after, type Eventually } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
-import type { Given } from '../given.ts'
 import { LogisticRegression } from '../linear/logistic-regression.ts'
-import type { Labelled, PartialTarget, Target } from '../matrix.ts'
+import { type Labelled, numericRows, type PartialTarget, type Target } from '../matrix.ts'
 import { type Member, optionalMember, type Parts } from '../meta-estimator.ts'
 import type { RawRows } from '../pipeline.ts'
-import { numericRows } from '../raw-rows.ts'
 import { seenOf } from '../seen.ts'
 import { unrecorded } from '../unrecorded.ts'
-import { asPredicted, partlyLabelled, requireTwoLabelled, scoredRows, weightsOf, withLabels } from './partly-labelled.ts'
+import { partlyLabelled, requireTwoLabelled, scoredRows, weightsOf, withLabels } from './partly-labelled.ts'
 import { scoreOptions } from '../score-options.ts'
+import { asLabels } from '../classifier.ts'
 
 /** The check of a classifier or a pipeline that must have probabilities. */
 export const withProbabilities: Kind = {
@@ -165,7 +163,7 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
 
   /** The label of every training row in the last fit, in the form that `predict` returns. It is −1 if the row got none. */
   get transduction_(): Int32Array {
-    return asPredicted(this.model.facts.labels, this.classes_)
+    return asLabels(Int32Array.from(this.model.facts.labels), this.classes_)
   }
 
   /** The iteration in which each row got its label: 0 for a given label, and −1 for none. */

@@ -1,4 +1,4 @@
-import type { Given } from '../given.ts'
+import type { FitOptions, Given, Plan } from '../estimator.ts'
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
@@ -9,11 +9,11 @@ import { mostProducts, outputsOf } from '../../systems/linear/parts/design.ts'
 import { readConfig } from '../../engine/records/run-folder.ts'
 import { atMostWorkers } from '../at-most-workers.ts'
 import type { ClassWeight } from '../class-weight.ts'
-import type { FitOptions, Plan } from '../estimator.ts'
 import { isLargeOnProcesses, LinearClassifier, LinearRegressor } from './linear-model.ts'
 import { findSystem } from '../../systems/index.ts'
 import { builtInOf } from '../chosen-system.ts'
 import { type ColumnLimits, forPenalty, type UnitLimits } from '../warn-of-units.ts'
+import { classCounts } from '../classifier.ts'
 
 interface LinearSVMOptions {
   /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
@@ -152,9 +152,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     if (penalty === 'l1' && loss === 'hinge')
       throw new ConfigError('LinearSVC: penalty l1 does not support this loss — expected loss squaredHinge, got hinge')
     // As in LIBLINEAR, the tolerance is scaled by the fraction of rows in the smallest class, which adds little to the initial gradient.
-    const counts = new Int32Array(data.classes!.length)
-    for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]++
-    const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...counts))) / data.rows })
+    const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...classCounts(data)))) / data.rows })
     if (penalty === 'l1') {
       const systemOptions = { ...plan.systemOptions, l1: 1 / C, l2: 0, interceptL2: 0 }
       return { ...plan, system: 'lin-newton', systemOptions }

@@ -1,10 +1,9 @@
-import type { Given } from '../given.ts'
+import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { oneOf } from '../../base/option-checks.ts'
-import type { Plan, Reading } from '../estimator.ts'
 import { ForestClassifier, ForestRegressor } from './forest.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import { readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
+import { classCounts } from '../classifier.ts'
 
 /** Options of a single tree, in addition to {@link TreeOptions}. */
 export interface DecisionTreeOptions extends TreeOptions {
@@ -18,21 +17,14 @@ export interface DecisionTreeClassifierOptions extends DecisionTreeOptions {
   readonly classWeight?: ClassWeight
 }
 
-const reading = (task: 'classes' | 'values'): Reading => ({
-  ...readingOf(task),
-  known: { ...readingOf(task).known, splitter: oneOf('best', 'random') },
-})
-
 function planOf(who: string, options: Required<DecisionTreeOptions>, data: Dataset): Plan {
   const plan = treePlan(who, options, data)
   return { ...plan, systemOptions: { ...plan.systemOptions, thresholds: options.splitter } }
 }
 
 /** A single tree balances classes by their number of rows and ignores `sampleWeight`. Forests use the weights instead. */
-function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Record<string, number>> {
-  const counts = new Float64Array(classes.length)
-  for (const label of target!.values) counts[label]++
-  return Object.fromEntries(classes.map((name, label) => [name, rows / Math.max(1, counts[label])]))
+function balancedByRows(data: Dataset): Readonly<Record<string, number>> {
+  return Object.fromEntries(classCounts(data).map((count, label) => [data.classes![label], data.rows / Math.max(1, count)]))
 }
 
 /**
@@ -41,7 +33,7 @@ function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Recor
  */
 export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassifierOptions> {
   constructor(options: Given<DecisionTreeClassifierOptions> = {}) {
-    super({ ...treeDefaults, criterion: 'gini', splitter: 'best', classWeight: 'none' }, options, reading('classes'))
+    super({ ...treeDefaults, criterion: 'gini', splitter: 'best', classWeight: 'none' }, options, readingOf('classes'))
   }
 
   protected plan(data: Dataset): Plan {
@@ -54,7 +46,7 @@ export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassif
 /** A decision tree regressor. Otherwise it works like {@link DecisionTreeClassifier}. */
 export class DecisionTreeRegressor extends ForestRegressor<DecisionTreeOptions> {
   constructor(options: Given<DecisionTreeOptions> = {}) {
-    super({ ...treeDefaults, criterion: 'squared_error', splitter: 'best' }, options, reading('values'))
+    super({ ...treeDefaults, criterion: 'squared_error', splitter: 'best' }, options, readingOf('values'))
   }
 
   protected plan(data: Dataset): Plan {

@@ -1,13 +1,13 @@
-import type { Given } from '../given.ts'
+import { afterRows, Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { type Forest, forestFrom, forestMeans, GrowingForest } from '../../systems/trees/parts/forest.ts'
 import { anomalyScores, meanPath } from '../../systems/trees/parts/isolation.ts'
 import { kinds } from '../../base/option-checks.ts'
-import { afterRows, Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { treeNodes } from './tree-nodes.ts'
+import { ofSorted } from '../../base/quantile.ts'
 
 /** Options of {@link IsolationForest}, with scikit-learn's names and meanings. */
 export interface IsolationForestOptions {
@@ -51,9 +51,9 @@ const isolation = defineForm<Isolation>(
     const ofPath = (path: number): number => (c > 0 ? path / c : 1)
     const shares = trees.map((tree) => ({ ...tree, leaves: tree.leaves.map(ofPath) }))
     const paths = treeNodes(shares, graph, { outputs: 1, aggregate: 'AVERAGE' })
-    const [negative] = onnx.node('Neg', [paths], {}, 1) as [string]
-    const [scores] = onnx.node('Pow', [constant(2), negative], {}, 1) as [string]
-    return { values: onnx.node('Sub', [constant(-offset), scores], {}, 1)[0], columns: 1 }
+    const negative = onnx.emit('Neg', [paths])
+    const scores = onnx.emit('Pow', [constant(2), negative])
+    return { values: onnx.emit('Sub', [constant(-offset), scores]), columns: 1 }
   },
 )
 
@@ -105,11 +105,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
     if (weights.some((weight) => weight !== weights[0]))
       process.emitWarning('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)', 'TuttiWarning')
     const { contamination } = this.options
-    if (contamination === 'auto') return this
-    const scores = this.scoreSamples(x).sort()
-    const at = contamination * (scores.length - 1)
-    const [below, above] = [scores[Math.floor(at)], scores[Math.ceil(at)]]
-    this.model.offset = below + (at % 1) * (above - below)
+    if (contamination !== 'auto') this.model.offset = ofSorted(this.scoreSamples(x).sort(), contamination)
     return this
   }
 
