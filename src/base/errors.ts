@@ -67,100 +67,59 @@ export function asMidRun<Thrown>(thrown: Thrown): Thrown {
   return thrown instanceof TuttiError && thrown.isUsage ? Object.assign(thrown, { details: { ...thrown.details, ...midRun } }) : thrown
 }
 
-/** A tensor has the wrong shape for an operator, layer or collective. */
-export class ShapeError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('SHAPE', message, details)
+type ErrorClass = new (message: string, details?: Record<string, unknown>, cause?: unknown) => TuttiError
+
+/** The base class of the errors with one code. */
+function withCode(code: ErrorCode): ErrorClass {
+  return class extends TuttiError {
+    constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
+      super(code, message, details, cause)
+    }
   }
 }
+
+/** A tensor has the wrong shape for an operator, layer or collective. */
+export class ShapeError extends withCode('SHAPE') {}
 
 /** An operation does not support the element type. */
-export class DTypeError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('DTYPE', message, details)
-  }
-}
+export class DTypeError extends withCode('DTYPE') {}
 
 /** An option, or a combination of options, is invalid. */
-export class ConfigError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('CONFIG', message, details)
-  }
-}
+export class ConfigError extends withCode('CONFIG') {}
 
 /** A file or dataset cannot be read. The message names the file and the line or byte. */
-export class DataError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
-    super('DATA', message, details, cause)
-  }
-}
+export class DataError extends withCode('DATA') {}
 
 /** A segment or the machine has too little memory. `details` has `askedBytes`, `usedBytes` and `freeBytes`. */
-export class MemoryError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('MEMORY', message, details)
-  }
-}
+export class MemoryError extends withCode('MEMORY') {}
 
 /** A method such as `predict` was called before `fit`. */
-export class NotFittedError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('NOT_FITTED', message, details)
-  }
-}
+export class NotFittedError extends withCode('NOT_FITTED') {}
 
 /** The backend rejected a graph, or failed while running it. */
-export class BackendError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
-    super('BACKEND', message, details, cause)
-  }
-}
+export class BackendError extends withCode('BACKEND') {}
 
 /** A fabric could not start or broke down, for example because mpirun, a library or a connection is missing. */
-export class TransportError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
-    super('TRANSPORT', message, details, cause)
-  }
-}
+export class TransportError extends withCode('TRANSPORT') {}
 
 /** One or more workers were lost before the run ended. `details.ranks` lists them. To recover, resume from the checkpoint. */
-export class PeerLostError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('PEER_LOST', message, details)
-  }
-}
+export class PeerLostError extends withCode('PEER_LOST') {}
 
 /** A worker waited longer than its timeout. `details.ranks` lists the workers that did not arrive. */
-export class CollectiveTimeoutError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('COLLECTIVE_TIMEOUT', message, details)
-  }
-}
+export class CollectiveTimeoutError extends withCode('COLLECTIVE_TIMEOUT') {}
 
 /** Workers disagree on a collective, a Program, a version or a hash. Retrying does not help; the code must be fixed. */
-export class ProtocolError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('PROTOCOL', message, details)
-  }
-}
+export class ProtocolError extends withCode('PROTOCOL') {}
 
 /** A checkpoint is missing or damaged, or does not match the run. */
-export class CheckpointError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
-    super('CHECKPOINT', message, details, cause)
-  }
-
+export class CheckpointError extends withCode('CHECKPOINT') {
   override get isUsage(): boolean {
     return true
   }
 }
 
 /** A result could not be written, because the disk is full or broken. The message says where the model is now, or what to do. */
-export class StorageError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('STORAGE', message, details)
-  }
-}
+export class StorageError extends withCode('STORAGE') {}
 
 /** The caller's `AbortSignal` or Ctrl-C stopped the work. */
 export class AbortError extends TuttiError {
@@ -170,18 +129,10 @@ export class AbortError extends TuttiError {
 }
 
 /** The loss or a parameter became NaN or infinite. `details.step` is the first such step. */
-export class DivergedError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>) {
-    super('DIVERGED', message, details)
-  }
-}
+export class DivergedError extends withCode('DIVERGED') {}
 
 /** Code on a worker threw an error that is not a `TuttiError`. `details.rank` names the worker, and `cause` is the original error. */
-export class RankFailedError extends TuttiError {
-  constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
-    super('RANK_FAILED', message, details, cause)
-  }
-}
+export class RankFailedError extends withCode('RANK_FAILED') {}
 
 const classes = {
   SHAPE: ShapeError,
@@ -200,17 +151,20 @@ const classes = {
   ABORT: AbortError,
   DIVERGED: DivergedError,
   RANK_FAILED: RankFailedError,
-} satisfies Record<ErrorCode, new (message: string, details?: Record<string, unknown>) => TuttiError>
+} satisfies Record<ErrorCode, ErrorClass>
 
 /** Rebuilds an error that was received from another thread or process. */
 export function errorFromJSON(json: ErrorJSON): TuttiError {
   return new classes[json.code](json.message, { ...json.details })
 }
 
+/** The message of any thrown value. */
+export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown))
+
 /** Serialises any thrown value. If it is not a `TuttiError`, the message starts with `rank`. */
 export function errorToJSON(thrown: unknown, rank?: number): ErrorJSON {
   if (thrown instanceof TuttiError) return thrown.toJSON()
-  const message = withoutSecrets(thrown instanceof Error ? thrown.message : String(thrown))
+  const message = withoutSecrets(messageOf(thrown))
   const stack = thrown instanceof Error ? thrown.stack && withoutSecrets(thrown.stack) : undefined
   const where = rank === undefined ? '' : `rank ${rank}: `
   return { code: 'RANK_FAILED', message: `${where}${message}`, details: { rank, stack } }

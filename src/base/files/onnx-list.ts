@@ -9,7 +9,7 @@ export type Each<Value> = (take: (value: Value) => void) => void
 const kinds = onnx.AttributeProto.AttributeType
 
 /** The tag of a length-delimited protobuf field. */
-const tagOf = (field: number): number => (field << 3) | 2
+export const tagOf = (field: number): number => (field << 3) | 2
 
 /** A long attribute of an ONNX node, encoded without an object for each value. */
 export class OnnxList {

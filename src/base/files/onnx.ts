@@ -1,10 +1,11 @@
 /** Writes ONNX models: a thin layer over the protobuf classes of `onnx-proto`. */
 import { ConfigError } from '../errors.ts'
+import { bytesOf } from '../memory/bytes-of.ts'
 import type { DType } from '../memory/dtype.ts'
 import { formatBytes } from '../text/format.ts'
 import { isBatchDim, type Shape } from '../memory/shape.ts'
 import { withChecksum } from './onnx-checksum.ts'
-import { OnnxList } from './onnx-list.ts'
+import { OnnxList, tagOf } from './onnx-list.ts'
 import { onnx } from './onnx-proto.ts'
 
 /** The ONNX element types that tutti writes. */
@@ -124,10 +125,7 @@ export class OnnxBuilder {
     if (existing !== undefined) return existing
     const name = this.#free('constant')
     this.#constants.set(key, name)
-    this.#initializers.set(
-      name,
-      onnx.TensorProto.create({ name, dims: [...shape], dataType: elementTypes[dtype], rawData: bytesOf(values, dtype) }),
-    )
+    this.#store(name, shape, dtype, encodeValues(values, dtype))
     return name
   }
 
@@ -139,8 +137,7 @@ export class OnnxBuilder {
 
   /** Stores a float32 tensor under the given name. */
   initializer(name: string, values: Float32Array, shape: readonly number[]): void {
-    const rawData = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
-    this.#initializers.set(name, onnx.TensorProto.create({ name, dims: [...shape], dataType: elementTypes.float32, rawData }))
+    this.#store(name, shape, 'float32', bytesOf(values))
   }
 
   /** Leaves the values of an initialiser out of the file. The runtime must get them from memory. */
@@ -158,10 +155,12 @@ export class OnnxBuilder {
   /** A large constant tensor. Returns its name. */
   stored(values: Float32Array | Float64Array, shape: readonly number[]): string {
     const name = this.#free('stored')
-    const dataType = values instanceof Float32Array ? elementTypes.float32 : elementTypes.float64
-    const rawData = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
-    this.#initializers.set(name, onnx.TensorProto.create({ name, dims: [...shape], dataType, rawData }))
+    this.#store(name, shape, values instanceof Float32Array ? 'float32' : 'float64', bytesOf(values))
     return name
+  }
+
+  #store(name: string, shape: readonly number[], dtype: ConstantDType, rawData: Uint8Array): void {
+    this.#initializers.set(name, onnx.TensorProto.create({ name, dims: [...shape], dataType: elementTypes[dtype], rawData }))
   }
 
   /** Encodes the file. @throws {ConfigError} if it is too large for ONNX */
@@ -191,9 +190,9 @@ export class OnnxBuilder {
     // Fields are written in order. The nodes are encoded one by one, because long lists are not part of `graph`.
     const writer = onnx.GraphProto.encode({})
     for (const [at, node] of graph.node.entries()) {
-      onnx.NodeProto.encode(node, writer.uint32(messageTag(1)).fork())
+      onnx.NodeProto.encode(node, writer.uint32(tagOf(1)).fork())
       for (const [key, value] of Object.entries(this.#nodes[at]!.attributes))
-        if (value instanceof OnnxList) writer.uint32(messageTag(5)).bytes(value.encode(key))
+        if (value instanceof OnnxList) writer.uint32(tagOf(5)).bytes(value.encode(key))
       writer.ldelim()
     }
     const tensors = encodeTensors(graph.initializer, location)
@@ -240,11 +239,8 @@ const sizeOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { le
 
 /** A protobuf field whose content is `parts`. */
 function field(number: number, parts: readonly Uint8Array[]): Uint8Array[] {
-  return [onnx.GraphProto.encode({}).uint32(messageTag(number)).uint64(sizeOf(parts)).finish(), ...parts]
+  return [onnx.GraphProto.encode({}).uint32(tagOf(number)).uint64(sizeOf(parts)).finish(), ...parts]
 }
-
-/** The tag of a field that holds a message. */
-const messageTag = (field: number): number => (field << 3) | 2
 
 function nodeProto({ opType, domain, inputs, outputs, attributes }: OnnxNode): InstanceType<typeof onnx.NodeProto> {
   return onnx.NodeProto.create({
@@ -257,7 +253,7 @@ function nodeProto({ opType, domain, inputs, outputs, attributes }: OnnxNode): I
   })
 }
 
-function bytesOf(values: readonly number[] | Float64Array, dtype: ConstantDType): Uint8Array {
+function encodeValues(values: readonly number[] | Float64Array, dtype: ConstantDType): Uint8Array {
   if (dtype === 'float32') return new Uint8Array(Float32Array.from(values).buffer)
   if (dtype === 'float64') return new Uint8Array(Float64Array.from(values).buffer)
   if (dtype === 'int32') return new Uint8Array(Int32Array.from(values).buffer)
@@ -277,7 +273,7 @@ function attribute(name: string, value: OnnxAttributes[string]): InstanceType<ty
   if ('float' in value) return onnx.AttributeProto.create({ name, type: kinds.FLOAT, f: value.float })
   if ('floats' in value) return onnx.AttributeProto.create({ name, type: kinds.FLOATS, floats: [...value.floats] })
   if ('doubles' in value) {
-    const t = { dims: [value.doubles.length], dataType: elementTypes.float64, rawData: bytesOf(value.doubles, 'float64') }
+    const t = { dims: [value.doubles.length], dataType: elementTypes.float64, rawData: encodeValues(value.doubles, 'float64') }
     return onnx.AttributeProto.create({ name, type: kinds.TENSOR, t })
   }
   if (typeof value[0] !== 'string') return onnx.AttributeProto.create({ name, type: kinds.INTS, ints: [...(value as readonly number[])] })

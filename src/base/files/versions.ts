@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs'
 import { bundledFault } from '../bundled.ts'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { onnxruntimePackage } from '../memory/vendored-packages.ts'
+import { onnxruntimePackage, versionIn } from '../memory/vendored-packages.ts'
 
 /** The version of this package. */
 export function packageVersion(): string {
@@ -33,7 +32,7 @@ function versionOf(name: string): string {
     const require = createRequire(import.meta.url)
     let folder = dirname(require.resolve(name))
     while (!folder.endsWith(join('node_modules', name))) folder = dirname(folder)
-    return (JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string }).version
+    return versionIn(folder)
   } catch {
     return 'not installed'
   }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { BackendError } from '../errors.ts'
+import { BackendError, messageOf } from '../errors.ts'
 import type { Segment, SharedMemory } from '../memory/segment.ts'
 import type { KernelExports } from './exports.ts'
 import type { Kernels } from './kernels.ts'
@@ -45,9 +45,8 @@ export function kernelModule(): WebAssembly.Module {
     wasm = new WebAssembly.Module(readFileSync(file))
     return wasm
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
     throw new BackendError(
-      `kernels: kernels.wasm cannot be loaded — expected a readable module at ${file.pathname}, got ${reason} ` +
+      `kernels: kernels.wasm cannot be loaded — expected a readable module at ${file.pathname}, got ${messageOf(cause)} ` +
         '(build the package, or use Node 20.19 or newer)',
       { file: file.href },
       cause,

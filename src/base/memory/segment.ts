@@ -7,7 +7,7 @@
  * Layout: `[0, 64 KiB)` is reserved for null, the kernels' constants and the allocation counter. Arrays follow by bump allocation in steps
  * of 64 bytes. The last 64 bytes stay free. Single arrays are never freed, so give arrays with the same lifetime their own segment.
  */
-import { MemoryError, ShapeError } from '../errors.ts'
+import { MemoryError, messageOf, ShapeError } from '../errors.ts'
 import { koffi } from './koffi.ts'
 import { arrayConstructor, type ArrayOf, bytesPerElement, type DType, dtypeOf, type NumericArray } from './dtype.ts'
 import { alignmentBytes, allocationBytes, type Handle } from './handle.ts'
@@ -138,15 +138,15 @@ export class Segment {
     if (!Number.isSafeInteger(length) || length < 0) {
       throw new ShapeError(`segment "${this.label}": cannot allocate "${label}" — expected a non-negative integer length, got ${length}`)
     }
+    const asked = allocationBytes(dtype, length)
     if (!this.#creator || this.#closed) {
       const why = this.#closed ? 'the segment is closed' : 'this thread is attached only'
       throw new MemoryError(
         `segment "${this.label}": cannot allocate "${label}" — expected the open segment of its creator, got a call where ${why} ` +
           '(allocate where it was created and pass a handle)',
-        this.#figures(allocationBytes(dtype, length), label),
+        this.#figures(asked, label),
       )
     }
-    const asked = allocationBytes(dtype, length)
     const used = this.usedBytes
     if (asked > this.sizeBytes - used) {
       throw new MemoryError(
@@ -251,9 +251,8 @@ function sharedMemory(pages: number, sizeBytes: number, label: string): WebAssem
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true })
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
     throw new MemoryError(
-      `segment "${label}": cannot be created — expected ${sizeBytes} bytes of address space, got none: ${reason} ` +
+      `segment "${label}": cannot be created — expected ${sizeBytes} bytes of address space, got none: ${messageOf(cause)} ` +
         '(close segments that are no longer used, or lift the limit on virtual memory)',
       { label, askedBytes: sizeBytes, usedBytes: 0, freeBytes: 0 },
     )

@@ -30,6 +30,7 @@ function folderOf(name: string): string | undefined {
   }
 }
 
-function versionIn(folder: string): string {
+/** The version of the package in a folder. */
+export function versionIn(folder: string): string {
   return (JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string }).version
 }
