@@ -1,5 +1,6 @@
 // Builds the k-d tree of point-tree.ts. The points start as rows [count, d], in float32 or in the memory of the tiles.
 
+import { swap } from './basics'
 import { TILE_BYTES } from './tiles'
 
 // The number of points whose variance chooses the column that splits a node.
@@ -34,13 +35,6 @@ function widestColumn(rows: usize, d: usize, order: usize, start: i32, end: i32)
     }
   }
   return widest
-}
-
-@inline
-function swap<T>(array: usize, i: usize, j: usize): void {
-  const held = load<T>(array + i * sizeof<T>())
-  store<T>(array + i * sizeof<T>(), load<T>(array + j * sizeof<T>()))
-  store<T>(array + j * sizeof<T>(), held)
 }
 
 // Continues to partition without branches: moves the smaller keys of [at, end) to `left`, and returns their new end.

@@ -1,6 +1,8 @@
 // Kernels that compress and decompress floats, for the codecs of src/engine/compression/. n is the number of floats.
 // The last floats, which do not fill a vector, get exactly the same bits as they would in a vector.
 
+import { setBit } from './basics'
+
 const SIGN: u32 = 0x80000000
 const MAGNITUDE: u32 = 0x7fffffff
 
@@ -29,11 +31,6 @@ function sumOf(x: usize, n: i32, squared: bool): f64 {
 
 export function sumOfMagnitudes(x: usize, n: i32): f64 {
   return sumOf(x, n, false)
-}
-
-@inline
-function setBit(bits: usize, i: i32): void {
-  store<u8>(bits + (i >> 3), (load<u8>(bits + (i >> 3)) as i32) | (1 << (i & 7)))
 }
 
 @inline

@@ -1,14 +1,10 @@
 // The O(n³) loops of systems/decomposition/parts/symmetric-eigen.ts. All run along rows.
+import { lanesSum } from './basics'
 import { philox } from './philox'
 
 @inline
 function pairs(n: usize): usize {
   return (n & ~1) << 3
-}
-
-@inline
-function both(sum: v128): f64 {
-  return f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1)
 }
 
 @inline
@@ -21,7 +17,7 @@ function dot(x: usize, y: usize, n: usize): f64 {
     other = f64x2.add(other, f64x2.mul(v128.load(x, 16), v128.load(y, 16)))
   }
   for (; x < end; x += 16, y += 16) sum = f64x2.add(sum, f64x2.mul(v128.load(x), v128.load(y)))
-  return both(f64x2.add(sum, other)) + (n & 1 ? load<f64>(x) * load<f64>(y) : 0)
+  return lanesSum(f64x2.add(sum, other)) + (n & 1 ? load<f64>(x) * load<f64>(y) : 0)
 }
 
 // y −= factor·x
@@ -45,11 +41,11 @@ function turnRow(x: usize, a: f64, p: usize, b: f64, u: usize, v: usize, factor:
     sum = f64x2.add(sum, f64x2.mul(value, v128.load(v)))
     v128.store(y, f64x2.add(v128.load(y), f64x2.mul(ff, value)))
   }
-  if ((n & 1) == 0) return both(sum)
+  if ((n & 1) == 0) return lanesSum(sum)
   const value = load<f64>(x) - (a * load<f64>(p) + b * load<f64>(u))
   store<f64>(x, value)
   store<f64>(y, load<f64>(y) + factor * value)
-  return both(sum) + value * load<f64>(v)
+  return lanesSum(sum) + value * load<f64>(v)
 }
 
 // One Householder step on the lower triangle of the first n rows, in a single pass. It finishes the previous step with A ← A − puᵀ − upᵀ,
@@ -109,10 +105,10 @@ function multiplyFour(a: usize, stride: usize, x: usize, y: usize, j: usize): vo
     v128.store(y + at, f64x2.add(v128.load(y + at), some))
   }
   const into = y + (j << 3)
-  store<f64>(into, both(s0))
-  store<f64>(into, both(s1), 8)
-  store<f64>(into, both(s2), 16)
-  store<f64>(into, both(s3), 24)
+  store<f64>(into, lanesSum(s0))
+  store<f64>(into, lanesSum(s1), 8)
+  store<f64>(into, lanesSum(s2), 16)
+  store<f64>(into, lanesSum(s3), 24)
 }
 
 // y ← Ax. Reads only the lower triangle of A.

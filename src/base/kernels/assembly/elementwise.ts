@@ -17,8 +17,9 @@ function combine<T>(op: i32, a: T, b: T): T {
   return op == MAX ? max<T>(a, b) : min<T>(a, b)
 }
 
+// With `alsoToB`, which is a constant like `op`, the result also replaces b.
 @inline
-function reduceInto<T>(op: i32, a: usize, b: usize, into: usize, n: usize): void {
+function reduceInto<T>(op: i32, a: usize, b: usize, into: usize, n: usize, alsoToB: bool): void {
   const bytes = n * sizeof<T>()
   const end = a + bytes
   const blocks = a + (bytes & ~63)
@@ -31,67 +32,44 @@ function reduceInto<T>(op: i32, a: usize, b: usize, into: usize, n: usize): void
     v128.store(into, r1, 16)
     v128.store(into, r2, 32)
     v128.store(into, r3, 48)
+    if (alsoToB) {
+      v128.store(b, r0)
+      v128.store(b, r1, 16)
+      v128.store(b, r2, 32)
+      v128.store(b, r3, 48)
+    }
   }
-  for (; a < end; a += sizeof<T>(), b += sizeof<T>(), into += sizeof<T>()) store<T>(into, combine<T>(op, load<T>(a), load<T>(b)))
-}
-
-@inline
-function reduceTwo<T>(op: i32, a: usize, b: usize, n: usize): void {
-  const bytes = n * sizeof<T>()
-  const end = a + bytes
-  const blocks = a + (bytes & ~63)
-  for (; a < blocks; a += 64, b += 64) {
-    const r0 = combineLanes<T>(op, v128.load(a), v128.load(b))
-    const r1 = combineLanes<T>(op, v128.load(a, 16), v128.load(b, 16))
-    const r2 = combineLanes<T>(op, v128.load(a, 32), v128.load(b, 32))
-    const r3 = combineLanes<T>(op, v128.load(a, 48), v128.load(b, 48))
-    v128.store(a, r0)
-    v128.store(a, r1, 16)
-    v128.store(a, r2, 32)
-    v128.store(a, r3, 48)
-    v128.store(b, r0)
-    v128.store(b, r1, 16)
-    v128.store(b, r2, 32)
-    v128.store(b, r3, 48)
-  }
-  for (; a < end; a += sizeof<T>(), b += sizeof<T>()) {
+  for (; a < end; a += sizeof<T>(), b += sizeof<T>(), into += sizeof<T>()) {
     const r = combine<T>(op, load<T>(a), load<T>(b))
-    store<T>(a, r)
-    store<T>(b, r)
+    store<T>(into, r)
+    if (alsoToB) store<T>(b, r)
   }
 }
 
 @inline
-function reduceOf<T>(op: i32, a: usize, b: usize, into: usize, n: usize): void {
-  if (op == SUM) reduceInto<T>(SUM, a, b, into, n)
-  else if (op == MAX) reduceInto<T>(MAX, a, b, into, n)
-  else reduceInto<T>(2, a, b, into, n)
-}
-
-@inline
-function reduceBothOf<T>(op: i32, a: usize, b: usize, n: usize): void {
-  if (op == SUM) reduceTwo<T>(SUM, a, b, n)
-  else if (op == MAX) reduceTwo<T>(MAX, a, b, n)
-  else reduceTwo<T>(2, a, b, n)
+function reduceOf<T>(op: i32, a: usize, b: usize, into: usize, n: usize, alsoToB: bool): void {
+  if (op == SUM) reduceInto<T>(SUM, a, b, into, n, alsoToB)
+  else if (op == MAX) reduceInto<T>(MAX, a, b, into, n, alsoToB)
+  else reduceInto<T>(2, a, b, into, n, alsoToB)
 }
 
 export function reduceFloat32(op: i32, a: usize, b: usize, into: usize, n: usize): void {
-  reduceOf<f32>(op, a, b, into, n)
+  reduceOf<f32>(op, a, b, into, n, false)
 }
 export function reduceFloat64(op: i32, a: usize, b: usize, into: usize, n: usize): void {
-  reduceOf<f64>(op, a, b, into, n)
+  reduceOf<f64>(op, a, b, into, n, false)
 }
 export function reduceInt32(op: i32, a: usize, b: usize, into: usize, n: usize): void {
-  reduceOf<i32>(op, a, b, into, n)
+  reduceOf<i32>(op, a, b, into, n, false)
 }
 export function reduceBothFloat32(op: i32, a: usize, b: usize, n: usize): void {
-  reduceBothOf<f32>(op, a, b, n)
+  reduceOf<f32>(op, a, b, a, n, true)
 }
 export function reduceBothFloat64(op: i32, a: usize, b: usize, n: usize): void {
-  reduceBothOf<f64>(op, a, b, n)
+  reduceOf<f64>(op, a, b, a, n, true)
 }
 export function reduceBothInt32(op: i32, a: usize, b: usize, n: usize): void {
-  reduceBothOf<i32>(op, a, b, n)
+  reduceOf<i32>(op, a, b, a, n, true)
 }
 
 @inline

@@ -1,5 +1,6 @@
 // Finds the best split of a node by impurity.
 
+import { swap } from './basics'
 import { arrange } from './code-order'
 import { beginAt, drawBelow, drawUnit } from './draw'
 import { choice, classes, codes, columns, criterion, firstColumn, highest, isExact, isRandom, items, leastLeafRows, leastLeafWeight, links, lowest, maxFeatures, missing, order, ownColumns, records, rowsOfColumn, sides, tableLength, takenColumns, totals } from './growth'
@@ -198,13 +199,6 @@ function takeColumn(next: i32): i32 {
   return takenColumns == 0 ? next : atomic.add<i32>(takenColumns, 1)
 }
 
-@inline
-function swap(a: usize, b: usize): void {
-  const held = load<i32>(a)
-  store<i32>(a, load<i32>(b))
-  store<i32>(b, held)
-}
-
 /**
  * Finds the best split of the node that `look` has read, among random features. It tries more than `maxFeatures` if all of those are
  * constant. The random numbers depend only on `place`, not on earlier nodes. If all features are tried, the first wins a tie. `low` and
@@ -225,9 +219,9 @@ export function findSplit(start: i32, place: u64, low: u64, high: u64): bool {
   for (; k < (ownColumns as usize) && (k < (maxFeatures as usize) || !differs); k++) {
     const other = k + drawBelow(ownColumns - (k as i32))
     store<i32>(drawn + (k << 2), other as i32)
-    swap(choice + (k << 2), choice + (other << 2))
+    swap<i32>(choice, k, other)
     if (tryFeature(load<i32>(choice + (k << 2)), start)) differs = true
   }
-  while (k-- > 0) swap(choice + (k << 2), choice + ((load<i32>(drawn + (k << 2)) as usize) << 2))
+  while (k-- > 0) swap<i32>(choice, k, load<i32>(drawn + (k << 2)) as usize)
   return best > -Infinity
 }

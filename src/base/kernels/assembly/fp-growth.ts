@@ -4,6 +4,7 @@
 // All arrays are int32. The sets that were found grow from the start of the free memory, and the stack of trees grows from its end. A set is
 // stored as [length, count, newest item, all items in ascending order].
 
+import { intAt, setInt } from './basics'
 import { copyLoose, decodePaths, EMPTY_LIST, listLoose } from './fp-loose'
 import { tallyItems } from './fp-paths'
 
@@ -49,16 +50,6 @@ const BLOCK = 1024
 let lists: usize = 0
 let pathBytes = 0
 
-@inline
-function get(array: usize, at: i32): i32 {
-  return load<i32>(array + (at << 2))
-}
-
-@inline
-function put(array: usize, at: i32, value: i32): void {
-  store<i32>(array + (at << 2), value)
-}
-
 function fits(length: i64): bool {
   isFull = isFull || 4 * length > i64(stack - found)
   return !isFull
@@ -85,22 +76,22 @@ function emptyTree(sets: usize, size: i32, entries: i32, paths: i32): Tree | nul
   tree.heads = pushZeros(2 * size + 2)
   tree.nodes = tree.heads + 4 * (size + 2)
   resizeTable(tree, 32 - clz(2 * paths + 1), 0)
-  put(tree.ranks, 1, -1)
+  setInt(tree.ranks, 1, -1)
   return isFull ? null : tree
 }
 
 // Finds the child of `parent` with the rank at position `at`. If there is none, that position becomes the child.
 @inline
 function childOf(tree: Tree, parent: i32, at: i32): i32 {
-  const rank = get(tree.ranks, at)
-  if (get(tree.ranks, parent + 1) == rank) return parent + 1
+  const rank = intAt(tree.ranks, at)
+  if (intAt(tree.ranks, parent + 1) == rank) return parent + 1
   let slot = ((parent * 0x2c1b3c6d + rank) * 0x9e3779b1) >>> tree.shift
-  for (let node = get(tree.table, 2 * slot); node != 0; node = get(tree.table, 2 * slot)) {
-    if (get(tree.table, 2 * slot + 1) == parent && get(tree.ranks, node) == rank) return node
+  for (let node = intAt(tree.table, 2 * slot); node != 0; node = intAt(tree.table, 2 * slot)) {
+    if (intAt(tree.table, 2 * slot + 1) == parent && intAt(tree.ranks, node) == rank) return node
     slot = (slot + 1) & (-1 >>> tree.shift)
   }
-  put(tree.table, 2 * slot, at)
-  put(tree.table, 2 * slot + 1, parent)
+  setInt(tree.table, 2 * slot, at)
+  setInt(tree.table, 2 * slot + 1, parent)
   return at
 }
 
@@ -111,18 +102,18 @@ function resizeTable(tree: Tree, bits: i32, oldSlots: i32): void {
   tree.table = pushZeros(2 << bits)
   tree.shift = 32 - bits
   tree.room = ((1 << bits) - oldSlots) / 2
-  for (let slot = 0; slot < oldSlots; slot++) if (get(old, 2 * slot) != 0) childOf(tree, get(old, 2 * slot + 1), get(old, 2 * slot))
+  for (let slot = 0; slot < oldSlots; slot++) if (intAt(old, 2 * slot) != 0) childOf(tree, intAt(old, 2 * slot + 1), intAt(old, 2 * slot))
 }
 
 // Stores the path that has been written after the stored ones, with new nodes at [at, end).
 @inline
 function addNodes(tree: Tree, at: i32, end: i32, count: i32): void {
   for (const ranks = tree.ranks, counts = tree.counts, nodes = tree.nodes; at < end; at++) {
-    put(counts, at, count)
-    put(nodes, get(ranks, at), get(nodes, get(ranks, at)) + 1)
+    setInt(counts, at, count)
+    setInt(nodes, intAt(ranks, at), intAt(nodes, intAt(ranks, at)) + 1)
   }
-  put(tree.ranks, end, -1)
-  put(tree.counts, end, 0)
+  setInt(tree.ranks, end, -1)
+  setInt(tree.counts, end, 0)
   tree.end = end + 1
 }
 
@@ -137,8 +128,8 @@ function insert(tree: Tree, end: i32, count: i32): i32 {
       if (--tree.room == 0) resizeTable(tree, 34 - tree.shift, 1 << (32 - tree.shift))
       return end - at
     }
-    put(counts, node, get(counts, node) + count)
-    put(counts, at, 0)
+    setInt(counts, node, intAt(counts, node) + count)
+    setInt(counts, at, 0)
   }
   return 0
 }
@@ -146,9 +137,9 @@ function insert(tree: Tree, end: i32, count: i32): i32 {
 // Inserts n values of `decodePaths`, with the ranks that `tally` gives them. The export prevents inlining: V8 optimises only between calls.
 export function insertDecoded(tree: Tree, decoded: usize, n: i32, shares: bool): void {
   for (let at = 0, start = tree.end, end = start, ranks = tree.ranks, totals = tally; at < n; at++) {
-    const kept = get(totals, get(decoded, at))
-    const ends = -i32(get(decoded, at) == -1)
-    put(ranks, end, kept - 1)
+    const kept = intAt(totals, intAt(decoded, at))
+    const ends = -i32(intAt(decoded, at) == -1)
+    setInt(ranks, end, kept - 1)
     end += i32(kept > 0)
     if (((end - start) & ends) > 1) {
       if (!shares) addNodes(tree, start, end, 1)
@@ -166,17 +157,17 @@ export function listNodes(tree: Tree, first: i32, end: i32, start: i32): i32 {
     let wanted = 0
     let ends = 0
     for (let at = min(first + 32, end) - 1; at >= first; at--) {
-      wanted = 2 * wanted + (get(totals, get(ranks, at)) & i32(get(counts, at) > 0))
-      ends = 2 * ends + (get(ranks, at) >>> 31)
+      wanted = 2 * wanted + (intAt(totals, intAt(ranks, at)) & i32(intAt(counts, at) > 0))
+      ends = 2 * ends + (intAt(ranks, at) >>> 31)
     }
     for (; wanted != 0; wanted &= wanted - 1) {
       const at = first + ctz(wanted)
       const earlierEnds = ends & (wanted ^ (wanted - 1))
-      const entry = get(heads, get(ranks, at) + 1)
-      put(heads, get(ranks, at) + 1, entry + 3)
-      put(header, entry, select(first + 32 - clz(earlierEnds), start, earlierEnds != 0))
-      put(header, entry + 1, at)
-      put(header, entry + 2, get(counts, at))
+      const entry = intAt(heads, intAt(ranks, at) + 1)
+      setInt(heads, intAt(ranks, at) + 1, entry + 3)
+      setInt(header, entry, select(first + 32 - clz(earlierEnds), start, earlierEnds != 0))
+      setInt(header, entry + 1, at)
+      setInt(header, entry + 2, intAt(counts, at))
     }
     if (ends != 0) start = first + 32 - clz(ends)
   }
@@ -185,11 +176,11 @@ export function listNodes(tree: Tree, first: i32, end: i32, start: i32): i32 {
 
 // Builds the header table of every `step`-th rank from `first` on, in place of the hash table, and finds the sets of these ranks.
 function growRanks(tree: Tree, first: i32, step: i32): void {
-  for (let rank = first; rank < tree.size; rank += step) put(tally, rank, 1)
+  for (let rank = first; rank < tree.size; rank += step) setInt(tally, rank, 1)
   let length = 0
   for (let rank = 0; rank < tree.size; rank++) {
-    put(tree.heads, rank + 1, length)
-    length += 3 * get(tally, rank) * get(tree.nodes, rank)
+    setInt(tree.heads, rank + 1, length)
+    length += 3 * intAt(tally, rank) * intAt(tree.nodes, rank)
   }
   stack = tree.heads
   if (!fits(length)) return
@@ -204,34 +195,34 @@ function growRanks(tree: Tree, first: i32, step: i32): void {
 
 // Stores the set of `length` items and one more item.
 function addSet(items: usize, length: i32, item: i32, count: i32): void {
-  put(found, 0, length + 1)
-  put(found, 1, count)
-  put(found, 2, item)
+  setInt(found, 0, length + 1)
+  setInt(found, 1, count)
+  setInt(found, 2, item)
   let at = length
-  for (; at > 0 && get(items, at - 1) > item; at--) put(found, 3 + at, get(items, at - 1))
-  put(found, 3 + at, item)
-  while (at-- > 0) put(found, 3 + at, get(items, at))
+  for (; at > 0 && intAt(items, at - 1) > item; at--) setInt(found, 3 + at, intAt(items, at - 1))
+  setInt(found, 3 + at, item)
+  while (at-- > 0) setInt(found, 3 + at, intAt(items, at))
   found += (length + 4) << 2
 }
 
 // Clears the tally of a rank. If the rank is frequent, it joins the ascending list of pairs (count, rank). Returns the new size of the list.
 @inline
 function keepFrequent(rank: i32, list: usize, size: i32): i32 {
-  const count = get(tally, rank)
-  put(tally, rank, 0)
+  const count = intAt(tally, rank)
+  setInt(tally, rank, 0)
   if (count < least) return size
   let at = list + (size << 3)
-  for (; at > list && get(at, -1) > rank; at -= 8) store<u64>(at, load<u64>(at - 8))
-  put(at, 0, count)
-  put(at, 1, rank)
+  for (; at > list && intAt(at, -1) > rank; at -= 8) store<u64>(at, load<u64>(at - 8))
+  setInt(at, 0, count)
+  setInt(at, 1, rank)
   return size + 1
 }
 
 // Finds all sets that extend the set of a rank by earlier ranks.
 function grow(tree: Tree, rank: i32): void {
-  const length = get(tree.sets, 0)
+  const length = intAt(tree.sets, 0)
   if (rank == 0 || length == maxLength || !fits(pathBytes / 4 + 8)) return
-  const prefixes = length == 1 ? copyLoose(get(lists, rank), stack) : stack
+  const prefixes = length == 1 ? copyLoose(intAt(lists, rank), stack) : stack
   const loose = i32(stack - prefixes)
   stack = prefixes & ~3
   if (!fits(i64(rank) * (length + 6) + loose)) return
@@ -240,42 +231,42 @@ function grow(tree: Tree, rank: i32): void {
   store<u64>(tally - 8, 0)
   const ranks = tree.ranks
   const totals = tally
-  const first = tree.header + (get(tree.heads, rank) << 2)
-  const last = tree.header + (get(tree.heads, rank + 1) << 2)
+  const first = tree.header + (intAt(tree.heads, rank) << 2)
+  const last = tree.header + (intAt(tree.heads, rank + 1) << 2)
   let entries = loose
   for (let entry = first; entry < last; entry += 12) {
-    entries += get(entry, 1) - get(entry, 0) + 1
-    for (let at = get(entry, 0), node = get(entry, 1), count = get(entry, 2); at < node; at++)
-      put(totals, get(ranks, at), get(totals, get(ranks, at)) + count)
+    entries += intAt(entry, 1) - intAt(entry, 0) + 1
+    for (let at = intAt(entry, 0), node = intAt(entry, 1), count = intAt(entry, 2); at < node; at++)
+      setInt(totals, intAt(ranks, at), intAt(totals, intAt(ranks, at)) + count)
   }
   const list = push(2 * rank)
   let size = 0
   // With very many items, a visit to every earlier rank would take most of the time.
   if (entries < rank >> 4) {
-    for (let at = 0; at < loose; at++) size = keepFrequent(get(decoded, at), list, size)
+    for (let at = 0; at < loose; at++) size = keepFrequent(intAt(decoded, at), list, size)
     for (let entry = first; entry < last; entry += 12)
-      for (let at = get(entry, 0); at < get(entry, 1); at++) size = keepFrequent(get(ranks, at), list, size)
+      for (let at = intAt(entry, 0); at < intAt(entry, 1); at++) size = keepFrequent(intAt(ranks, at), list, size)
   } else for (let each = 0; each < rank; each++) size = keepFrequent(each, list, size)
   const sets = found
   const items = tree.sets + ((rank * (length + 3) + 3) << 2)
-  for (let i = 0; i < size; i++) addSet(items, length, get(tree.sets, get(list, 2 * i + 1) * (length + 3) + 2), get(list, 2 * i))
+  for (let i = 0; i < size; i++) addSet(items, length, intAt(tree.sets, intAt(list, 2 * i + 1) * (length + 3) + 2), intAt(list, 2 * i))
   setsLeft -= size
 
   const conditional = size > 1 && length + 1 != maxLength ? emptyTree(sets, size, entries, i32((last - first) / 12) + loose / 64) : null
   if (conditional == null) return
-  for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), i + 1)
+  for (let i = 0; i < size; i++) setInt(totals, intAt(list, 2 * i + 1), i + 1)
   for (let entry = first, into = conditional.ranks; entry < last; entry += 12) {
     let end = conditional.end
-    for (let at = get(entry, 0), node = get(entry, 1); at < node; at++) {
-      const kept = get(totals, get(ranks, at))
-      put(into, end, kept - 1)
+    for (let at = intAt(entry, 0), node = intAt(entry, 1); at < node; at++) {
+      const kept = intAt(totals, intAt(ranks, at))
+      setInt(into, end, kept - 1)
       end += i32(kept > 0)
     }
     // A single rank has no ranks above it, so it adds nothing to any count.
-    if (end > conditional.end + 1) insert(conditional, end, get(entry, 2))
+    if (end > conditional.end + 1) insert(conditional, end, intAt(entry, 2))
   }
   insertDecoded(conditional, decoded, loose, true)
-  for (let i = 0; i < size; i++) put(totals, get(list, 2 * i + 1), 0)
+  for (let i = 0; i < size; i++) setInt(totals, intAt(list, 2 * i + 1), 0)
   growRanks(conditional, 1, 1)
 }
 
@@ -298,9 +289,9 @@ export function fpGrowth(order: usize, room: i32, size: i32, entries: i32, group
   tally = pushZeros(size + 2) + 8
   const decoded = push(BLOCK + 5 * size + 1)
   for (let rank = 0; rank < size; rank++) {
-    addSet(0, 0, get(order, rank), 0)
-    put(tally, rank, rank + 1)
-    if (rank % groups == group) put(lists, rank, i32(EMPTY_LIST))
+    addSet(0, 0, intAt(order, rank), 0)
+    setInt(tally, rank, rank + 1)
+    if (rank % groups == group) setInt(lists, rank, i32(EMPTY_LIST))
   }
   let paths = 0
   for (let at = 0; at < entries; at += 16) paths += popcnt(i8x16.bitmask(i8x16.eq(v128.load(bytes + at), i8x16.splat(0))))

@@ -2,14 +2,12 @@
 //
 // Four rows are processed at a time, so that centres and sums are read once for all four. Each sum still adds the rows in order.
 
-@inline
-function wide(row: usize): v128 {
-  return f64x2.promote_low_f32x4(v128.load64_zero(row))
-}
+import { two } from './basics'
+import { addDense } from './linear'
 
 @inline
 function addSquares(sum: v128, row: usize, center: v128): v128 {
-  const apart = f64x2.sub(wide(row), center)
+  const apart = f64x2.sub(two<f32>(row), center)
   return f64x2.add(sum, f64x2.mul(apart, apart))
 }
 
@@ -48,11 +46,7 @@ function distances(n: usize, row: usize, center: usize, d: usize, into: usize, f
 
 @inline
 function addRow(row: usize, factor: f64, sums: usize, d: usize): void {
-  if (factor == 0) return
-  const f = f64x2.splat(factor)
-  const odd = sums + ((d & ~1) << 3)
-  for (; sums < odd; sums += 16, row += 8) v128.store(sums, f64x2.add(v128.load(sums), f64x2.mul(f, wide(row))))
-  if (d & 1) store<f64>(sums, load<f64>(sums) + factor * (load<f32>(row) as f64))
+  if (factor != 0) addDense<f32>(row, d, factor, sums)
 }
 
 @inline
@@ -64,10 +58,10 @@ function addFour(row: usize, a: f64, b: f64, c: f64, e: f64, sums: usize, d: usi
   const fe = f64x2.splat(e)
   const odd = sums + ((d & ~1) << 3)
   for (; sums < odd; sums += 16, row += 8) {
-    let sum = f64x2.add(v128.load(sums), f64x2.mul(fa, wide(row)))
-    sum = f64x2.add(sum, f64x2.mul(fb, wide(row + next)))
-    sum = f64x2.add(sum, f64x2.mul(fc, wide(row + 2 * next)))
-    v128.store(sums, f64x2.add(sum, f64x2.mul(fe, wide(row + 3 * next))))
+    let sum = f64x2.add(v128.load(sums), f64x2.mul(fa, two<f32>(row)))
+    sum = f64x2.add(sum, f64x2.mul(fb, two<f32>(row + next)))
+    sum = f64x2.add(sum, f64x2.mul(fc, two<f32>(row + 2 * next)))
+    v128.store(sums, f64x2.add(sum, f64x2.mul(fe, two<f32>(row + 3 * next))))
   }
   if (!(d & 1)) return
   let sum = load<f64>(sums) + a * (load<f32>(row) as f64)

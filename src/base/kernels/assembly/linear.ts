@@ -1,6 +1,6 @@
 // The forward and backward products of linear models, in float64. Weights are `[d, lanes]`, where `lanes` is the number of outputs padded
 // to 1 or an even number. Rows are dense (`columns` is 0) or sparse.
-import { two } from './products'
+import { two } from './basics'
 
 /** x . w of a dense row and one output. */
 @inline
@@ -31,12 +31,6 @@ export function dotDense<T>(x: usize, w: usize, d: usize): f64 {
   return f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1) + rest
 }
 
-/** Two elements as float64. */
-@inline
-function pairAt<T>(x: usize): v128 {
-  return sizeof<T>() == 4 ? f64x2.promote_low_f32x4(v128.load64_zero(x)) : v128.load(x)
-}
-
 /** into += r . x of four dense rows, d elements apart. */
 @inline
 function addFour<T>(x: usize, d: usize, r: usize, into: usize): void {
@@ -49,8 +43,8 @@ function addFour<T>(x: usize, d: usize, r: usize, into: usize): void {
   const r3 = v128.load64_splat(r, 24)
   const end = x + second
   for (; x + 2 * sizeof<T>() <= end; x += 2 * sizeof<T>(), into += 16) {
-    const a = f64x2.add(f64x2.mul(r0, pairAt<T>(x)), f64x2.mul(r1, pairAt<T>(x + second)))
-    const b = f64x2.add(f64x2.mul(r2, pairAt<T>(x + third)), f64x2.mul(r3, pairAt<T>(x + fourth)))
+    const a = f64x2.add(f64x2.mul(r0, two<T>(x)), f64x2.mul(r1, two<T>(x + second)))
+    const b = f64x2.add(f64x2.mul(r2, two<T>(x + third)), f64x2.mul(r3, two<T>(x + fourth)))
     v128.store(into, f64x2.add(v128.load(into), f64x2.add(a, b)))
   }
   if (x < end) {
@@ -66,7 +60,7 @@ export function addDense<T>(x: usize, d: usize, r: f64, into: usize): void {
   const end = x + d * sizeof<T>()
   const factor = f64x2.splat(r)
   for (; x + 2 * sizeof<T>() <= end; x += 2 * sizeof<T>(), into += 16)
-    v128.store(into, f64x2.add(v128.load(into), f64x2.mul(factor, pairAt<T>(x))))
+    v128.store(into, f64x2.add(v128.load(into), f64x2.mul(factor, two<T>(x))))
   if (x < end) store<f64>(into, load<f64>(into) + r * (load<T>(x) as f64))
 }
 

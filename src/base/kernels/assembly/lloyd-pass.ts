@@ -1,5 +1,6 @@
 // The state of one pass of lloyd.ts in scratch memory, and the table of centres for scoring rows.
 
+import { lanesSum } from './basics'
 import { recordBytes } from './survey'
 
 @unmanaged
@@ -141,11 +142,6 @@ function pairFromMean(m: usize, isLast: bool, inverse: f64, mean: usize): v128 {
 }
 
 @inline
-function bothOf(sums: v128): f64 {
-  return f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1)
-}
-
-@inline
 function sumsOfPairs(a: v128, b: v128): v128 {
   return f64x2.add(v128.shuffle<f64>(a, b, 0, 2), v128.shuffle<f64>(a, b, 1, 3))
 }
@@ -229,8 +225,8 @@ export function tabulate(p: Pass, mean: usize, bytes: bool): void {
       crosses = f64x2.add(crosses, f64x2.mul(t, isLast ? v128.load64_zero(g) : v128.load(g)))
     }
     m -= (p.d & 1) << 2
-    const norm = bothOf(norms)
-    const b = norm + 2 * bothOf(crosses)
+    const norm = lanesSum(norms)
+    const b = norm + 2 * lanesSum(crosses)
     longest = max(longest, sqrt(norm))
     highest = max(highest, abs(b / 2))
     store<f32>(p.bias + (c << 2), (b / 2) as f32)

@@ -2,6 +2,8 @@
 // losses are sums of integers too, so no result depends on the order of the rows or on the number of workers. Address 0 for `weights` means
 // no weights.
 
+import { lanesSum } from './basics'
+
 // V8 builds a constant vector anew at each use, which takes several instructions. So the constants are loaded from tables.
 
 /** The limits of x; 1/ln 2; a number whose addition leaves the nearest integer in the low bits; ln 2 in two parts; 1. */
@@ -96,11 +98,6 @@ function addWhole(sum: v128, values: v128, left: i32): v128 {
 }
 
 @inline
-function total(sum: v128): f64 {
-  return f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1)
-}
-
-@inline
 function weightOf(weights: usize, row: i32): v128 {
   return weights == 0 ? f32x4.splat(1) : v128.load(weights + ((row as usize) << 2))
 }
@@ -145,7 +142,7 @@ export function logisticPairs(
       storePairs(at, h, whole(f32x4.mul(f32x4.mul(w, gradientUnit), f32x4.sub(p, y))))
     }
   }
-  return total(loss)
+  return lanesSum(loss)
 }
 
 /**
@@ -185,7 +182,7 @@ export function softmaxPairs(
     }
     loss = addWhole(loss, whole(f32x4.mul(f32x4.mul(w, f32x4.splat(lossUnit)), f32x4.sub(log4(sum), own))), count - row)
   }
-  return total(loss)
+  return lanesSum(loss)
 }
 
 /**
@@ -205,7 +202,7 @@ export function squaredPairs(
     loss = f64x2.add(loss, squares(kept, r, lossUnit))
     loss = f64x2.add(loss, squares(v128.shuffle<i32>(kept, kept, 2, 3, 0, 1), v128.shuffle<i32>(r, r, 2, 3, 0, 1), lossUnit))
   }
-  return total(loss)
+  return lanesSum(loss)
 }
 
 /** The first two products, rounded to integers. */

@@ -2,6 +2,7 @@
 // the distance it moves. While the margin exceeds the moves of both centres, the row keeps its centre and is skipped (Hamerly, Making
 // k-means even faster, SDM 2010).
 
+import { addDense } from './linear'
 import { HUGE, Pass } from './lloyd-pass'
 
 // Whether row i keeps its centre, because its margin exceeds the moves of the centres.
@@ -40,13 +41,7 @@ export function keepMargin(p: Pass, i: usize, c: usize, apart: f64, length: f64)
 // Removes a row from a centre's sums (sign −1), or adds it (sign 1).
 @inline
 export function moveFloats(p: Pass, row: usize, c: usize, sign: f64): void {
-  const s = f64x2.splat(sign)
-  let into = p.sums + ((c * p.d) << 3)
-  const odd = into + ((p.d & ~1) << 3)
-  for (; into < odd; into += 16, row += 8) {
-    v128.store(into, f64x2.add(v128.load(into), f64x2.mul(s, f64x2.promote_low_f32x4(v128.load64_zero(row)))))
-  }
-  if (p.d & 1) store<f64>(into, load<f64>(into) + sign * (load<f32>(row) as f64))
+  addDense<f32>(row, p.d, sign, p.sums + ((c * p.d) << 3))
   store<f64>(p.counts + (c << 3), load<f64>(p.counts + (c << 3)) + sign)
 }
 

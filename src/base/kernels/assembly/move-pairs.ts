@@ -1,5 +1,5 @@
 // Sequential minimal optimisation; see systems/svm/parts/smo.ts for the formulas.
-import { two } from './products'
+import { two } from './basics'
 
 /** The byte offsets of the float64 arrays of a set, [256] each. The caller fills the first four. */
 const COEF: usize = 0

@@ -1,8 +1,9 @@
 // Grows a boosted tree, best leaf first, in passes. A pass plans some jobs, parts their rows, and settles them: it builds the histogram of
 // one child, subtracts it from that of the parent, and searches both children. Workers exchange messages between these steps.
 
+import { hasBit, intAt, setInt } from './basics'
 import { spreadSums } from './joint-bins'
-import { columnBytes, Grower, hasBit, intAt, listed, Node, nodeAt, ruleBytes, setInt, setOf, setTotals, stepOf, Task } from './pair-nodes'
+import { columnBytes, Grower, listed, Node, nodeAt, ruleBytes, setOf, setTotals, stepOf, Task } from './pair-nodes'
 import { forbid, searchPairs } from './pair-search'
 import { partitionByTable, partitionRows } from './partition-rows'
 import { addToRows, clearSums, countColumn, histogramCounts, histogramPairs, subtractSums } from './trees'

@@ -3,8 +3,9 @@
 //
 //   [rows, gradient, hessian, 0 | the row counts of the split's column | the used bins of a histogram, if the job needs one]
 
+import { intAt } from './basics'
 import { addChildren, columnOf, countRows, countsOneColumn, countSplitColumn, needsHistograms, partBy, partNode, reject, search, searchChildren, sumRows } from './pair-growth'
-import { columnBytes, Grower, intAt, listed, Node, setTotals, Split, Task } from './pair-nodes'
+import { columnBytes, Grower, listed, Node, setTotals, Split, Task } from './pair-nodes'
 
 const headBytes: usize = 16 + columnBytes
 

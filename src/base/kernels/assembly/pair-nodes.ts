@@ -1,6 +1,8 @@
 // The state of a growing boosted tree. It lives in memory, because the workers of `virtual` share the globals of this module.
 // base/kernels/pair-grower.ts lists the fields in the same order, and describes those that the caller sets.
 
+import { intAt } from './basics'
+
 /** The bytes of one column in a histogram, and in the table of a node's forbidden splits. */
 export const columnBytes = 2048
 export const ruleBytes = 32
@@ -167,16 +169,6 @@ export class Grower {
 }
 
 @inline
-export function intAt(list: usize, i: i32): i32 {
-  return load<i32>(list + ((i as usize) << 2))
-}
-
-@inline
-export function setInt(list: usize, i: i32, value: i32): void {
-  store<i32>(list + ((i as usize) << 2), value)
-}
-
-@inline
 export function listed(list: usize, i: i32): Node {
   return changetype<Node>(intAt(list, i))
 }
@@ -189,16 +181,6 @@ export function nodeAt(g: Grower, i: i32): Node {
 @inline
 export function setOf(split: Split): usize {
   return changetype<usize>(split) + offsetof<Split>('set0')
-}
-
-@inline
-export function hasBit(set: usize, bit: i32): bool {
-  return (((load<u8>(set + (bit >> 3)) as i32) >> (bit & 7)) & 1) != 0
-}
-
-@inline
-export function setBit(set: usize, bit: i32): void {
-  store<u8>(set + (bit >> 3), (load<u8>(set + (bit >> 3)) as i32) | (1 << (bit & 7)))
 }
 
 /** The Newton step -G/(H + l2), within the bounds of a node. */

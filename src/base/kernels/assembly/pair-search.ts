@@ -3,7 +3,8 @@
 // Histograms do not count rows, so a side may have too few. The caller finds that out when it parts the rows. It then counts them, forbids
 // such splits, and searches again. This costs less than counting the rows of every node by bin.
 
-import { columnBytes, Grower, hasBit, intAt, Kind, Node, nodeAt, ruleBytes, setBit, setInt, setOf, setTotals, stepOf } from './pair-nodes'
+import { hasBit, intAt, setBit, setInt } from './basics'
+import { columnBytes, Grower, Kind, Node, nodeAt, ruleBytes, setOf, setTotals, stepOf } from './pair-nodes'
 import { philox } from './philox'
 
 /** G^2 / (H + l2) of the whole node. */

@@ -7,17 +7,11 @@
 // power: Σ w·x(x·W + b)ᵀ, a covariance times a thin matrix, without forming the covariance. multiply: x·W + b. Both turn a row into a list
 // of its non-zero values, and multiply each with one row of W.
 
+import { addPair, two } from './basics'
+
 const BLOCK: usize = 64
 
 export enum Kind { float32, uint8, float64, int32, sparse32, sparse64 }
-
-// Two elements as float64.
-@inline
-export function two<T>(at: usize): v128 {
-  if (sizeof<T>() == 8) return v128.load(at)
-  if (sizeof<T>() == 1) return f64x2.replace_lane(f64x2.splat(load<u8>(at) as f64), 1, load<u8>(at, 1) as f64)
-  return isFloat<T>() ? f64x2.promote_low_f32x4(v128.load64_zero(at)) : f64x2.convert_low_i32x4_s(v128.load64_zero(at))
-}
 
 // Whether four elements are all zeros.
 @inline
@@ -25,11 +19,6 @@ function isZero<T>(at: usize): bool {
   if (sizeof<T>() == 1) return load<u32>(at) == 0
   if (sizeof<T>() == 4) return !v128.any_true(v128.load(at))
   return !v128.any_true(v128.or(v128.load(at), v128.load(at, 16)))
-}
-
-@inline
-export function addPair(at: usize, pair: v128): void {
-  v128.store(at, f64x2.add(v128.load(at), pair))
 }
 
 @inline

@@ -1,6 +1,7 @@
 // The inner loops of kernel SVMs. A block compares each of many rows with up to 16 other rows: float64 [rows, 16].
+import { addPair, two } from './basics'
 import { exp } from './elementwise'
-import { addPair, Kind, two } from './products'
+import { Kind } from './products'
 
 /** Bytes of one row of a block. */
 const LINE: usize = 128
