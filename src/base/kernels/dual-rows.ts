@@ -1,7 +1,8 @@
 /** Dual coordinate descent for linear SVMs. This is the typed wrapper of assembly/dual-rows.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
-import type { DesignRows } from './linear.ts'
+import { addressesOf } from './kernel-memory.ts'
+import { type DesignRows, rowArguments, rowType } from './linear.ts'
 import { exportsFor } from './load.ts'
 
 /**
@@ -33,29 +34,27 @@ export interface DualSweep {
   readonly seed: number
 }
 
-export interface DualKernels {
-  /**
-   * Visits the first `count` rows of `order` once each, in random order. @returns how many remain; the rows that were set aside follow them
-   */
-  sweep(rows: DesignRows, machine: DualMachine, count: number, how: DualSweep): number
-}
-
 /** The kernels on `segment`, which must contain all arrays. */
-export function dualKernels(segment: Segment): DualKernels {
+export function dualKernels(segment: Segment) {
   const wasm = exportsFor(segment)
   return {
-    sweep(rows, { kept, weights, share, order, largest }, count, { most, least, seed }) {
+    /**
+     * Visits the first `count` rows of `order` once each, in random order. @returns how many remain; the rows that were set aside follow them
+     */
+    sweep(
+      rows: DesignRows,
+      { kept, weights, share, order, largest }: DualMachine,
+      count: number,
+      { most, least, seed }: DualSweep,
+    ): number {
       requireRoom('sweep', 'order', order, count)
       requireRoom('sweep', 'weights', weights, rows.width + 1)
-      return wasm[rows.values instanceof Float32Array ? 'sweepDualFloat32' : 'sweepDualFloat64'](
-        rows.starts?.byteOffset ?? 0,
-        rows.columns?.byteOffset ?? 0,
-        rows.values.byteOffset,
-        rows.width,
+      const kernel = wasm[`sweepDual${rowType(rows)}`]
+      return kernel(
+        ...rowArguments(rows),
         order.byteOffset,
         count,
-        kept.byteOffset,
-        weights.byteOffset,
+        ...addressesOf(kept, weights),
         share,
         most,
         least,

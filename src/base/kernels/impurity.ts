@@ -2,6 +2,7 @@
 import type { F32, F64, I32, U8 } from '../memory/dtype.ts'
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
+import { addressesOf } from './kernel-memory.ts'
 import { exportsFor } from './load.ts'
 
 /** Maximum number of codes per column. One more code is for missing values. */
@@ -38,7 +39,7 @@ export interface Growth {
   readonly leaves: F32
   /** The impurity decrease of each column. */
   readonly gains: F64
-  /** The addresses and limits that {@link GrowthKernels.grow} passes to the kernel. */
+  /** The addresses and limits that `grow` passes to the kernel. */
   readonly job: F64
 }
 
@@ -65,63 +66,62 @@ export interface ImpurityLimits {
   readonly taken?: I32
 }
 
-export interface GrowthKernels {
-  /**
-   * Encodes the values `x` of column f. Writes each code's lowest and highest value as float32, from the start of the column in `lowest`
-   * and `highest`.
-   */
-  code(x: F32, f: number, into: Codes, scratch: Growth): void
-  /** Seeds the random numbers of `drawRows` and `grow`. */
-  seed(low: number, high: number): void
-  /**
-   * Samples `draws` rows with replacement, and writes their counts to `weights`. `sums` holds cumulative row weights (default: equal
-   * weights).
-   */
-  drawRows(draws: number, weights: F64, sums?: F64): void
-  /** Grows a tree on the rows with a weight. @param targets - Class numbers, or float64 values. @returns the number of inner nodes */
-  grow(codes: Codes, targets: I32 | F64, classes: number, growth: Growth, limits: ImpurityLimits): number
-  /** Sets `off` to 1 for the rows that a stump misclassifies, and returns their weight. @param sides - The classes of its two sides */
-  stumpError(codes: U8, lastLeft: number, sides: Int32Array, targets: I32, weights: F64, off: F64): number
-  /** Multiplies the weights of the rows whose `off` is 1, and divides all by their sum. A positive weight stays at least 2⁻⁵². */
-  raiseWrong(weights: F64, off: F64, factor: number): void
-}
-
-type Address = number
+export type GrowthKernels = ReturnType<typeof growthKernels>
 
 /** The kernels on `segment`, which must contain all arrays. */
-export function growthKernels(segment: Segment): GrowthKernels {
+export function growthKernels(segment: Segment) {
   const wasm = exportsFor(segment)
   return {
-    code(x, f, { codes, lowest, highest, numCodes }, { records, items }) {
+    /**
+     * Encodes the values `x` of column f. Writes each code's lowest and highest value as float32, from the start of the column in `lowest`
+     * and `highest`.
+     */
+    code(x: F32, f: number, { codes, lowest, highest, numCodes }: Codes, { records, items }: Growth): void {
       const [columns, n] = [numCodes.length / 2, x.length]
       const [most, stride] = [lowest.length / columns, codes.length / columns]
       requireRoom('code', 'codes', codes, f * stride + 2 * n)
-      const of = (table: F32 | F64): Address => table.byteOffset + table.BYTES_PER_ELEMENT * f * most
+      const of = (table: F32 | F64): number => table.byteOffset + table.BYTES_PER_ELEMENT * f * most
       const counts = items.byteOffset + items.byteLength - 4 * 6144
-      const found = wasm.codeColumn(
-        x.byteOffset,
-        n,
-        most,
-        codes.byteOffset + f * stride,
-        of(lowest),
-        of(highest),
-        records.byteOffset,
-        counts,
-      )
+      const into = codes.byteOffset + f * stride
+      const found = wasm.codeColumn(x.byteOffset, n, most, into, of(lowest), of(highest), records.byteOffset, counts)
       numCodes[f] = found < 0 ? ~found : found
       numCodes[columns + f] = found < 0 ? 1 : 0
     },
-    stumpError: (codes, lastLeft, [left, right], targets, w, off) =>
+    /** Sets `off` to 1 for the rows that a stump misclassifies, and returns their weight. `left` and `right` are the classes of its sides. */
+    stumpError: (codes: U8, lastLeft: number, [left, right]: Int32Array, targets: I32, w: F64, off: F64): number =>
       wasm.stumpError(codes.byteOffset, lastLeft, left, right, targets.byteOffset, w.byteOffset, off.byteOffset, w.length),
-    raiseWrong: (w, off, factor) => wasm.raiseWrong(w.byteOffset, off.byteOffset, w.length, factor),
-    seed: (low, high) => wasm.seedDraws(low, high),
-    drawRows: (draws, weights, sums) => wasm.drawRows(draws, weights.length, sums?.byteOffset ?? 0, weights.byteOffset),
-    grow({ codes, lowest, highest, numCodes }, targets, classes, growth, limits) {
+    /** Multiplies the weights of the rows whose `off` is 1, and divides all by their sum. A positive weight stays at least 2⁻⁵². */
+    raiseWrong: (w: F64, off: F64, factor: number): void => wasm.raiseWrong(w.byteOffset, off.byteOffset, w.length, factor),
+    /** Seeds the random numbers of `drawRows` and `grow`. */
+    seed: (low: number, high: number): void => wasm.seedDraws(low, high),
+    /**
+     * Samples `draws` rows with replacement, and writes their counts to `weights`. `sums` holds cumulative row weights (default: equal
+     * weights).
+     */
+    drawRows: (draws: number, weights: F64, sums?: F64): void =>
+      wasm.drawRows(draws, weights.length, sums?.byteOffset ?? 0, weights.byteOffset),
+    /** Grows a tree on the rows with a weight. @param targets - Class numbers, or float64 values. @returns the number of inner nodes */
+    grow({ codes, lowest, highest, numCodes }: Codes, targets: I32 | F64, classes: number, growth: Growth, limits: ImpurityLimits): number {
       const columns = numCodes.length / 2
       const rows = codes.length / columns / 2
       const { weights, order, spare, records, links, items, lists, totals, choice, frontier, nodes, leaves, gains, job } = growth
       requireRoom('grow', 'weights', weights, rows)
-      const arrays = [targets, weights, order, spare, records, links, items, lists, totals, choice, frontier, nodes, leaves, gains]
+      const arrays = addressesOf(
+        targets,
+        weights,
+        order,
+        spare,
+        records,
+        links,
+        items,
+        lists,
+        totals,
+        choice,
+        frontier,
+        nodes,
+        leaves,
+        gains,
+      )
       job.set([
         rows,
         columns,
@@ -131,7 +131,7 @@ export function growthKernels(segment: Segment): GrowthKernels {
         highest.byteOffset,
         numCodes.byteOffset,
         classes,
-        ...arrays.map(({ byteOffset }) => byteOffset),
+        ...arrays,
         nodes.length / 5,
         criteria.indexOf(limits.criterion),
         limits.isRandom ? 1 : 0,

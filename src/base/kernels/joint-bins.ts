@@ -3,22 +3,10 @@
  * column of codes. A row then adds to one sum for all of them, and the sums are added to their bins afterwards. The result is the same.
  */
 import type { Allocate } from '../memory/allocate.ts'
-import type { I32, U8 } from '../memory/dtype.ts'
+import type { I32 } from '../memory/dtype.ts'
 import { exportsOn } from './kernel-memory.ts'
 import type { GrowerFields } from './pair-grower.ts'
 import { type Bins, numBins } from './trees.ts'
-
-/** The arrays for the codes. All are empty if the table is too wide or too large for a second copy. */
-export interface JointMemory {
-  /** `[rows, width]`, with about half as many columns as the bins. */
-  readonly codes: U8
-  /** The histogram of the codes. */
-  readonly sums: I32
-  /** For each code and each of its columns: 65536 · the place of the bin in a histogram + the place of the code in `sums`. */
-  readonly links: I32
-  /** Scratch for joining: 256 combinations, and a table of all possible ones. */
-  readonly table: I32
-}
 
 const [mostColumns, mostBytes] = [64, 2 ** 22]
 const tableWords = 2 ** 15
@@ -26,13 +14,19 @@ const tableWords = 2 ** 15
 /** Joining pays only if it leaves about half of the columns. */
 const jointWidth = (width: number): number => 4 * Math.ceil(width / 8)
 
-/** Allocates the arrays for bins `[rows, width]`. */
-export function layOutJoint(rows: number, width: number, allocate: Allocate): JointMemory {
+export type JointMemory = ReturnType<typeof layOutJoint>
+
+/** The arrays for the codes of bins `[rows, width]`. All are empty if the table is too wide or too large for a second copy. */
+export function layOutJoint(rows: number, width: number, allocate: Allocate) {
   const columns = width <= mostColumns && rows * width <= mostBytes && jointWidth(width) < width ? width : 0
   return {
+    /** `[rows, width]`, with about half as many columns as the bins. */
     codes: allocate('uint8', rows * jointWidth(columns), 'codes of joined bins'),
+    /** The histogram of the codes. */
     sums: allocate('int32', 2 * numBins * jointWidth(columns), 'histogram of codes'),
+    /** For each code and each of its columns: 65536 · the place of the bin in a histogram + the place of the code in `sums`. */
     links: allocate('int32', numBins * columns, 'bins of codes'),
+    /** Scratch for joining: 256 combinations, and a table of all possible ones. */
     table: allocate('int32', columns > 0 ? numBins + tableWords : 0, 'combinations of bins'),
   }
 }

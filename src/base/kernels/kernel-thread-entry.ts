@@ -1,6 +1,6 @@
 /** The entry point of a `KernelThread`. It imports only types from tutti, because any code would load a whole bundle. */
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
-import type { KernelThreadData } from './kernel-thread-data.ts'
+import type { KernelThreadData } from './kernel-thread.ts'
 
 const { module, port, kernel, values, words, states } = workerData as KernelThreadData
 const { starting, loaded, joining, idle, running, ended } = states

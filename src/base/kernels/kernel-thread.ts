@@ -1,8 +1,23 @@
-import { MessageChannel, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { BackendError } from '../errors.ts'
 import type { Segment, SharedMemory } from '../memory/segment.ts'
-import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 import { kernelModule } from './load.ts'
+
+/** The `workerData` of a `KernelThread`. */
+export interface KernelThreadData {
+  readonly module: WebAssembly.Module
+  /** Holds the `WebAssembly.Memory` when the state becomes `joining`. */
+  readonly port: MessagePort
+  readonly kernel: string
+  /** The arguments of the next call. The kernel ignores those that it does not take. */
+  readonly values: Float64Array<SharedArrayBuffer>
+  /** Two words: one of {@link threadStates}, and the last result of the kernel. */
+  readonly words: Int32Array<SharedArrayBuffer>
+  readonly states: typeof threadStates
+}
+
+/** The states of the kernel thread. In `loaded`, it waits for permission to instantiate the module. */
+const threadStates = { starting: 0, loaded: 1, joining: 2, idle: 3, running: 4, ended: 5 } as const
 
 const mostArguments = 16
 
@@ -45,7 +60,7 @@ export class KernelThread implements Disposable {
     if (Atomics.load(this.#words, 0) === threadStates.loaded) {
       // Instantiating the module rewrites the kernels' constants, so it must happen now.
       this.#tell(threadStates.joining)
-      waitWhile(this.#words, threadStates.joining)
+      this.#waitWhile(threadStates.joining)
     }
     return Atomics.load(this.#words, 0) === threadStates.idle
   }
@@ -58,7 +73,7 @@ export class KernelThread implements Disposable {
 
   /** Waits for the kernel, and returns its result. */
   end(): number {
-    waitWhile(this.#words, threadStates.running)
+    this.#waitWhile(threadStates.running)
     if (!this.isIdle) throw new BackendError(`kernels: ${this.#kernel} failed in its thread — expected it to return (report this)`)
     return this.#words[1]
   }
@@ -71,6 +86,11 @@ export class KernelThread implements Disposable {
 
   [Symbol.dispose](): void {
     this.close()
+  }
+
+  /** Waits until the state changes. This loops, because a notification may belong to an earlier change. */
+  #waitWhile(state: number): void {
+    while (Atomics.load(this.#words, 0) === state) Atomics.wait(this.#words, 0, state)
   }
 
   #tell(state: number): void {

@@ -12,6 +12,12 @@ export interface DesignRows {
   readonly columns?: Int32Array
 }
 
+/** The first arguments of every kernel that reads such rows. */
+export const rowArguments = ({ starts, columns, values, width }: DesignRows) => [...addressesOf(starts, columns, values), width] as const
+
+/** The end of the name of the kernel for such rows. */
+export const rowType = ({ values }: DesignRows) => (values instanceof Float32Array ? 'Float32' : 'Float64')
+
 /** The losses of a score z. For values y: ½(z − y)², or the error beyond ε, or its square. For classes: binary or one-vs-rest. */
 export const losses = ['squared', 'logistic', 'softmax', 'squaredHinge', 'hinge', 'squaredEpsilon', 'epsilon'] as const
 export type LinearLoss = (typeof losses)[number]
@@ -42,7 +48,7 @@ export interface ScoredRows {
   readonly curvatures?: Float64Array | undefined
 }
 
-/** The arrays of {@link LinearKernels.addBent}. `into` is `[width, lanes]`, and the others are `[lanes]`. */
+/** The arrays of `addBent`. `into` is `[width, lanes]`, and the others are `[lanes]`. */
 export interface Bent {
   readonly into: Float64Array
   readonly offsets: Float64Array
@@ -50,7 +56,7 @@ export interface Bent {
   readonly scratch: Float64Array
 }
 
-/** The state and the settings of {@link LinearKernels.adapt}. */
+/** The state and the settings of `adapt`. */
 export interface OnlineLearner {
   /** The weights, `[width + 1, lanes]`. The last row has the intercepts. */
   readonly w: Float64Array
@@ -63,164 +69,117 @@ export interface OnlineLearner {
   readonly hasIntercept: boolean
 }
 
-/**
- * Kernels for training linear models. Weights are `[width, lanes]`, where `lanes` is the number of outputs padded to 1 or an even number.
- * A slope is the derivative of the loss by a score, and a curvature is its second derivative.
- */
-export interface LinearKernels {
-  /** scores[i, :] = xᵢ·w for rows [start, end). */
-  scores(rows: DesignRows, start: number, end: number, w: Float64Array, lanes: number, scores: Float64Array): void
-  /** into += Σ xᵢ·r[i, :]ᵀ over rows [start, end). */
-  addSlopes(rows: DesignRows, start: number, end: number, r: Float64Array, lanes: number, into: Float64Array): void
-  /** into += Σ xᵢ·tᵢᵀ and sums += Σ tᵢ over rows [start, end), with tᵢ = hᵢ·(xᵢ·v + offsets). @param h - `[end − start, lanes]` */
-  addBent(rows: DesignRows, start: number, end: number, h: Float64Array, v: Float64Array, lanes: number, bent: Bent): void
-  /** into[j] += Σ hᵢ·xᵢⱼ² over rows [start, end). */
-  addSquares(rows: DesignRows, start: number, end: number, h: Float64Array, into: Float64Array): void
-  /**
-   * Adds the upper triangle of Σ hᵢ·[xᵢ, 1][xᵢ, 1]ᵀ over sparse rows [start, end) to `gram` `[size, size]`.
-   * @param places - The index of each column in `gram`, ascending, or −1 to leave it out
-   * @param scratch - At least 2·size elements
-   */
-  addProducts(
-    rows: DesignRows,
-    start: number,
-    end: number,
-    h: Float64Array,
-    places: Int32Array,
-    size: number,
-    gram: Float64Array,
-    scratch: Float64Array,
-  ): void
-  /** Replaces the scores by the slopes of a loss, times the row weights. @returns the sum of the losses */
-  slopes(shape: LossShape, rows: ScoredRows, count: number, lanes: number, outputs: number): number
-  /**
-   * Takes the step w ← w − η·g/√G, G ← G + g² for each of the rows [start, end). `scored` has their targets and weights, and its other
-   * arrays are scratch. @returns the sum of the losses, each measured before its step
-   */
-  adapt(
-    shape: LossShape,
-    rows: DesignRows,
-    start: number,
-    end: number,
-    scored: ScoredRows,
-    lanes: number,
-    outputs: number,
-    learner: OnlineLearner,
-  ): number
-  /**
-   * Replaces the upper triangle of a symmetric `[n, n]` matrix by its Cholesky factor.
-   * @param least - If a pivot falls below this fraction of its diagonal, its unknown becomes 0
-   * @param scratch - At least n elements
-   * @returns the first row that depends on earlier rows, or −1
-   */
-  factor(matrix: Float64Array, n: number, least: number, scratch: Float64Array): number
-  /** Replaces b `[n, lanes]` by the solution. @param scratch - At least `lanes` elements */
-  solve(factor: Float64Array, n: number, b: Float64Array, lanes: number, scratch: Float64Array): void
-}
+export type LinearKernels = ReturnType<typeof linearKernels>
 
-/** The kernels on `segment`, which must contain all arrays. */
-export function linearKernels(segment: Segment): LinearKernels {
+/**
+ * Kernels for training linear models on `segment`, which must contain all arrays. Weights are `[width, lanes]`, where `lanes` is the number
+ * of outputs padded to 1 or an even number. A slope is the derivative of the loss by a score, and a curvature is its second derivative.
+ */
+export function linearKernels(segment: Segment) {
   const wasm = exportsFor(segment)
-  const kindOf = ({ values }: DesignRows) => (values instanceof Float32Array ? 'Float32' : 'Float64')
-  const ofRows = (
-    name: 'linearScores' | 'addSlopes' | 'addBent' | 'addSquares' | 'adaptRows',
-    rows: DesignRows,
-    start: number,
-    end: number,
-    ...rest: number[]
-  ) => {
-    const kernel = wasm[`${name}${kindOf(rows)}`] as (...values: number[]) => number
-    return kernel(rows.starts?.byteOffset ?? 0, rows.columns?.byteOffset ?? 0, rows.values.byteOffset, rows.width, start, end, ...rest)
-  }
   return {
-    scores(rows, start, end, w, lanes, scores) {
+    /** scores[i, :] = xᵢ·w for rows [start, end). */
+    scores(rows: DesignRows, start: number, end: number, w: Float64Array, lanes: number, scores: Float64Array): void {
       requireRoom('scores', 'w', w, rows.width * lanes)
       requireRoom('scores', 'scores', scores, (end - start) * lanes)
-      ofRows('linearScores', rows, start, end, w.byteOffset, lanes, scores.byteOffset)
+      wasm[`linearScores${rowType(rows)}`](...rowArguments(rows), start, end, w.byteOffset, lanes, scores.byteOffset)
     },
-    addSlopes(rows, start, end, r, lanes, into) {
+    /** into += Σ xᵢ·r[i, :]ᵀ over rows [start, end). */
+    addSlopes(rows: DesignRows, start: number, end: number, r: Float64Array, lanes: number, into: Float64Array): void {
       requireRoom('addSlopes', 'r', r, (end - start) * lanes)
       requireRoom('addSlopes', 'into', into, rows.width * lanes)
-      ofRows('addSlopes', rows, start, end, r.byteOffset, lanes, into.byteOffset)
+      wasm[`addSlopes${rowType(rows)}`](...rowArguments(rows), start, end, r.byteOffset, lanes, into.byteOffset)
     },
-    addBent(rows, start, end, h, v, lanes, { into, offsets, sums, scratch }) {
+    /** into += Σ xᵢ·tᵢᵀ and sums += Σ tᵢ over rows [start, end), with tᵢ = hᵢ·(xᵢ·v + offsets). @param h - `[end − start, lanes]` */
+    addBent(rows: DesignRows, start: number, end: number, h: Float64Array, v: Float64Array, lanes: number, bent: Bent): void {
+      const { into, offsets, sums, scratch } = bent
       requireRoom('addBent', 'h', h, (end - start) * lanes)
       requireRoom('addBent', 'v', v, rows.width * lanes)
       requireRoom('addBent', 'into', into, rows.width * lanes)
       requireRoom('addBent', 'scratch', scratch, lanes)
-      const places = [h.byteOffset, v.byteOffset, lanes, offsets.byteOffset, sums.byteOffset, scratch.byteOffset, into.byteOffset]
-      ofRows('addBent', rows, start, end, ...places)
+      const places = addressesOf(offsets, sums, scratch, into)
+      wasm[`addBent${rowType(rows)}`](...rowArguments(rows), start, end, h.byteOffset, v.byteOffset, lanes, ...places)
     },
-    addSquares(rows, start, end, h, into) {
+    /** into[j] += Σ hᵢ·xᵢⱼ² over rows [start, end). */
+    addSquares(rows: DesignRows, start: number, end: number, h: Float64Array, into: Float64Array): void {
       requireRoom('addSquares', 'h', h, end - start)
       requireRoom('addSquares', 'into', into, rows.width)
-      ofRows('addSquares', rows, start, end, h.byteOffset, into.byteOffset)
+      wasm[`addSquares${rowType(rows)}`](...rowArguments(rows), start, end, h.byteOffset, into.byteOffset)
     },
-    addProducts(rows, start, end, h, places, size, gram, scratch) {
-      const { starts, columns, values } = rows
+    /**
+     * Adds the upper triangle of Σ hᵢ·[xᵢ, 1][xᵢ, 1]ᵀ over sparse rows [start, end) to `gram` `[size, size]`.
+     * @param places - The index of each column in `gram`, ascending, or −1 to leave it out
+     * @param scratch - At least 2·size elements
+     */
+    addProducts(
+      rows: DesignRows,
+      start: number,
+      end: number,
+      h: Float64Array,
+      places: Int32Array,
+      size: number,
+      gram: Float64Array,
+      scratch: Float64Array,
+    ): void {
       requireRoom('addProducts', 'h', h, end - start)
       requireRoom('addProducts', 'gram', gram, size * size)
       requireRoom('addProducts', 'scratch', scratch, 2 * size)
-      wasm[`addProducts${kindOf(rows)}`](
-        starts!.byteOffset,
-        columns!.byteOffset,
-        values.byteOffset,
-        start,
-        end,
-        h.byteOffset,
-        places.byteOffset,
-        size,
-        gram.byteOffset,
-        scratch.byteOffset,
-      )
+      const entries = addressesOf(rows.starts, rows.columns, rows.values)
+      wasm[`addProducts${rowType(rows)}`](...entries, start, end, ...addressesOf(h, places), size, ...addressesOf(gram, scratch))
     },
-    slopes({ loss, epsilon, bend }, { scores, offsets, sums, targets, weights, classWeights, curvatures }, count, lanes, outputs) {
+    /** Replaces the scores by the slopes of a loss, times the row weights. @returns the sum of the losses */
+    slopes({ loss, epsilon, bend }: LossShape, scored: ScoredRows, count: number, lanes: number, outputs: number): number {
+      const { scores, offsets, sums, targets, weights, classWeights, curvatures } = scored
       requireRoom('slopes', 'scores', scores, count * lanes)
       requireRoom('slopes', 'targets', targets, count)
+      const ofScores = addressesOf(scores, offsets, sums)
+      const ofRows = addressesOf(targets, weights, classWeights)
       return wasm.linearSlopes(
         losses.indexOf(loss),
-        scores.byteOffset,
-        offsets.byteOffset,
-        sums.byteOffset,
+        ...ofScores,
         lanes,
         outputs,
-        targets.byteOffset,
-        weights?.byteOffset ?? 0,
-        classWeights?.byteOffset ?? 0,
+        ...ofRows,
         count,
         curvatures?.byteOffset ?? 0,
         epsilon,
         bend,
       )
     },
-    adapt({ loss, epsilon, bend }, rows, start, end, { scores, sums, targets, weights, classWeights }, lanes, outputs, learner) {
-      const { w, squares, rate, curvature, hasIntercept } = learner
+    /**
+     * Takes the step w ← w − η·g/√G, G ← G + g² for each of the rows [start, end). `scored` has their targets and weights, and its other
+     * arrays are scratch. @returns the sum of the losses, each measured before its step
+     */
+    adapt(
+      { loss, epsilon, bend }: LossShape,
+      rows: DesignRows,
+      start: number,
+      end: number,
+      scored: ScoredRows,
+      lanes: number,
+      outputs: number,
+      { w, squares, rate, curvature, hasIntercept }: OnlineLearner,
+    ): number {
       requireRoom('adapt', 'w', w, (rows.width + 1) * lanes)
       requireRoom('adapt', 'squares', squares, (rows.width + 1) * lanes)
-      requireRoom('adapt', 'targets', targets, end - start)
-      const places = addressesOf(scores, sums, targets, weights, classWeights, w, squares)
-      return ofRows(
-        'adaptRows',
-        rows,
-        start,
-        end,
-        ...places,
-        lanes,
-        outputs,
-        losses.indexOf(loss),
-        epsilon,
-        bend,
-        rate,
-        curvature,
-        Number(hasIntercept),
-      )
+      requireRoom('adapt', 'targets', scored.targets, end - start)
+      const places = addressesOf(scored.scores, scored.sums, scored.targets, scored.weights, scored.classWeights, w, squares)
+      const settings = [losses.indexOf(loss), epsilon, bend, rate, curvature, Number(hasIntercept)] as const
+      return wasm[`adaptRows${rowType(rows)}`](...rowArguments(rows), start, end, ...places, lanes, outputs, ...settings)
     },
-    factor(matrix, n, least, scratch) {
+    /**
+     * Replaces the upper triangle of a symmetric `[n, n]` matrix by its Cholesky factor.
+     * @param least - If a pivot falls below this fraction of its diagonal, its unknown becomes 0
+     * @param scratch - At least n elements
+     * @returns the first row that depends on earlier rows, or −1
+     */
+    factor(matrix: Float64Array, n: number, least: number, scratch: Float64Array): number {
       requireRoom('factor', 'matrix', matrix, n * n)
       requireRoom('factor', 'scratch', scratch, n)
       return wasm.factorUpper(matrix.byteOffset, n, least, scratch.byteOffset)
     },
-    solve(factor, n, b, lanes, scratch) {
+    /** Replaces b `[n, lanes]` by the solution. @param scratch - At least `lanes` elements */
+    solve(factor: Float64Array, n: number, b: Float64Array, lanes: number, scratch: Float64Array): void {
       requireRoom('solve', 'b', b, n * lanes)
       requireRoom('solve', 'scratch', scratch, lanes)
       wasm.solveUpper(factor.byteOffset, n, b.byteOffset, lanes, scratch.byteOffset)

@@ -1,4 +1,4 @@
-import { exportsOn } from './kernel-memory.ts'
+import { addressesOf, exportsOn } from './kernel-memory.ts'
 
 /** The arrays of {@link scoreMixture}, which must be in the same segment. `rows` is a multiple of 16. */
 export interface MixtureArrays {
@@ -27,17 +27,14 @@ export function scoreMixture(arrays: MixtureArrays, count: number, isDiagonal: b
   const wasm = exportsOn(block)
   const k = offsets.length
   const d = means.length / k
-  const flag = Number(isDiagonal)
   wasm.mixtureDistances(
     block.byteOffset,
     count,
     d,
     k,
-    means.byteOffset,
-    factors.byteOffset,
-    flag,
-    tiles.byteOffset,
-    shares.byteOffset,
+    ...addressesOf(means, factors),
+    isDiagonal,
+    ...addressesOf(tiles, shares),
     scores.length,
   )
   wasm.mixtureShares(shares.byteOffset, count, k, scores.length, offsets.byteOffset, negligible, scores.byteOffset, tiles.byteOffset)

@@ -16,48 +16,7 @@ export interface Factors {
   readonly offsets: Float64Array
 }
 
-/** The kernels on the segment of the rows, which must also contain all other arrays. */
-export interface ProductKernels {
-  /**
-   * Upper triangle of gram `[padded(d), padded(d)]` += Σ w·xxᵀ; sums `[d]` += Σ w·x. `weights` covers all rows. @param scratch -
-   * {@link scatterBytes}
-   */
-  scatter(
-    start: number,
-    end: number,
-    origin: Float64Array,
-    weights: Float64Array | undefined,
-    gram: Float64Array,
-    sums: Float64Array,
-    scratch: Uint8Array,
-  ): void
-  /** into `[end − start, padded(k)]` = x·W + b. @param scratch - {@link powerBytes} */
-  multiply(start: number, end: number, origin: Float64Array, factors: Factors, into: Float64Array, scratch: Uint8Array): void
-  /** into `[d, padded(k)]` += Σ w·x(x·W + b)ᵀ. @param scratch - {@link powerBytes} */
-  power(
-    start: number,
-    end: number,
-    origin: Float64Array,
-    weights: Float64Array | undefined,
-    factors: Factors,
-    into: Float64Array,
-    scratch: Uint8Array,
-  ): void
-  /**
-   * Per class: counts `[classes]` += Σ w; sums and squares `[classes, d]` += Σ w·x and Σ w·x². `classes` covers all rows (default: one
-   * class).
-   */
-  moments(
-    start: number,
-    end: number,
-    origin: Float64Array,
-    weights: Float64Array | undefined,
-    classes: Int32Array | undefined,
-    into: Moments,
-  ): void
-}
-
-/** The sums that {@link ProductKernels.moments} adds to. */
+/** The sums that `moments` adds to. */
 export interface Moments {
   readonly counts: Float64Array
   readonly sums: Float64Array
@@ -76,8 +35,8 @@ function inCalls(start: number, end: number, call: (from: number, to: number) =>
   for (let from = start; from < end; from += 1024) call(from, Math.min(end, from + 1024))
 }
 
-/** @throws {ShapeError} when an array is too short */
-export function productKernels(rows: RowsOfProducts): ProductKernels {
+/** The kernels on the segment of the rows, which must also contain all other arrays. @throws {ShapeError} when an array is too short */
+export function productKernels(rows: RowsOfProducts) {
   const { sparse, width: d, scale } = rows
   const values = sparse ? sparse.values : rows.features
   const wasm = exportsOn(values)
@@ -87,20 +46,49 @@ export function productKernels(rows: RowsOfProducts): ProductKernels {
     if (length < needed) throw new ShapeError(`products: ${what} is too short — expected ${needed} elements, got ${length}`)
   }
   return {
-    scatter(start, end, origin, weights, gram, sums, scratch) {
+    /**
+     * Upper triangle of gram `[padded(d), padded(d)]` += Σ w·xxᵀ; sums `[d]` += Σ w·x. `weights` covers all rows. @param scratch -
+     * {@link scatterBytes}
+     */
+    scatter(
+      start: number,
+      end: number,
+      origin: Float64Array,
+      weights: Float64Array | undefined,
+      gram: Float64Array,
+      sums: Float64Array,
+      scratch: Uint8Array,
+    ): void {
       requireRoom('gram', gram, padded(d) ** 2)
       requireRoom('scratch', scratch, scatterBytes(d))
       const places = addressesOf(origin, weights, gram, sums, scratch)
       inCalls(start, end, (from, to) => wasm.scatter(kind, values.byteOffset, from, to, d, scale, ...places))
     },
-    multiply(start, end, origin, { weights, offsets }, into, scratch) {
+    /** into `[end − start, padded(k)]` = x·W + b. @param scratch - {@link powerBytes} */
+    multiply(
+      start: number,
+      end: number,
+      origin: Float64Array,
+      { weights, offsets }: Factors,
+      into: Float64Array,
+      scratch: Uint8Array,
+    ): void {
       const k = offsets.length
       requireRoom('into', into, (end - start) * k)
       requireRoom('scratch', scratch, powerBytes(d, k))
       const places = [weights.byteOffset, offsets.byteOffset, k, into.byteOffset, scratch.byteOffset] as const
       wasm.multiply(kind, ...at, start, end, d, scale, origin.byteOffset, ...places)
     },
-    power(start, end, origin, rowWeights, { weights, offsets }, into, scratch) {
+    /** into `[d, padded(k)]` += Σ w·x(x·W + b)ᵀ. @param scratch - {@link powerBytes} */
+    power(
+      start: number,
+      end: number,
+      origin: Float64Array,
+      rowWeights: Float64Array | undefined,
+      { weights, offsets }: Factors,
+      into: Float64Array,
+      scratch: Uint8Array,
+    ): void {
       const k = offsets.length
       requireRoom('into', into, d * k)
       requireRoom('scratch', scratch, powerBytes(d, k))
@@ -108,7 +96,18 @@ export function productKernels(rows: RowsOfProducts): ProductKernels {
       const of = [origin.byteOffset, rowWeights?.byteOffset ?? 0] as const
       inCalls(start, end, (from, to) => wasm.power(kind, ...at, from, to, d, scale, ...of, ...places))
     },
-    moments(start, end, origin, weights, classes, { counts, sums, squares }) {
+    /**
+     * Per class: counts `[classes]` += Σ w; sums and squares `[classes, d]` += Σ w·x and Σ w·x². `classes` covers all rows (default: one
+     * class).
+     */
+    moments(
+      start: number,
+      end: number,
+      origin: Float64Array,
+      weights: Float64Array | undefined,
+      classes: Int32Array | undefined,
+      { counts, sums, squares }: Moments,
+    ): void {
       requireRoom('squares', squares, counts.length * d)
       const places = addressesOf(origin, weights, classes, counts, sums, squares)
       inCalls(start, end, (from, to) => wasm.moments(kind, ...at, from, to, d, scale, ...places))

@@ -2,7 +2,7 @@ import type { DType, ReduceOp } from '../memory/dtype.ts'
 import type { KernelExports } from './exports.ts'
 
 /** The number that the kernels use for each reduction. */
-export const opNumber: Readonly<Record<ReduceOp, number>> = { sum: 0, max: 1, min: 2 }
+const opNumber: Readonly<Record<ReduceOp, number>> = { sum: 0, max: 1, min: 2 }
 
 /**
  * a[i] = b[i] = a[i] (op) b[i], for float32, float64 or int32. It takes addresses, because reading them from arrays is too slow for a

@@ -14,7 +14,7 @@ import {
 import type { KernelExports } from './exports.ts'
 import type { Kernels, Rows } from './kernels.ts'
 import { fallbackKernels } from './fallback.ts'
-import { opNumber, reduceBothAt } from './reduce-both.ts'
+import { reduceAt, reduceBothAt } from './reduce-both.ts'
 import { gramScratchBytes, lloydScratchBytes, surveyBytes } from './scratch.ts'
 
 const two32 = 2 ** 32
@@ -46,11 +46,9 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
       requireHere('reduce', a, b, into)
       requireSameKind('reduce', a, b, into)
       requireSameLength('reduce', a, b, into)
-      const [x, y, z] = [a.byteOffset, b.byteOffset, into.byteOffset]
-      if (a instanceof Float32Array) wasm.reduceFloat32(opNumber[op], x, y, z, a.length)
-      else if (a instanceof Float64Array) wasm.reduceFloat64(opNumber[op], x, y, z, a.length)
-      else if (a instanceof Int32Array) wasm.reduceInt32(opNumber[op], x, y, z, a.length)
-      else fallbackKernels.reduce(op, a, b, into)
+      const dtype = dtypeOf(a)
+      if (dtype === 'uint8') fallbackKernels.reduce(op, a, b, into)
+      else reduceAt(wasm, op, dtype, a.byteOffset, b.byteOffset, into.byteOffset, a.length)
     },
     reduceBoth(op, a, b) {
       requireHere('reduceBoth', a, b)

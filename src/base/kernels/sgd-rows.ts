@@ -1,7 +1,8 @@
 /** Stochastic gradient descent for linear models. This is the typed wrapper of assembly/sgd-rows.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
-import type { DesignRows } from './linear.ts'
+import { addressesOf } from './kernel-memory.ts'
+import { type DesignRows, rowArguments, rowType } from './linear.ts'
 import { exportsFor } from './load.ts'
 
 /** The classification losses, then the regression losses. */
@@ -42,44 +43,31 @@ export interface SgdOutput {
   readonly weights: Float64Array
 }
 
-export interface SgdKernels {
-  /**
-   * Takes one step for each row in `order`.
-   * @param targets - Class numbers, with class `positive` against the rest; values if `positive` is NaN
-   * @returns the sum of the losses, each measured before the step of its row
-   */
-  visit(
-    rows: DesignRows,
-    order: Int32Array,
-    targets: Float64Array,
-    weights: Float64Array | undefined,
-    positive: number,
-    settings: Float64Array,
-    of: SgdOutput,
-  ): number
-}
+export type SgdKernels = ReturnType<typeof sgdKernels>
 
 /** The kernels on `segment`, which must contain all arrays. */
-export function sgdKernels(segment: Segment): SgdKernels {
+export function sgdKernels(segment: Segment) {
   const wasm = exportsFor(segment)
   return {
-    visit(rows, order, targets, weights, positive, settings, of) {
+    /**
+     * Takes one step for each row in `order`.
+     * @param targets - Class numbers, with class `positive` against the rest; values if `positive` is NaN
+     * @returns the sum of the losses, each measured before the step of its row
+     */
+    visit(
+      rows: DesignRows,
+      order: Int32Array,
+      targets: Float64Array,
+      weights: Float64Array | undefined,
+      positive: number,
+      settings: Float64Array,
+      of: SgdOutput,
+    ): number {
       requireRoom('visit', 'settings', settings, settingWords)
       requireRoom('visit', 'weights', of.weights, 3 * rows.width)
-      return wasm[rows.values instanceof Float32Array ? 'visitRowsFloat32' : 'visitRowsFloat64'](
-        rows.starts?.byteOffset ?? 0,
-        rows.columns?.byteOffset ?? 0,
-        rows.values.byteOffset,
-        rows.width,
-        order.byteOffset,
-        order.length,
-        targets.byteOffset,
-        weights?.byteOffset ?? 0,
-        positive,
-        settings.byteOffset,
-        of.state.byteOffset,
-        of.weights.byteOffset,
-      )
+      const kernel = wasm[`visitRows${rowType(rows)}`]
+      const output = addressesOf(settings, of.state, of.weights)
+      return kernel(...rowArguments(rows), order.byteOffset, order.length, ...addressesOf(targets, weights), positive, ...output)
     },
   }
 }

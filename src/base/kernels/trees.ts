@@ -1,6 +1,7 @@
-/** Kernels for gradient boosting. This is the typed wrapper of assembly/trees.ts and assembly/losses.ts. */
+/** Kernels for gradient boosting. This is the typed wrapper of assembly/trees.ts and assembly/losses.ts; pair-grower.ts grows the trees. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
+import { addressesOf } from './kernel-memory.ts'
 import { exportsFor } from './load.ts'
 
 /** The number of bins per feature. Values use 0 to 254, and missing values {@link missingBin}. */
@@ -52,57 +53,41 @@ export interface Pair {
   readonly hessian: number
 }
 
-/** Kernels for the rows of boosted trees; pair-grower.ts grows the trees. `rows` always lists row numbers. */
-export interface TreeKernels {
-  /** into[f, bin, 0] += 1 for every listed row. `into` is `[width, 256, 2]`. */
-  histogramCounts(bins: Bins, rows: Int32Array, into: Int32Array): void
-  /** Fills `rows` with 0, 1, …, but puts the rows last whose weight is negative or −0. Returns the number of the others. */
-  listBySign(weights: Float32Array, rows: Int32Array, spare: Int32Array): number
-  /** Copies the rows `[start, end)` of `bins.values` to `bins.columns`, if there is such a copy. */
-  transpose(bins: Bins, start: number, end: number): void
-  /** Fills `into` with `word(seed, stream, firstRow + i, j)` of base/rng.ts, and returns it as unsigned numbers. */
-  wordsOfRows(seed: number, stream: number, firstRow: number, j: number, into: Int32Array): Uint32Array
-  /** Bins the rows `x` `[count, d]` into the rows from `at`. `cuts` `[d, 256]` are ascending, padded with +∞, and have the type of `x`. */
-  bin(x: Float32Array | Float64Array, places: Places, cuts: Float32Array | Float64Array, into: Bins, at: number): void
-  /**
-   * Computes the gradients and hessians of a loss as integers, so that their sums are exact. Use `logistic` for two classes with one score,
-   * `softmax` for more, and `squared` for values. For classes, hessians p(1 − p) are at most ¼, so `units.hessian` is 4 · `units.gradient`.
-   * @returns the loss of all rows as an integer, scaled by `units.loss`
-   */
-  logistic(of: Scored, units: Units): number
-  softmax(of: Scored, classes: number, units: Units): number
-  squared(of: Scored, units: Units): number
-  /** Sets every hessian to w · unit. */
-  evenHessians(weights: Float32Array, unit: number, pairs: Int32Array): void
-  /** The integer Σ unit · w · p(1 − p) over the listed rows, derived from their gradients unit · w · (p − y). */
-  hessianOfRows(rows: Int32Array, weights: Float32Array, unit: number, pairs: Int32Array): number
-}
+export type TreeKernels = ReturnType<typeof treeKernels>
 
-/** The kernels on `segment`, which must contain all arrays. */
-export function treeKernels(segment: Segment): TreeKernels {
+/** Kernels for the rows of boosted trees on `segment`, which must contain all arrays. `rows` always lists row numbers. */
+export function treeKernels(segment: Segment) {
   const wasm = exportsFor(segment)
-  const transpose: TreeKernels['transpose'] = ({ values, width, columns }, start, end) => {
+  /** Copies the rows `[start, end)` of `bins.values` to `bins.columns`, if there is such a copy. */
+  const transpose = ({ values, width, columns }: Bins, start: number, end: number): void => {
     if (columns.length > 0) wasm.transposeBins(values.byteOffset, width, start, end, columns.length / width, columns.byteOffset)
   }
-  const weightsOf = ({ weights }: Scored): number => weights?.byteOffset ?? 0
   return {
     transpose,
-    wordsOfRows(seed, stream, firstRow, j, { buffer, byteOffset, length }) {
+    /** Fills an array with `word(seed, stream, firstRow + i, j)` of base/rng.ts, and returns it as unsigned numbers. */
+    wordsOfRows(seed: number, stream: number, firstRow: number, j: number, { buffer, byteOffset, length }: Int32Array): Uint32Array {
       wasm.wordsOfRows(seed, stream, firstRow, j, byteOffset, length)
       return new Uint32Array(buffer, byteOffset, length)
     },
-    histogramCounts({ values, width }, rows, into) {
+    /** into[f, bin, 0] += 1 for every listed row. `into` is `[width, 256, 2]`. */
+    histogramCounts({ values, width }: Bins, rows: Int32Array, into: Int32Array): void {
       requireRoom('histogramCounts', 'into', into, width * numBins * 2)
       wasm.histogramCounts(values.byteOffset, width, width, rows.byteOffset, rows.length, into.byteOffset)
     },
-    listBySign(weights, rows, spare) {
+    /** Fills `rows` with 0, 1, …, but puts the rows last whose weight is negative or −0. Returns the number of the others. */
+    listBySign(weights: Float32Array, rows: Int32Array, spare: Int32Array): number {
       requireRoom('listBySign', 'spare', spare, rows.length)
       return wasm.listBySign(weights.byteOffset, rows.length, rows.byteOffset, spare.byteOffset)
     },
-    evenHessians: (weights, unit, pairs) => wasm.evenHessians(weights.byteOffset, weights.length, unit, pairs.byteOffset),
-    hessianOfRows: (rows, weights, unit, pairs) =>
+    /** Sets every hessian to w · unit. */
+    evenHessians: (weights: Float32Array, unit: number, pairs: Int32Array): void =>
+      wasm.evenHessians(weights.byteOffset, weights.length, unit, pairs.byteOffset),
+    /** The integer Σ unit · w · p(1 − p) over the listed rows, derived from their gradients unit · w · (p − y). */
+    hessianOfRows: (rows: Int32Array, weights: Float32Array, unit: number, pairs: Int32Array): number =>
       wasm.hessianOfRows(rows.byteOffset, rows.length, weights.byteOffset, unit, pairs.byteOffset),
-    bin(x, { of: places, clashes }, cuts, { values, width, columns }, at) {
+    /** Bins the rows `x` `[count, d]` into the rows from `at`. `cuts` `[d, 256]` are ascending, padded with +∞, and have the type of `x`. */
+    bin(x: Float32Array | Float64Array, { of: places, clashes }: Places, cuts: Float32Array | Float64Array, bins: Bins, at: number): void {
+      const { values, width } = bins
       const d = places.length
       const count = x.length / d
       requireRoom('bin', 'cuts', cuts, d * numBins)
@@ -110,33 +95,25 @@ export function treeKernels(segment: Segment): TreeKernels {
       const into = values.byteOffset + at * width
       const bin = x instanceof Float64Array ? wasm.binFloat64 : wasm.binFloat32
       bin(x.byteOffset, d, count, cuts.byteOffset, places.byteOffset, into, width, clashes.byteOffset)
-      transpose({ values, width, columns }, at, at + count)
+      transpose(bins, at, at + count)
     },
-    logistic(of, { gradient, loss }) {
-      const { scores, targets, rows, pairs } = of
+    /**
+     * Computes the gradients and hessians of a loss as integers, so that their sums are exact. Use `logistic` for two classes with one score,
+     * `softmax` for more, and `squared` for values. For classes, hessians p(1 − p) are at most ¼, so `units.hessian` is 4 · `units.gradient`.
+     * @returns the loss of all rows as an integer, scaled by `units.loss`
+     */
+    logistic({ scores, targets, weights, rows, pairs }: Scored, { gradient, loss }: Units): number {
       requireRoom('logistic', 'pairs', pairs, 2 * rows)
-      return wasm.logisticPairs(scores.byteOffset, targets.byteOffset, weightsOf(of), rows, gradient, loss, pairs.byteOffset)
+      return wasm.logisticPairs(...addressesOf(scores, targets, weights), rows, gradient, loss, pairs.byteOffset)
     },
-    softmax(of, classes, { gradient, loss }) {
-      const { scores, targets, rows, pairs } = of
+    softmax({ scores, targets, weights, rows, pairs }: Scored, classes: number, { gradient, loss }: Units): number {
       const stride = scores.length / classes
       requireRoom('softmax', 'pairs', pairs, 2 * scores.length)
-      return wasm.softmaxPairs(
-        scores.byteOffset,
-        stride,
-        classes,
-        targets.byteOffset,
-        weightsOf(of),
-        rows,
-        gradient,
-        loss,
-        pairs.byteOffset,
-      )
+      return wasm.softmaxPairs(scores.byteOffset, stride, classes, ...addressesOf(targets, weights), rows, gradient, loss, pairs.byteOffset)
     },
-    squared(of, { gradient, hessian, loss }) {
-      const { scores, rows, pairs } = of
+    squared({ scores, weights, rows, pairs }: Scored, { gradient, hessian, loss }: Units): number {
       requireRoom('squared', 'pairs', pairs, 2 * rows)
-      return wasm.squaredPairs(scores.byteOffset, weightsOf(of), rows, gradient, hessian, loss, pairs.byteOffset)
+      return wasm.squaredPairs(...addressesOf(scores, weights), rows, gradient, hessian, loss, pairs.byteOffset)
     },
   }
 }
