@@ -19,7 +19,7 @@ import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { BlockLengths } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import { blockOf } from './blocks.ts'
-import { groupByHost } from './hierarchical.ts'
+import { atPlace, groupByHost } from './hierarchical.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The traffic of one rank in one collective. */
@@ -53,17 +53,11 @@ function formula(operation: CollectiveOperation, rank: number, size: number, hos
     case 'allReduce':
       return plannedAllReduce(operation, rank, size, hostOf)
     case 'reduceScatter':
-      return {
-        algorithm: 'ring',
-        rounds: size - 1,
-        sends: [{ to: right, bytes: ringBytes(operation.data, rank, size, -1, operation.lengths), messages: size - 1 }],
-      }
-    case 'allGather':
-      return {
-        algorithm: 'ring',
-        rounds: size - 1,
-        sends: [{ to: right, bytes: ringBytes(operation.into, rank, size, 0, operation.lengths), messages: size - 1 }],
-      }
+    case 'allGather': {
+      const [whole, shift] = operation.kind === 'allGather' ? [operation.into, 0] : [operation.data, -1]
+      const bytes = ringBytes(whole, rank, size, shift, operation.lengths)
+      return { algorithm: 'ring', rounds: size - 1, sends: [{ to: right, bytes, messages: size - 1 }] }
+    }
     case 'gather':
       return {
         algorithm: 'linear',
@@ -120,8 +114,7 @@ function plannedAllReduce(
     const inside = hosts.find((ranks) => ranks.includes(rank)) as number[]
     const g = inside.length
     const q = hosts.length
-    const place = inside.indexOf(rank)
-    const across = hosts.map((ranks) => ranks[place] as number)
+    const across = atPlace(hosts, inside.indexOf(rank))
     const neighbour = (ranks: readonly number[]) => ranks[(ranks.indexOf(rank) + 1) % ranks.length] as number
     const sends = [
       { to: neighbour(inside), bytes: (2 * data.byteLength * (g - 1)) / g, messages: 2 * (g - 1) },

@@ -7,6 +7,7 @@
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import { blockRange } from '../communicator.ts'
+import { copy } from '../core/fold.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
 import { all, exchange, type Link, part, startRecv, startSend } from './link.ts'
 
@@ -20,7 +21,7 @@ export function* gatherToRoot(link: Link, data: NumericArray, into: NumericArray
     link,
     into as NumericArray,
     (block, rank) => startRecv(link, block, rank),
-    (block) => link.copy(data, block),
+    (block) => copy(data, block),
   )
 }
 
@@ -34,7 +35,7 @@ export function* scatterFromRoot(link: Link, data: NumericArray | undefined, int
     link,
     data as NumericArray,
     (block, rank) => startSend(link, block, rank),
-    (block) => link.copy(block, into),
+    (block) => copy(block, into),
   )
 }
 
@@ -59,7 +60,7 @@ export function* pairwiseAllToAll(link: Link, data: NumericArray, into: NumericA
   const { rank, size } = link
   const block = data.length / size
   const at = (array: NumericArray, index: number) => part(array, index * block, (index + 1) * block)
-  link.copy(at(data, rank), at(into, rank))
+  copy(at(data, rank), at(into, rank))
   for (let k = 1; k < size; k++) {
     const to = (rank + k) % size
     const from = (rank + size - k) % size

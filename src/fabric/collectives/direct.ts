@@ -11,7 +11,7 @@
  * Each rank writes only its own slice or its own array, so all ranks can work at the same time.
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
-import { blockRange, type ReduceOp } from '../communicator.ts'
+import { type BlockLengths, blockRange, type ReduceOp } from '../communicator.ts'
 import { copy, fold } from '../core/fold.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import { blockOf, sliceOf } from './blocks.ts'
@@ -52,18 +52,10 @@ export function directShare(operation: CollectiveOperation, rank: number, size: 
       return
     }
     case 'allGather':
-      for (let peer = 0; peer < size; peer++) {
-        const { start, end } = blockOf(operation.into.length, size, peer, operation.lengths)
-        copy(passed.data(peer), part(operation.into, start, end))
-      }
+      gatherBlocks(operation.into, size, passed, operation.lengths)
       return
     case 'gather':
-      if (rank !== operation.root) return
-      for (let peer = 0; peer < size; peer++) {
-        const into = operation.into as NumericArray
-        const { start, end } = blockRange(into.length, size, peer)
-        copy(passed.data(peer), part(into, start, end))
-      }
+      if (rank === operation.root) gatherBlocks(operation.into as NumericArray, size, passed)
       return
     case 'scatter': {
       const data = passed.data(operation.root)
@@ -78,6 +70,13 @@ export function directShare(operation: CollectiveOperation, rank: number, size: 
       }
       return
     }
+  }
+}
+
+function gatherBlocks(into: NumericArray, size: number, passed: Passed, lengths?: BlockLengths): void {
+  for (let peer = 0; peer < size; peer++) {
+    const { start, end } = blockOf(into.length, size, peer, lengths)
+    copy(passed.data(peer), part(into, start, end))
   }
 }
 

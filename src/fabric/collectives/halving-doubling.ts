@@ -17,7 +17,7 @@
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'
 import type { Steps } from '../core/progress.ts'
-import { all, exchange, exchangeFold, fold, type Link, part, startRecv, startSend } from './link.ts'
+import { all, exchange, exchangeFold, type Link, part, recvFold, startRecv, startSend } from './link.ts'
 
 /** Reduces `data` over all ranks, in place on every rank. */
 export function* halvingDoublingAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
@@ -29,7 +29,7 @@ export function* halvingDoublingAllReduce(link: Link, data: NumericArray, op: Re
     return
   }
   const folded = rank + core < size ? rank + core : undefined
-  if (folded !== undefined) yield* fold(link, op, data, folded)
+  if (folded !== undefined) yield* recvFold(link, op, data, folded)
 
   // This rank still has to reduce [start, end). `cuts` records the ranges for the doubling phase.
   let start = 0

@@ -12,7 +12,9 @@
  * Equal hosts: 2(g−1) + 2(q−1) rounds; sent per rank 2n(g−1)/g inside and 2(n/g)(q−1)/q between the hosts.
  * Every element is reduced along one fixed path and then only copied, so all ranks hold the same bits.
  */
+import { groupBy } from '../../base/group-by.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
+import { upTo } from '../../base/up-to.ts'
 import { blockRange, type ReduceOp } from '../communicator.ts'
 import type { Steps } from '../core/progress.ts'
 import { type Link, part } from './link.ts'
@@ -27,38 +29,24 @@ export function* hierarchicalAllReduce(link: Link, data: NumericArray, op: Reduc
   const equal = hosts.every((ranks) => ranks.length === mine.length)
   if (!equal) {
     yield* treeReduce(inside, data, op, 0)
-    if (inside.rank === 0)
-      yield* ringAllReduce(
-        subLink(
-          link,
-          hosts.map((ranks) => ranks[0] as number),
-        ),
-        data,
-        op,
-      )
+    if (inside.rank === 0) yield* ringAllReduce(subLink(link, atPlace(hosts, 0)), data, op)
     yield* treeBroadcast(inside, data, 0)
     return
   }
   const { start, end } = blockRange(data.length, inside.size, inside.rank)
   const slice = part(data, start, end)
   yield* ringReduceScatter(inside, data, slice, op)
-  yield* ringAllReduce(
-    subLink(
-      link,
-      hosts.map((ranks) => ranks[inside.rank] as number),
-    ),
-    slice,
-    op,
-  )
+  yield* ringAllReduce(subLink(link, atPlace(hosts, inside.rank)), slice, op)
   yield* ringAllGather(inside, slice, data)
 }
 
 /** Ranks of each host, hosts in order of their first rank. */
 export function groupByHost(hostOf: readonly number[]): number[][] {
-  const hosts = new Map<number, number[]>()
-  for (const [rank, host] of hostOf.entries()) hosts.set(host, [...(hosts.get(host) ?? []), rank])
-  return [...hosts.values()]
+  return groupBy(upTo(hostOf.length), (rank) => hostOf[rank])
 }
+
+/** The rank with a given place on each host. */
+export const atPlace = (hosts: readonly number[][], place: number): number[] => hosts.map((ranks) => ranks[place] as number)
 
 /** Restricts a link to some of its ranks. */
 function subLink(link: Link, ranks: readonly number[]): Link {
@@ -66,12 +54,8 @@ function subLink(link: Link, ranks: readonly number[]): Link {
     rank: ranks.indexOf(link.rank),
     size: ranks.length,
     hostOf: ranks.map((rank) => link.hostOf[rank] as number),
-    pieceBytes: link.pieceBytes,
+    workspace: link.workspace,
     send: (data, to) => link.send(data, ranks[to] as number),
     recv: (into, from) => link.recv(into, ranks[from] as number),
-    take: (like, length) => link.take(like, length),
-    giveBack: (array) => link.giveBack(array),
-    reduce: (op, a, b, into) => link.reduce(op, a, b, into),
-    copy: (from, into) => link.copy(from, into),
   }
 }

@@ -1,11 +1,12 @@
 /**
- * The interface that schedules use: send and receive between the ranks of one collective, scratch memory, and reduction.
+ * The interface that schedules use: send and receive between the ranks of one collective, and scratch memory.
  * A schedule implements a collective as a generator that yields the requests it waits for. So it runs on every fabric, including `virtual`.
  *
  * Arrays longer than `pieceBytes` are sent as several messages, in order. Sender and receiver split them in the same way.
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'
+import { fold } from '../core/fold.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
 
 /** Scratch memory for schedules. */
@@ -18,15 +19,13 @@ export interface Workspace {
 }
 
 /** One rank's end of a running collective. */
-export interface Link extends Workspace {
+export interface Link {
   readonly rank: number
   readonly size: number
   readonly hostOf: readonly number[]
+  readonly workspace: Workspace
   send(data: NumericArray, to: number): Waitable
   recv(into: NumericArray, from: number): Waitable
-  /** into[i] = a[i] (op) b[i]. */
-  reduce(op: ReduceOp, a: NumericArray, b: NumericArray, into: NumericArray): void
-  copy(from: NumericArray, into: NumericArray): void
 }
 
 /** A subarray `[start, end)` that keeps the type of `array`. */
@@ -43,12 +42,12 @@ function* pieces<A extends NumericArray>(array: A, pieceBytes: number): Generato
 
 /** Starts sending `data`. Wait for the result with {@link all}. */
 export function startSend(link: Link, data: NumericArray, to: number): Waitable[] {
-  return Array.from(pieces(data, link.pieceBytes), (piece) => link.send(piece, to))
+  return Array.from(pieces(data, link.workspace.pieceBytes), (piece) => link.send(piece, to))
 }
 
 /** Starts receiving `into`. */
 export function startRecv(link: Link, into: NumericArray, from: number): Waitable[] {
-  return Array.from(pieces(into, link.pieceBytes), (piece) => link.recv(piece, from))
+  return Array.from(pieces(into, link.workspace.pieceBytes), (piece) => link.recv(piece, from))
 }
 
 export function* all(waitables: readonly Waitable[]): Steps {
@@ -66,16 +65,16 @@ export function* exchange(link: Link, data: NumericArray, to: number, into: Nume
 /** Sends `data` to `to`, and meanwhile reduces the array from `from` into `target`: received (op) own. */
 export function* exchangeFold(link: Link, op: ReduceOp, data: NumericArray, to: number, target: NumericArray, from: number): Steps {
   const sending = startSend(link, data, to)
-  yield* fold(link, op, target, from)
+  yield* recvFold(link, op, target, from)
   yield* all(sending)
 }
 
 /** Reduces the array that `from` sends into `target`. Two messages are in flight at a time. */
-export function* fold(link: Link, op: ReduceOp, target: NumericArray, from: number): Steps {
-  const cut = [...pieces(target, link.pieceBytes)]
+export function* recvFold(link: Link, op: ReduceOp, target: NumericArray, from: number): Steps {
+  const cut = [...pieces(target, link.workspace.pieceBytes)]
   const longest = (cut[0] as NumericArray).length
   // With a second buffer, the next message can arrive while the current one is reduced.
-  const scratch = cut.slice(0, 2).map(() => link.take(target, longest))
+  const scratch = cut.slice(0, 2).map(() => link.workspace.take(target, longest))
   try {
     const start = (index: number): { into: NumericArray; waitable: Waitable } => {
       const into = part(scratch[index % scratch.length] as NumericArray, 0, (cut[index] as NumericArray).length)
@@ -85,10 +84,10 @@ export function* fold(link: Link, op: ReduceOp, target: NumericArray, from: numb
     for (const [index, piece] of cut.entries()) {
       const { into, waitable } = coming[index % scratch.length] as { into: NumericArray; waitable: Waitable }
       yield waitable
-      link.reduce(op, into, piece, piece)
+      fold(op, into, piece, piece)
       if (index + scratch.length < cut.length) coming[index % scratch.length] = start(index + scratch.length)
     }
   } finally {
-    for (const array of scratch) link.giveBack(array)
+    for (const array of scratch) link.workspace.giveBack(array)
   }
 }

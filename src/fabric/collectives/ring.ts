@@ -16,46 +16,39 @@
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { BlockLengths, ReduceOp } from '../communicator.ts'
+import { copy } from '../core/fold.ts'
 import type { Steps } from '../core/progress.ts'
 import { blockOf } from './blocks.ts'
 import { exchange, exchangeFold, type Link, part } from './link.ts'
 
 /** Reduces `data` over all ranks, in place on every rank. */
 export function* ringAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
-  yield* reduceHalf(link, data, op, 0)
-  yield* gatherHalf(link, data, 1)
+  yield* passAround(link, data, op, 0)
+  yield* passAround(link, data, undefined, 1)
 }
 
 /** Writes this rank's block of the reduction to `into`. Overwrites `data`. */
 export function* ringReduceScatter(link: Link, data: NumericArray, into: NumericArray, op: ReduceOp, lengths?: BlockLengths): Steps {
   // Shifted by one compared with the all-reduce, so that rank r ends with chunk r.
-  yield* reduceHalf(link, data, op, -1, lengths)
-  link.copy(chunk(link, data, link.rank, lengths), into)
+  yield* passAround(link, data, op, -1, lengths)
+  copy(chunk(link, data, link.rank, lengths), into)
 }
 
 /** Fills `into` with the blocks of all ranks, in rank order. `data` is this rank's block, and may already be its part of `into`. */
 export function* ringAllGather(link: Link, data: NumericArray, into: NumericArray, lengths?: BlockLengths): Steps {
-  link.copy(data, chunk(link, into, link.rank, lengths))
-  yield* gatherHalf(link, into, 0, lengths)
+  copy(data, chunk(link, into, link.rank, lengths))
+  yield* passAround(link, into, undefined, 0, lengths)
 }
 
-function* reduceHalf(link: Link, data: NumericArray, op: ReduceOp, shift: number, lengths?: BlockLengths): Steps {
+/** One half of the table above: with `op` the reduce-scatter, and without it the all-gather. */
+function* passAround(link: Link, data: NumericArray, op: ReduceOp | undefined, shift: number, lengths?: BlockLengths): Steps {
   const { rank, size } = link
   const right = (rank + 1) % size
   const left = (rank + size - 1) % size
   for (let k = 0; k < size - 1; k++) {
-    const [leaving, coming] = [rank + shift - k, rank + shift - k - 1]
-    yield* exchangeFold(link, op, chunk(link, data, leaving, lengths), right, chunk(link, data, coming, lengths), left)
-  }
-}
-
-function* gatherHalf(link: Link, data: NumericArray, shift: number, lengths?: BlockLengths): Steps {
-  const { rank, size } = link
-  const right = (rank + 1) % size
-  const left = (rank + size - 1) % size
-  for (let k = 0; k < size - 1; k++) {
-    const [leaving, coming] = [rank + shift - k, rank + shift - k - 1]
-    yield* exchange(link, chunk(link, data, leaving, lengths), right, chunk(link, data, coming, lengths), left)
+    const leaving = chunk(link, data, rank + shift - k, lengths)
+    const coming = chunk(link, data, rank + shift - k - 1, lengths)
+    yield* op === undefined ? exchange(link, leaving, right, coming, left) : exchangeFold(link, op, leaving, right, coming, left)
   }
 }
 

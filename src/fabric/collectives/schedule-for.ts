@@ -10,7 +10,7 @@ import { ringAllGather, ringAllReduce, ringReduceScatter } from './ring.ts'
 import { treeAllReduce, treeBroadcast, treeReduce } from './tree.ts'
 
 /** All-reduce schedules by name. `native` means the ring on fabrics that have no all-reduce of their own. */
-export const allReduceSchedules = {
+const allReduceSchedules = {
   native: ringAllReduce,
   ring: ringAllReduce,
   'halving-doubling': halvingDoublingAllReduce,

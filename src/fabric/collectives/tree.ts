@@ -13,7 +13,7 @@
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
-import { all, fold, type Link, startRecv, startSend } from './link.ts'
+import { all, type Link, recvFold, startRecv, startSend } from './link.ts'
 
 /** Reduces into the root's `data`. The `data` of other ranks contains partial results afterwards. */
 export function* treeReduce(link: Link, data: NumericArray, op: ReduceOp, root: number): Steps {
@@ -24,7 +24,7 @@ export function* treeReduce(link: Link, data: NumericArray, op: ReduceOp, root: 
       yield* all(startSend(link, data, (place - distance + root) % size))
       return
     }
-    if (place + distance < size) yield* fold(link, op, data, (place + distance + root) % size)
+    if (place + distance < size) yield* recvFold(link, op, data, (place + distance + root) % size)
   }
 }
 

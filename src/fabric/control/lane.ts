@@ -2,7 +2,7 @@ import { CollectiveTimeoutError, PeerLostError, type TuttiError } from '../../ba
 import { exportsFor } from '../../base/kernels/load.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Workspace } from '../collectives/link.ts'
-import { type Parker, Progress, timeoutError, type WaitSubject } from '../core/progress.ts'
+import { type Parker, Progress, ranksText, timeoutError, type WaitSubject } from '../core/progress.ts'
 import type { ControlBlock } from './control-block.ts'
 import { Copies } from './copies.ts'
 import { head, lane as word, laneState, numPieces, pieceBytes } from './control-layout.ts'
@@ -167,7 +167,7 @@ export class Lane implements Parker, Workspace {
     })
     if (ranks.length === 0) return undefined
     return new PeerLostError(
-      `${subject.label}: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} ended too early — expected all workers to take part, got the end of their program`,
+      `${subject.label}: ${ranksText(ranks)} ended too early — expected all workers to take part, got the end of their program`,
       { ranks, waitingFor: subject.label, step: this.control.stepOf(this.index) },
     )
   }

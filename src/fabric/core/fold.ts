@@ -17,7 +17,7 @@ export function copy(from: NumericArray, into: NumericArray): void {
 }
 
 /** One plain loop per operation, so that each stays monomorphic. int32 sums wrap around, as in the kernels and in MPI. */
-export function foldOnHeap(op: ReduceOp, a: NumericArray, b: NumericArray, into: NumericArray): void {
+function foldOnHeap(op: ReduceOp, a: NumericArray, b: NumericArray, into: NumericArray): void {
   const length = into.length
   if (op === 'sum') for (let i = 0; i < length; i++) into[i] = (a[i] as number) + (b[i] as number)
   else if (op === 'max') for (let i = 0; i < length; i++) into[i] = Math.max(a[i] as number, b[i] as number)

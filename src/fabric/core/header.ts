@@ -11,6 +11,7 @@
 import { ProtocolError } from '../../base/errors.ts'
 import { type DType, dtypeOf } from '../../base/memory/dtype.ts'
 import { allReduceAlgorithms, blockRange, collectiveKinds, type Operation, type ReduceOp } from '../communicator.ts'
+import { ranksText } from './progress.ts'
 
 /** Every operation except send and recv. */
 export type CollectiveOperation = Exclude<Operation, { kind: 'send' | 'recv' }>
@@ -109,19 +110,15 @@ export function disagreement(words: Int32Array, size: number, stride: number, nu
   const kind = kinds[words[0] as number]
   if (kind === 'agree') return disagreementOnProgram(words, size, stride, number)
   const rooted = kind === 'gather' || kind === 'scatter'
-  const odd: number[] = []
   for (let rank = 1; rank < size; rank++)
-    if (!(rooted ? sameButLength(words, rank * stride) : sameHeader(words, 0, rank * stride))) odd.push(rank)
-  if (odd.length === 0 && rooted) {
-    const length = words[(words[4] as number) * stride + 5] as number
-    for (let rank = 0; rank < size; rank++) {
-      const { start, end } = blockRange(length, size, rank)
-      if (words[rank * stride + 6] !== end - start) odd.push(rank)
-    }
-    if (odd.length === 0) return undefined
+    if (!(rooted ? sameButLength(words, rank * stride) : sameHeader(words, 0, rank * stride))) return unlike(words, size, stride, number)
+  if (!rooted) return undefined
+  const length = words[(words[4] as number) * stride + 5] as number
+  for (let rank = 0; rank < size; rank++) {
+    const { start, end } = blockRange(length, size, rank)
+    if (words[rank * stride + 6] !== end - start) return unlike(words, size, stride, number)
   }
-  if (odd.length === 0) return undefined
-  return unlike(words, size, stride, number)
+  return undefined
 }
 
 function unlike(words: Int32Array, size: number, stride: number, number: number): ProtocolError {
@@ -140,8 +137,8 @@ function disagreementOnProgram(words: Int32Array, size: number, stride: number, 
   const ranks = minority(prints)
   if (ranks.length === 0) return undefined
   return new ProtocolError(
-    `agree: ranks have different programs — expected one fingerprint on all ${size} ranks, got another on rank${ranks.length > 1 ? 's' : ''} ` +
-      `${ranks.join(', ')} (start the same version with the same options everywhere)`,
+    `agree: ranks have different programs — expected one fingerprint on all ${size} ranks, got another on ${ranksText(ranks)} ` +
+      '(start the same version with the same options everywhere)',
     { ranks },
   )
 }

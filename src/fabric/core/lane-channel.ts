@@ -7,7 +7,7 @@ export abstract class LaneChannel {
   readonly hostOf: readonly number[]
   readonly engine: Lane['progress']
   readonly workspace: Lane
-  readonly #worldRanks: readonly number[]
+  readonly worldRanks: readonly number[]
 
   constructor(lane: Lane, rank: number, { worldRanks, hostOf }: Readonly<Record<'worldRanks' | 'hostOf', readonly number[]>>) {
     this.rank = rank
@@ -15,7 +15,7 @@ export abstract class LaneChannel {
     this.hostOf = hostOf
     this.engine = lane.progress
     this.workspace = lane
-    this.#worldRanks = worldRanks
+    this.worldRanks = worldRanks
   }
 
   begin(): void {
@@ -23,6 +23,6 @@ export abstract class LaneChannel {
   }
 
   worldRank(rank: number): number {
-    return this.#worldRanks[rank] as number
+    return this.worldRanks[rank] as number
   }
 }

@@ -102,8 +102,6 @@ export function operationBytes(operation: Operation): number {
     case 'recv':
     case 'allGather':
       return operation.into.byteLength
-    case 'gather':
-      return operation.data.byteLength
     case 'scatter':
       return operation.data?.byteLength ?? 0
     default:

@@ -132,9 +132,9 @@ export class Composition {
 
   #number(operation: CollectiveOperation): Steps {
     const { before, between, after } = partsOf(operation, this.#place)
-    const first = before && this.#inside.collective(before, this.#insideNumber++).steps
-    const middle = this.#between?.collective(between, this.#betweenNumber++).steps
-    const last = after && this.#inside.collective(after, this.#insideNumber++).steps
+    const first = before && this.#inside.collective(before, this.#insideNumber++)
+    const middle = this.#between?.collective(between, this.#betweenNumber++)
+    const last = after && this.#inside.collective(after, this.#insideNumber++)
     return sequence(first, middle, last)
   }
 }

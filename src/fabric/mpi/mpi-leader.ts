@@ -32,9 +32,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
       world = lookAround(mpi)
       restoreSegment = unlinkOwnSegment()
     }
-    const here = world as MpiWorld
-    const from = message.root ?? 0
-    post({ type: 'joined', world: here, job: await bringJob(mpi, here, message.job, from) })
+    post({ type: 'joined', world: world as MpiWorld, job: await bringJob(mpi, message.job) })
     return
   }
   const native = mpi as Mpi
@@ -47,9 +45,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
   }
   if (here.process < message.numProcesses) {
     // Other processes may still load their data.
-    const request = new BigUint64Array(1)
-    native.call('MPI_Ibarrier', base, request)
-    await napUntil(native, request)
+    await napUntil(native, native.start('MPI_Barrier', base))
     compareIdentities(native, base, message)
     post({ type: 'comms', comms: makeComms(native, base, message) })
   } else post({ type: 'comms', comms: { main: { data: 0n, headers: 0n }, service: undefined, lanes: [], serviceLanes: [], mailbox: [] } })
@@ -95,16 +91,14 @@ async function napUntil(native: Mpi, request: BigUint64Array): Promise<void> {
   while (!native.test(request, status)) await new Promise((resolve) => setTimeout(resolve, napMs))
 }
 
-/** Broadcasts the job from process `root`. */
-async function bringJob(native: Mpi, here: MpiWorld, job: Uint8Array | undefined, root: number): Promise<Uint8Array> {
+/** Broadcasts the job from the first process. */
+async function bringJob(native: Mpi, job: Uint8Array | undefined): Promise<Uint8Array> {
   const length = Float64Array.of(job?.length ?? 0)
-  const request = new BigUint64Array(1)
-  native.call('MPI_Ibcast', length, 1, native.datatypes.float64, root, native.world, request)
-  await napUntil(native, request)
-  const bytes = here.process === root && job !== undefined ? job : new Uint8Array(new SharedArrayBuffer(length[0] as number))
+  await napUntil(native, native.start('MPI_Bcast', length, 1, native.datatypes.float64, 0, native.world))
+  const bytes = job ?? new Uint8Array(new SharedArrayBuffer(length[0] as number))
   for (let start = 0; start < bytes.length; start += maxChunk) {
     const chunk = bytes.subarray(start, start + maxChunk)
-    native.call('MPI_Bcast', chunk, chunk.length, native.datatypes.uint8, root, native.world)
+    native.call('MPI_Bcast', chunk, chunk.length, native.datatypes.uint8, 0, native.world)
   }
   return bytes
 }

@@ -30,19 +30,17 @@ export class SiteChannel extends LaneChannel implements Channel {
     this.#port = port
   }
 
-  collective(operation: CollectiveOperation): { readonly steps: Steps } {
-    if (operation.kind === 'barrier') return { steps: this.#sum(new Int32Array(0)) }
+  collective(operation: CollectiveOperation): Steps {
+    if (operation.kind === 'barrier') return this.#sum(new Int32Array(0))
     if (operation.kind !== 'allReduce') throw notASum(operation.kind)
     const { data, op } = operation
-    if (op === 'sum') return { steps: this.#sum(data) }
-    if (op === 'max' && data instanceof Int32Array && data.length <= 2) return { steps: this.#highestFlags(data) }
+    if (op === 'sum') return this.#sum(data)
+    if (op === 'max' && data instanceof Int32Array && data.length <= 2) return this.#highestFlags(data)
     throw notASum(op)
   }
 
   /** The keys of the masks depend on the request, so workers with different requests never get this far. */
   *agree(): Steps {}
-
-  check(): undefined {}
 
   send(): never {
     throw notASum('send')
@@ -59,8 +57,6 @@ export class SiteChannel extends LaneChannel implements Channel {
   split(): never {
     throw notASum('a sum over some of the sites')
   }
-
-  close(): void {}
 
   /** A maximum cannot be masked, so this counts the workers that have reached each level. */
   *#highestFlags(flags: Int32Array): Steps {

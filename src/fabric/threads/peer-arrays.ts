@@ -1,4 +1,3 @@
-import type { KernelExports } from '../../base/kernels/exports.ts'
 import { exportsFor } from '../../base/kernels/load.ts'
 import { reduceAt, reduceBothAt } from '../../base/kernels/reduce-both.ts'
 import { bytesPerElement, type DType, dtypeOf, type NumericArray } from '../../base/memory/dtype.ts'
@@ -30,9 +29,8 @@ export class PeerArrays {
     return {
       data: (rank) => this.#view(dtype, offset(rank), this.#lengthOf(operation, rank, slotOf)),
       foldBoth: (op, start, end) => {
-        const kernels = exportsFor(segment) as unknown as KernelExports
         const from = start * bytesPerElement(dtype)
-        reduceBothAt(kernels, op, dtype, offset(0) + from, offset(1) + from, end - start)
+        reduceBothAt(exportsFor(segment), op, dtype, offset(0) + from, offset(1) + from, end - start)
       },
     }
   }
@@ -43,7 +41,7 @@ export class PeerArrays {
     const dtype = dtypeOf(into)
     const offset = (rank: number): number => (words[slotOf(rank) + slot.dataOffset] as number) >>> 0
     if (into.buffer === segment.buffer) {
-      const kernels = exportsFor(segment) as unknown as KernelExports
+      const kernels = exportsFor(segment)
       const at = into.byteOffset
       reduceAt(kernels, op, dtype, offset(0), offset(1), at, into.length)
       for (let rank = 2; rank < this.#size; rank++) reduceAt(kernels, op, dtype, at, offset(rank), at, into.length)

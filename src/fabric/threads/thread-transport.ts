@@ -1,6 +1,7 @@
 import type { Lane } from '../control/lane.ts'
 import { GroupCommunicator } from '../core/group-communicator.ts'
 import type { Channel } from '../core/channel.ts'
+import type { LaneChannel } from '../core/lane-channel.ts'
 import type { Life } from '../core/life.ts'
 import type { BeginMessage } from '../launchers/messages.ts'
 import type { TrafficCounter } from '../wrappers/counting.ts'
@@ -34,6 +35,6 @@ export function lifeOn({ control, index }: Lane, { run, role, life = 0 }: BeginM
 }
 
 /** Wraps the channel in a simulated network if the run has a `shape`. */
-export function shaped(channel: Channel, begin: BeginMessage): Channel {
+export function shaped(channel: Channel & LaneChannel, begin: BeginMessage): Channel {
   return begin.run.shape === undefined ? channel : new ShapedChannel(channel, begin.run.shape, begin.process.ranks)
 }

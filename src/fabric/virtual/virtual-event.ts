@@ -1,10 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { Request } from '../communicator.ts'
-
-/** Reports whether the calling process has reached a time. */
-export interface Clock {
-  reached(time: number | undefined): boolean
-}
+import type { VirtualWorld } from './virtual-world.ts'
 
 /** Something that happens at a virtual time. */
 export class VirtualEvent implements Request {
@@ -17,10 +13,10 @@ export class VirtualEvent implements Request {
   error: unknown
   /** Called once it has happened. */
   readonly then: (() => void)[] = []
-  readonly #clock: Clock
+  readonly #world: VirtualWorld
 
-  constructor(clock: Clock, label: string, missing?: () => readonly number[]) {
-    this.#clock = clock
+  constructor(world: VirtualWorld, label: string, missing?: () => readonly number[]) {
+    this.#world = world
     this.label = label
     this.missing = missing
   }
@@ -32,7 +28,7 @@ export class VirtualEvent implements Request {
   }
 
   test(): boolean {
-    if (!this.#clock.reached(this.doneAt)) return false
+    if (!this.#world.reached(this.doneAt)) return false
     if (this.error !== undefined) throw this.error
     return true
   }

@@ -2,7 +2,6 @@
  * The state that the ranks of a group share on `virtual`: messages in flight, pending collectives, and the times at which ports are free.
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
-import type { CollectiveOperation } from '../core/header.ts'
 import type { LinkShape, Transfer } from '../launch.ts'
 import { linkCosts } from '../link-costs.ts'
 import { VirtualEvent } from './virtual-event.ts'
@@ -53,7 +52,7 @@ export interface Sent extends Posted {
 export interface Meeting {
   readonly event: VirtualEvent
   readonly headers: Int32Array
-  readonly operations: (CollectiveOperation | undefined)[]
+  /** What each rank has passed: its operation, or its colour and key. */
   readonly values: unknown[]
   readonly arrived: Set<number>
   latest: number

@@ -4,15 +4,9 @@ import type { Channel } from '../core/channel.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import type { PhaseCounter, TrafficCounter } from './counting.ts'
 
-/** The cached traffic of one shape of collective. Later calls with the same shape only add these numbers. */
+/** The cached traffic of one shape of collective. Later calls with the same shape and bytes only add these numbers. */
 export interface Booking {
-  readonly operation: {
-    readonly kind: string
-    readonly algorithm: string | undefined
-    readonly root: number | undefined
-    readonly bytes: number
-    readonly lengths: BlockLengths | undefined
-  }
+  readonly shape: ReturnType<typeof shapeOf>
   readonly phase: PhaseCounter
   readonly algorithm: PhaseCounter['algorithm']
   readonly rounds: number
@@ -20,43 +14,31 @@ export interface Booking {
 }
 
 /** Makes the booking of `operation` under `phase`. */
-export function bookingFor(
-  operation: CollectiveOperation,
-  bytes: number,
-  phase: string,
-  caller: Channel,
-  traffic: TrafficCounter,
-): Booking {
+export function bookingFor(operation: CollectiveOperation, phase: string, caller: Channel, traffic: TrafficCounter): Booking {
   const { algorithm, rounds, sends } = caller.planned?.(operation) ?? plannedTraffic(operation, caller.rank, caller.size, caller.hostOf)
   const from = caller.worldRank(caller.rank)
   return {
-    operation: shapeOf(operation, bytes),
+    shape: shapeOf(operation),
     phase: traffic.phase(phase),
     algorithm,
     rounds,
-    sends: sends.map((send) => ({
-      link: traffic.link(from, caller.worldRank(send.to), phase),
-      bytes: send.bytes,
-      messages: send.messages,
-    })),
+    sends: sends.map(({ to, bytes, messages }) => ({ link: traffic.link(from, caller.worldRank(to), phase), bytes, messages })),
   }
 }
 
-/** Whether `booking` is that of a call of this shape. */
-export function fits(booking: Booking, operation: CollectiveOperation, bytes: number): boolean {
-  const shape = booking.operation
-  if (shape.kind !== operation.kind || shape.bytes !== bytes) return false
+/** Whether a booking for the same number of bytes is that of a call of this shape. */
+export function fits({ shape }: Booking, operation: CollectiveOperation): boolean {
+  if (shape.kind !== operation.kind) return false
   if (operation.kind === 'allReduce') return shape.algorithm === operation.algorithm
   if ('lengths' in operation || shape.lengths !== undefined) return shape.lengths === lengthsOf(operation)
   return !('root' in operation) || shape.root === operation.root
 }
 
-function shapeOf(operation: CollectiveOperation, bytes: number): Booking['operation'] {
+function shapeOf(operation: CollectiveOperation) {
   return {
     kind: operation.kind,
     algorithm: operation.kind === 'allReduce' ? operation.algorithm : undefined,
     root: 'root' in operation ? operation.root : undefined,
-    bytes,
     lengths: lengthsOf(operation),
   }
 }

@@ -38,6 +38,13 @@ export class TrafficCounter implements TrafficCounters {
     return link
   }
 
+  /** Counts what `from` has sent to `to`. */
+  count(from: number, to: number, phase: string, bytes: number, messages = 1): void {
+    const link = this.link(from, to, phase)
+    link.bytes += bytes
+    link.messages += messages
+  }
+
   /** The counter of a phase. */
   phase(name: string): PhaseCounter {
     let counter = this.#phases.get(name)
@@ -86,11 +93,7 @@ export class PhaseCounter {
 /** The sum of the counters of several threads. */
 export function mergeTraffic(...all: readonly (TrafficCounters | undefined)[]): TrafficCounters {
   const sum = new TrafficCounter()
-  for (const { from, to, phase, bytes, messages } of all.flatMap((each) => each?.links ?? [])) {
-    const link = sum.link(from, to, phase)
-    link.bytes += bytes
-    link.messages += messages
-  }
+  for (const { from, to, phase, bytes, messages } of all.flatMap((each) => each?.links ?? [])) sum.count(from, to, phase, bytes, messages)
   for (const [name, { rounds, waitSeconds, operations, algorithm }] of all.flatMap((each) => Object.entries(each?.phases ?? {}))) {
     const phase = sum.phase(name)
     phase.rounds += rounds

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Channel } from '../core/channel.ts'
+import type { LaneChannel } from '../core/lane-channel.ts'
 import { ShapedChannel } from './shaping.ts'
 
 describe('a shaped channel', () => {
@@ -7,10 +8,12 @@ describe('a shaped channel', () => {
     const left: number[] = []
     const inner = {
       rank: 0,
+      worldRanks: [0, 1],
+      workspace: {},
       *send(data: Int32Array) {
         left.push(data[0] as number)
       },
-    } as unknown as Channel
+    } as unknown as Channel & LaneChannel
     const channel = new ShapedChannel(inner, { latencyMs: 1 })
     const sends = [0, 1, 2].map((index) => channel.send(Int32Array.of(index), 1, 7))
     for (const send of sends) send.next()
