@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { TransportError } from '../base/errors.ts'
+import { messageOf, TransportError } from '../base/errors.ts'
 
 const execute = promisify(execFile)
 const probeMs = 10_000
@@ -22,14 +22,9 @@ export interface FabricRequirements {
 /** Looks for mpirun, libmpi and network namespaces. Loads the library, does not start MPI. */
 export async function fabricRequirements(): Promise<FabricRequirements> {
   const problems: string[] = []
-  const mpirun = await mpirunVersion().catch((error: unknown) => {
-    problems.push(messageOf(error))
-    return undefined
-  })
-  const libmpi = await libraryVersion().catch((error: unknown) => {
-    problems.push(messageOf(error))
-    return undefined
-  })
+  const noteProblem = (error: unknown): undefined => void problems.push(messageOf(error))
+  const mpirun = await mpirunVersion().catch(noteProblem)
+  const libmpi = await libraryVersion().catch(noteProblem)
   if (mpirun !== undefined && libmpi !== undefined) problems.push(...twoInstallations(mpirun, libmpi))
   const namespacesProblem = await namespaces()
   return { mpirun, libmpi, mpiProblem: problems[0], namespaces: namespacesProblem === undefined, namespacesProblem }
@@ -89,8 +84,4 @@ async function namespaces(): Promise<string | undefined> {
   } catch (error) {
     return `ip netns does not work: ${messageOf(error)}`
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

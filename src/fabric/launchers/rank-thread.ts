@@ -57,7 +57,6 @@ async function handle(message: ToThread): Promise<void> {
         const { leaveMpi } = await import('../mpi/mpi-leader.ts')
         leaveMpi()
       }
-      post({ type: 'exited' })
       port?.close()
     }
   }

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { readText } from '../../base/memory/machine.ts'
 import type { RankUsage } from './messages.ts'
 
 /** The CPU seconds of earlier runs on this thread. */
@@ -37,21 +37,13 @@ export function queuedSeconds(): number {
 
 /** Seconds that this thread ran on a core (field 0) or waited for one (field 1). */
 function scheduled(field: 0 | 1): number | undefined {
-  try {
-    const nanoseconds = Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[field])
-    return Number.isFinite(nanoseconds) ? nanoseconds / 1e9 : undefined
-  } catch {
-    return undefined
-  }
+  const nanoseconds = Number(readText('/proc/thread-self/schedstat')?.split(' ')[field])
+  return Number.isFinite(nanoseconds) ? nanoseconds / 1e9 : undefined
 }
 
 /** The peak memory of this process since it loaded its program. Avoids `maxRSS`, which a forked process inherits from its parent. */
 export function peakBytes(): number {
-  try {
-    const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]
-    if (kibibytes !== undefined) return Number(kibibytes) * 1024
-  } catch {
-    // Only Linux has this file.
-  }
-  return process.resourceUsage().maxRSS * 1024
+  // Only Linux has this file.
+  const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readText('/proc/self/status') ?? '')?.[1]
+  return Number(kibibytes ?? process.resourceUsage().maxRSS) * 1024
 }

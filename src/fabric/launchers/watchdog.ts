@@ -8,6 +8,7 @@
  *   2      running   511           0        "forward step 511"    ┘
  */
 import type { ErrorJSON } from '../../base/errors.ts'
+import { ranksText } from '../core/progress.ts'
 import type { Stall } from '../launch.ts'
 import type { RankStatus } from './messages.ts'
 import { upTo } from '../../base/up-to.ts'
@@ -138,11 +139,7 @@ export class Watchdog {
   #verdict(status: RankStatus, now: number): ErrorJSON {
     const ranks = this.#culprits(status, now)
     const ended = ranks.length > 0 && ranks.every((rank) => this.#last.get(rank)?.state === 'ended')
-    const plural = ranks.length > 1 ? 's' : ''
-    const who =
-      ranks.length === 0
-        ? 'all ranks wait for each other'
-        : `rank${plural} ${ranks.join(', ')} ${ended ? 'ended too early' : 'did not arrive'}`
+    const who = ranks.length === 0 ? 'all ranks wait for each other' : `${ranksText(ranks)} ${ended ? 'ended too early' : 'did not arrive'}`
     const doing = ranks.flatMap((rank) => {
       const text = this.#last.get(rank)?.text
       return text === undefined || text === '' ? [] : [`rank ${rank}: ${text}`]
@@ -165,8 +162,7 @@ export class Watchdog {
       const busy = candidates.filter((rank) => !waits(rank))
       if (busy.length > 0) return busy
     }
-    const behind = others.filter((rank) => (this.#last.get(rank)?.operations ?? 0) < status.operations)
-    return behind
+    return others.filter((rank) => (this.#last.get(rank)?.operations ?? 0) < status.operations)
   }
 }
 

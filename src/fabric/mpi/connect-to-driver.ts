@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { JobPlace } from './job-frame.ts'
 
@@ -16,20 +17,9 @@ export async function connectToDriver({ addresses, port }: JobPlace): Promise<So
   throw new Error(`rank process cannot reach the driver — tried ${failures.join('; ')} (open the port, or put all hosts into one network)`)
 }
 
-function open(host: string, port: number): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, timeout: connectMs })
-    socket.once('connect', () => {
-      socket.setTimeout(0)
-      socket.setNoDelay(true)
-      socket.off('error', reject)
-      socket.on('error', () => socket.destroy())
-      resolve(socket)
-    })
-    socket.once('error', reject)
-    socket.once('timeout', () => {
-      socket.destroy()
-      reject(new Error(`no answer within ${connectMs} ms`))
-    })
-  })
+async function open(host: string, port: number): Promise<Socket> {
+  const socket = connect({ host, port, timeout: connectMs, noDelay: true })
+  socket.once('timeout', () => socket.destroy(new Error(`no answer within ${connectMs} ms`)))
+  await once(socket, 'connect')
+  return socket.setTimeout(0).on('error', () => socket.destroy())
 }

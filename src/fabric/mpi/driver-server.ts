@@ -1,6 +1,7 @@
-import { createHash, timingSafeEqual } from 'node:crypto'
-import { createServer, type Server, type Socket } from 'node:net'
+import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { hostname } from 'node:os'
+import { ranksText } from '../core/progress.ts'
 import { frame, FrameReader } from '../launchers/frames.ts'
 import type { UpMessage } from '../launchers/messages.ts'
 import type { ProcessLink, Run } from '../launchers/run.ts'
@@ -22,47 +23,40 @@ const aliveEveryMs = 5000
 
 /** The server that control threads connect to, with one connection per process of the run. */
 export class DriverServer {
-  readonly token: string
+  /** Proves to the driver that a connection belongs to this run. */
+  readonly token = randomBytes(32).toString('hex')
+  /** Processes that have connected so far. */
+  connected = 0
   readonly #run: Run<unknown>
-  readonly #server: Server
+  readonly #server = createServer()
   readonly #sockets = new Set<Socket>()
   readonly #late: NodeJS.Timeout
   readonly #alive: NodeJS.Timeout
   readonly #links = new Set<ProcessLink>()
   readonly #lifelines: Lifelines | undefined
-  #connected = 0
 
-  private constructor(run: Run<unknown>, token: string, server: Server, lifelines: Lifelines | undefined) {
+  private constructor(run: Run<unknown>, lifelines: Lifelines | undefined) {
     this.#lifelines = lifelines
     this.#run = run
-    this.token = token
-    this.#server = server
     this.#late = setTimeout(() => this.#notStarted(), startMs)
     this.#alive = setInterval(() => {
       for (const link of this.#links) link.send({ type: 'alive' })
     }, aliveEveryMs)
-    server.on('connection', (socket) => this.#accept(socket))
+    this.#server.on('connection', (socket) => this.#accept(socket))
   }
 
   /** @param everywhere - Listen on all addresses, for ranks on other hosts; otherwise on the loopback only. */
-  static async open(run: Run<unknown>, token: string, everywhere: boolean, lifelines?: Lifelines): Promise<DriverServer> {
-    const server = createServer()
-    const driver = new DriverServer(run, token, server, lifelines)
+  static async open(run: Run<unknown>, everywhere: boolean, lifelines?: Lifelines): Promise<DriverServer> {
+    const driver = new DriverServer(run, lifelines)
     await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(0, everywhere ? '0.0.0.0' : '127.0.0.1', resolve)
+      driver.#server.once('error', reject)
+      driver.#server.listen(0, everywhere ? '0.0.0.0' : '127.0.0.1', resolve)
     })
     return driver
   }
 
   get port(): number {
-    const address = this.#server.address()
-    return typeof address === 'object' && address !== null ? address.port : 0
-  }
-
-  /** Processes that have connected so far. */
-  get connected(): number {
-    return this.#connected
+    return (this.#server.address() as AddressInfo).port
   }
 
   close(): void {
@@ -80,7 +74,7 @@ export class DriverServer {
     if (started.length > 0 && frozen.length > 0) this.#run.lost(frozen, `no response for ${startMs / 1000} s after the start`)
     this.#run.fail({
       code: 'COLLECTIVE_TIMEOUT',
-      message: `launch: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} did not start — expected a connection within ${startMs / 1000} s, got none (check that the hosts are reachable and the port is open)`,
+      message: `launch: ${ranksText(ranks)} did not start — expected a connection within ${startMs / 1000} s, got none (check that the hosts are reachable and the port is open)`,
       details: { ranks },
     })
   }
@@ -109,7 +103,7 @@ export class DriverServer {
         socket.destroy()
         return
       }
-      this.#connected++
+      this.connected++
       const made: ProcessLink = {
         ranks: hello.ranks,
         host: hello.host === hostname() ? undefined : hello.host,

@@ -9,7 +9,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { within } from '../within.ts'
 import { ownAddresses } from './driver-server.ts'
 import type { ProbedHost, Reached } from './host-probe.ts'
-import type { Network } from './interfaces.ts'
+import { type Network, networkOf } from './interfaces.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
 /** Maximum time for a probe to respond, in ms. ssh gives up earlier on a host that is down. */
@@ -232,13 +232,4 @@ function choose(hosts: readonly ProbedHost[], address: string): string | undefin
     )
   if (common === undefined) return undefined
   return `choose another network with ${['--mca', 'btl_tcp_if_include', common].map((arg) => `--mpirun-arg ${arg}`).join(' ')}`
-}
-
-/** `10.0.0.7/24` → `10.0.0.0/24`. */
-function networkOf(cidr: string): string {
-  const [address = '', prefix = '32'] = cidr.split('/')
-  const bits = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0)
-  const size = 2 ** (32 - Number(prefix))
-  const first = bits - (bits % size)
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(first / 2 ** shift) % 256).join('.')}/${prefix}`
 }

@@ -8,9 +8,9 @@
  */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { type AddressInfo, BlockList, connect, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
-import { type Network, ownNetworks } from './interfaces.ts'
+import { type Network, networkOf, ownNetworks } from './interfaces.ts'
 import { endMarked } from './leftovers.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
@@ -49,7 +49,7 @@ endMarked(process.argv[2] as string)
 process.exit(0)
 
 async function reach(host: ProbedHost, address: string): Promise<Reached> {
-  const isShared = outside.some(({ cidr }) => isInNetwork(address, cidr))
+  const isShared = outside.some(({ cidr }) => networkOf(cidr) === networkOf(`${address}/${cidr.split('/')[1]}`))
   const fault = await new Promise<string | undefined>((resolve) => {
     const socket = connect({ host: address, port: host.port, timeout: connectMs })
     socket.on('data', (answer) => resolve(answer.toString() === host.id ? undefined : 'the answer of another host'))
@@ -58,11 +58,4 @@ async function reach(host: ProbedHost, address: string): Promise<Reached> {
     socket.on('close', () => resolve('a closed connection'))
   })
   return { address, isShared, ...(fault === undefined ? {} : { fault }) }
-}
-
-function isInNetwork(address: string, cidr: string): boolean {
-  const [network = '', prefix] = cidr.split('/')
-  const list = new BlockList()
-  list.addSubnet(network, Number(prefix))
-  return list.check(address)
 }

@@ -24,3 +24,12 @@ export function ownNetworks(): { readonly outside: readonly Network[]; readonly 
   )
   return { outside: all.filter(({ name }) => !bridge.test(name)), bridges: all.filter(({ name }) => bridge.test(name)) }
 }
+
+/** `10.0.0.7/24` → `10.0.0.0/24`. */
+export function networkOf(cidr: string): string {
+  const [address = '', prefix = '32'] = cidr.split('/')
+  const bits = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0)
+  const size = 2 ** (32 - Number(prefix))
+  const first = bits - (bits % size)
+  return `${[24, 16, 8, 0].map((shift) => Math.floor(first / 2 ** shift) % 256).join('.')}/${prefix}`
+}

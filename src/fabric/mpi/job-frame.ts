@@ -1,6 +1,7 @@
 import type { LaunchOptions } from '../launch.ts'
 import type { RunSpec } from '../launchers/messages.ts'
 import { pack, type Packed } from '../launchers/packed.ts'
+import { runSpecOf } from '../launchers/run.ts'
 
 /** How ranks find their processes and the driver. */
 export interface JobPlace {
@@ -25,12 +26,11 @@ export interface JobFrame extends JobPlace {
 
 /** Builds the job for the processes of a run. */
 export function jobFrame(options: LaunchOptions<unknown>, place: JobPlace): JobFrame {
-  const { workers, timeoutMs = 60_000, shape, faults, replaces, fabric, module } = options
   return {
     ...place,
-    run: { worldSize: workers, timeoutMs, job: pack(options.job), shape, faults, replaces },
+    run: runSpecOf(options),
     warmUpJob: options.warmUpJob ? pack(options.warmUpJob) : undefined,
-    transport: fabric === 'hybrid' ? 'hybrid' : 'mpi',
-    moduleUrl: module.href,
+    transport: options.fabric === 'hybrid' ? 'hybrid' : 'mpi',
+    moduleUrl: options.module.href,
   }
 }

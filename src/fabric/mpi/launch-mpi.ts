@@ -66,7 +66,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   }
   const silentMs = options.survives ? silenceMs.survived : silenceMs.fatal
   const lifelines = new Lifelines(run, silentMs, onExit)
-  const server = await DriverServer.open(run, randomBytes(32).toString('hex'), everywhere, lifelines)
+  const server = await DriverServer.open(run, everywhere, lifelines)
   const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(everywhere) }
   const job = jobFrame(options, place)
   const { hosts, mpirunArgs = [] } = options

@@ -21,6 +21,7 @@ import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, ToThrea
 import { exitNow } from '../launchers/native-exit.ts'
 import { ProcessHost } from '../launchers/process-host.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
+import { within } from '../within.ts'
 import { abandonStart } from './abandon-start.ts'
 import { connectToDriver } from './connect-to-driver.ts'
 import type { JobFrame } from './job-frame.ts'
@@ -155,27 +156,13 @@ export async function controlRun(
 }
 
 /** Asks the first rank thread for the communicators of the run; all processes make them together. */
-function makeComms(leader: Worker, request: CommsMessage, timeoutMs: number): Promise<MpiComms> {
-  return new Promise((resolve, reject) => {
-    const late = setTimeout(() => {
-      leader.off('message', listen)
-      reject(
-        new CollectiveTimeoutError(
-          `launch: not all processes are ready — expected them within ${timeoutMs} ms (check whether one hangs in prepare, or raise timeoutMs)`,
-          { timeoutMs },
-        ),
-      )
-    }, timeoutMs)
-    const listen = (message: FromThread): void => {
-      if (message.type !== 'comms' && message.type !== 'broken') return
-      clearTimeout(late)
-      leader.off('message', listen)
-      if (message.type === 'comms') resolve(message.comms)
-      else reject(errorFromJSON(message.error))
-    }
-    leader.on('message', listen)
-    leader.postMessage(request)
-  })
+async function makeComms(leader: Worker, request: CommsMessage, timeoutMs: number): Promise<MpiComms> {
+  const answer = await within(timeoutMs, askLeader(leader, request, 'comms'))
+  if (answer !== undefined) return answer.comms
+  throw new CollectiveTimeoutError(
+    `launch: not all processes are ready — expected them within ${timeoutMs} ms (check whether one hangs in prepare, or raise timeoutMs)`,
+    { timeoutMs },
+  )
 }
 
 /** A text that must be the same in all processes before the first step. */
@@ -187,23 +174,27 @@ function identityOf(job: JobFrame, jobBytes: Uint8Array): string {
 
 /** Broadcasts a job to all processes, or waits for one. */
 export function join(leader: Worker, job: Uint8Array | undefined): Promise<Extract<FromThread, { type: 'joined' }>> {
+  return askLeader(leader, { type: 'join', ...(job === undefined ? {} : { job }) }, 'joined')
+}
+
+/** Sends a request to the first rank thread, and waits for its message of this type. */
+function askLeader<Type extends FromThread['type']>(
+  leader: Worker,
+  request: ToThread,
+  type: Type,
+): Promise<Extract<FromThread, { type: Type }>> {
   return new Promise((resolve, reject) => {
-    const end = (): void => {
-      leader.off('message', listen)
-      leader.off('error', fail)
-    }
+    const end = (): void => void leader.off('message', listen).off('error', fail)
     const fail = (error: Error): void => {
       end()
       reject(error)
     }
     const listen = (message: FromThread): void => {
       if (message.type === 'broken') fail(errorFromJSON(message.error))
-      if (message.type !== 'joined') return
+      if (message.type !== type) return
       end()
-      resolve(message)
+      resolve(message as Extract<FromThread, { type: Type }>)
     }
-    leader.on('message', listen)
-    leader.on('error', fail)
-    leader.postMessage({ type: 'join', ...(job === undefined ? {} : { job }) } satisfies ToThread)
+    leader.on('message', listen).on('error', fail).postMessage(request)
   })
 }

@@ -8,10 +8,9 @@
  *
  * Rank modules are loaded only from the package itself and from the folders that the user has allowed.
  */
-import { randomBytes } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import type { Worker } from 'node:worker_threads'
-import { ConfigError, TransportError } from '../../base/errors.ts'
+import { ConfigError, messageOf, TransportError } from '../../base/errors.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import type { ToThread } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
@@ -70,7 +69,7 @@ export async function withResidentWorld<R>(script: () => Promise<R>, allowed: re
 async function serve(leader: Worker, folders: readonly string[]): Promise<never> {
   for (;;) {
     const { world, job: bytes } = await join(leader, undefined).catch((error: unknown) => {
-      process.stderr.write(`tutti: ${error instanceof Error ? error.message : String(error)}\n`)
+      process.stderr.write(`tutti: ${messageOf(error)}\n`)
       return exitNow(1)
     })
     if (bytes.length === 0) break
@@ -103,7 +102,7 @@ export class ResidentWorld {
       )
     }
     const run = new Run<Result>(options, options.workers, numProcesses)
-    const server = await DriverServer.open(run, randomBytes(32).toString('hex'), true)
+    const server = await DriverServer.open(run, true)
     const job = jobFrame(options, { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(true) })
     const forget = listenToSignals(options, run)
     try {
