@@ -46,9 +46,15 @@ function reduceInto<T>(op: i32, a: usize, b: usize, into: usize, n: usize, alsoT
   }
 }
 
+// Not inlined, because the compiler would merge the loops of all operations into one that computes each, and then selects.
+function sumInto<T>(a: usize, b: usize, into: usize, n: usize): void {
+  reduceInto<T>(SUM, a, b, into, n, false)
+}
+
 @inline
 function reduceOf<T>(op: i32, a: usize, b: usize, into: usize, n: usize, alsoToB: bool): void {
-  if (op == SUM) reduceInto<T>(SUM, a, b, into, n, alsoToB)
+  if (op == SUM && !alsoToB) sumInto<T>(a, b, into, n)
+  else if (op == SUM) reduceInto<T>(SUM, a, b, into, n, alsoToB)
   else if (op == MAX) reduceInto<T>(MAX, a, b, into, n, alsoToB)
   else reduceInto<T>(2, a, b, into, n, alsoToB)
 }
