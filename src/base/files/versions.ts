@@ -1,4 +1,5 @@
 import { bundledFault } from '../bundled.ts'
+import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { onnxruntimePackage, versionIn } from '../memory/vendored-packages.ts'
@@ -31,7 +32,7 @@ function versionOf(name: string): string {
   try {
     const require = createRequire(import.meta.url)
     let folder = dirname(require.resolve(name))
-    while (!folder.endsWith(join('node_modules', name))) folder = dirname(folder)
+    while (!existsSync(join(folder, 'package.json')) && folder !== dirname(folder)) folder = dirname(folder)
     return versionIn(folder)
   } catch {
     return 'not installed'
