@@ -178,8 +178,8 @@ export function preflightLine(
       : [
           `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}`,
         ]),
-    // The traffic of a system with roles is not known in advance.
-    ...(bytesPerStep === 0 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per worker and step`]),
+    // The traffic of a system with roles is not known in advance, or only that of its score, which is below 16 bytes.
+    ...(bytesPerStep < 16 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per worker and step`]),
     ...(steps >= anySteps ? [] : [`${steps.toLocaleString('en-US')} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),
     // Shorter runs consist mostly of start-up time, which cannot be predicted.
     ...(expectedSeconds < 1 ? [] : [`about ${formatSeconds(expectedSeconds)}`]),
