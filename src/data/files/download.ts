@@ -2,7 +2,7 @@ import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises
 import { basename, dirname } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
-import { AbortError, DataError } from '../../base/errors.ts'
+import { AbortError, DataError, messageOf } from '../../base/errors.ts'
 import type { ReadContext } from '../read-context.ts'
 import { withFileLock } from './file-lock.ts'
 import { proxyVariable, request, retryAfterMs } from './request.ts'
@@ -51,7 +51,7 @@ export async function download(urls: readonly string[], path: string, options: D
   const faultOf = async (part: string): Promise<string | undefined> => {
     const found = await hashContent(part, options).catch((error: unknown) => {
       if (error instanceof AbortError) throw error
-      return error instanceof Error ? error.message : String(error)
+      return messageOf(error)
     })
     return found === options.sha256 ? undefined : `different content with SHA-256 ${found}`
   }

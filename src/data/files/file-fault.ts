@@ -2,7 +2,7 @@ import { lstatSync } from 'node:fs'
 import { mostColumns, mostRowBytes } from '../../base/files/limits.ts'
 import { addressText } from '../../base/files/local-path.ts'
 import { isAddress, shownAddress } from '../../base/text/address.ts'
-import { DataError, TuttiError } from '../../base/errors.ts'
+import { DataError, TuttiError, messageOf } from '../../base/errors.ts'
 import { brief, shownText } from '../../base/text/fault-text.ts'
 
 /** The parts of an error message about an invalid file. */
@@ -54,7 +54,7 @@ export function noRows(place: Place, got: string, mend: string): DataError {
 /** Converts the error of a decoder to an error about its file. The errors of this package are returned unchanged. */
 export function asFileFault(error: unknown, place: Place, what: string, expected: string, mend: string): Error {
   if (error instanceof TuttiError) return error
-  return faultAt(place, what, expected, error instanceof Error ? error.message : String(error), mend, error)
+  return faultAt(place, what, expected, messageOf(error), mend, error)
 }
 
 /** The error for a line, or a CSV record, that does not end. */

@@ -3,7 +3,7 @@ import type { Table } from '@uwdata/flechette'
 import { checkedArrow, isArrowFile, Metadata } from './arrow-metadata.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
-import { TuttiError } from '../../base/errors.ts'
+import { TuttiError, messageOf } from '../../base/errors.ts'
 import { readAll } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { decompressLz4Frame } from '../files/lz4-frame.ts'
@@ -69,7 +69,7 @@ export async function openArrow(path: string, options: TableOptions, context: Re
     }
   } catch (error) {
     if (error instanceof TuttiError) throw error
-    const got = (error instanceof Error ? error.message : String(error)) || 'different content'
+    const got = messageOf(error) || 'different content'
     const mend = 'fetch or write the file again'
     throw fileFault({ area: 'arrow', path, byte: 0, what: 'the file cannot be read', expected: 'a complete Arrow file', got, mend }, error)
   }

@@ -1,6 +1,6 @@
 /** Decodes one image file with sharp, which is loaded on demand because other formats do not need it. */
 import { readFile, stat } from 'node:fs/promises'
-import { DataError } from '../../base/errors.ts'
+import { DataError, messageOf } from '../../base/errors.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
@@ -99,7 +99,7 @@ async function pixelsOf(image: Image, space: string, file: Uint8Array): Promise<
 }
 
 function unreadable(path: string, error: unknown): Error {
-  const got = error instanceof Error ? error.message : String(error)
+  const got = messageOf(error)
   const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
   return faultAt({ area: 'images', path }, 'the image cannot be read', `a complete ${imageFormats} image`, got, mend, error)
 }

@@ -1,6 +1,6 @@
 import { basename } from 'node:path'
 import { throwIfAborted } from '../../base/abort.ts'
-import { TuttiError } from '../../base/errors.ts'
+import { TuttiError, messageOf } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
 import { faultAt } from '../files/file-fault.ts'
@@ -36,7 +36,7 @@ export async function parquetRows(path: string): Promise<number> {
 
 export function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
-  const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]
+  const got = messageOf(error).split('\n')[0]
   const mend = 'fetch or write the file again'
   return faultAt({ area: 'parquet', path, byte: 0 }, 'the file cannot be read', 'a complete Parquet file', got, mend, error)
 }

@@ -1,5 +1,5 @@
 /** The workers' side of MapReduce, and the messages between them and the master in `map-reduce.ts`. */
-import { ConfigError, DataError } from '../../base/errors.ts'
+import { ConfigError, DataError, messageOf } from '../../base/errors.ts'
 import type { JobTasks, MapReduceJob } from './job.ts'
 import type { Site, Task } from '../roles/role.ts'
 import { defineMessages } from '../roles/typed-messages.ts'
@@ -35,7 +35,7 @@ export type Failure = Readonly<{ task: number; error: string; cause: string }>
 /** Describes an error of a task for the master. `error` is a name in {@link finalErrors}, or empty. */
 export function failureOf(task: number, thrown: unknown): Failure {
   const [error = ''] = Object.entries(finalErrors).find(([, Class]) => thrown instanceof Class) ?? []
-  return { task, error, cause: (thrown instanceof Error ? thrown.message : String(thrown)).split('\n', 1)[0] as string }
+  return { task, error, cause: messageOf(thrown).split('\n', 1)[0] as string }
 }
 
 /**

@@ -6,7 +6,7 @@
  * journal first. It therefore takes the same decisions, and does not compute finished tasks again.
  */
 import { deserialize, serialize } from 'node:v8'
-import { RankFailedError } from '../../base/errors.ts'
+import { RankFailedError, messageOf } from '../../base/errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import type { Site, Task } from './role.ts'
@@ -227,7 +227,7 @@ function* answerTo<T, R>(task: T, run: RunTask<T, R>): Task<U8> {
     const result = run(task)
     answer = serialize({ result: isTask(result) ? yield* result : result } satisfies Answer<R>)
   } catch (error) {
-    answer = serialize({ error: (error instanceof Error ? error.message : String(error)).split('\n', 1)[0] as string } satisfies Answer<R>)
+    answer = serialize({ error: messageOf(error).split('\n', 1)[0] as string } satisfies Answer<R>)
   }
   return new Uint8Array(answer)
 }

@@ -21,6 +21,7 @@ import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 import { planForSystem } from './plan-for-system.ts'
 import { isFederated } from '../federated.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** Coefficients `[outputs, d]` (`[d]` for regression), intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
 export interface Linear extends State {
@@ -36,11 +37,9 @@ export const strength: Kind = { expected: 'a number above 0', fits: (value) => v
 
 const savedArrays = new Set(['coef', 'intercept', 'nextStep', 'lastCoef', 'lastIntercept', 'runningSums'])
 
-const usesProcesses = ({ fabric }: FitOptions): boolean => fabric === 'mpi' || fabric === 'hybrid'
-
 /** Whether several processes learn from a dataset that is too large for each of them to load. */
 export function isLargeOnProcesses({ features }: Dataset, how: FitOptions): boolean {
-  if (!usesProcesses(how) || (how.workers ?? 1) === 1) return false
+  if (!usesMpi(how.fabric) || (how.workers ?? 1) === 1) return false
   return lazyOf(features) !== undefined || (sparseOf(features) ?? features).values.byteLength > mostBytesInMemory()
 }
 
@@ -149,7 +148,7 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     requireSquares(this.constructor.name, data)
     const plan = planForSystem(this, own, data, how)
     const { classWeight } = this.options as { readonly classWeight: ClassWeight }
-    const rows = usesProcesses(how) || how.passes || ownersOf(data) ? data : thinRows(data)
+    const rows = usesMpi(how.fabric) || how.passes || ownersOf(data) ? data : thinRows(data)
     if (classWeight === 'none') return super.learn(rows, plan, how)
     const labelled = withTargetInMemory(data)
     const weighted = withClassWeight(this.constructor.name, labelled, classWeight, how, this.balances)

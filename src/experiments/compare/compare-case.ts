@@ -3,7 +3,7 @@
  * and a crash affects only that case. The run stops cleanly on a `stop` message, or if the parent ends.
  */
 import { rmSync } from 'node:fs'
-import { errorToJSON } from '../../base/errors.ts'
+import { errorToJSON, messageOf } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { exitNow } from '../../fabric/launchers/native-exit.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
@@ -35,7 +35,7 @@ process.on('SIGINT', () => {})
 process.on('SIGHUP', () => {})
 process.on('SIGTERM', () => controller.abort())
 process.on('uncaughtException', (error: unknown) => {
-  void leave({ type: 'broke', message: error instanceof Error ? error.message : String(error) }, 1)
+  void leave({ type: 'broke', message: messageOf(error) }, 1)
 })
 
 async function runCase(spec: CaseSpec): Promise<void> {

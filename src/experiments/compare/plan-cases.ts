@@ -21,8 +21,9 @@ import { faultsOf } from './case-faults.ts'
 import { emulationText, placement } from './case-hosts.ts'
 import { loadCase, type LoadedCase, type OwnTask } from './case-workload.ts'
 import { planForecast } from './forecast-case.ts'
-import { isInMpiJob, isOnMpi } from './run-case.ts'
+import { isInMpiJob } from './run-case.ts'
 import { keyOf } from './stored-runs.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
@@ -101,14 +102,14 @@ class CasePlanner {
     if (spec.workerBatchSize !== undefined && (!this.#isMixed || spec.train?.globalBatchSize !== undefined))
       throw new ConfigError('compare: workerBatchSize does not apply — expected a network, and no globalBatchSize')
     this.#warmsUp = cases.every(({ system }) => isOwnSystem(findSystem(system)))
-    this.#hasMpi = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(isOnMpi)
+    this.#hasMpi = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(usesMpi)
   }
 
   async plan(one: CompareCase): Promise<PlannedCase> {
     const { own, isLenient } = this.#planning
     const system = findSystem(one.system)
     const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
-    const given = optionsOf(one, system, isOnMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
+    const given = optionsOf(one, system, usesMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
     const emulated = one.emulate && emulationText(one.emulate)
     const facts = present({ group: one.group, variant, emulated, isForecast: one.forecast || undefined })
@@ -159,7 +160,7 @@ class CasePlanner {
   async #requireMachine({ workers, fabric, emulate, forecast, faults }: CompareCase): Promise<void> {
     if (forecast && (fabric !== 'virtual' || faults))
       throw new ConfigError('compare: a forecast starts no workers — expected no faults, and no fabric other than virtual')
-    if (workers > 1 && isOnMpi(fabric) && !(await isInMpiJob())) await mpirunVersion()
+    if (workers > 1 && usesMpi(fabric) && !(await isInMpiJob())) await mpirunVersion()
     if (!emulate) return
     this.#namespacesProblem ??= fabricRequirements().then(({ namespacesProblem }) => namespacesProblem)
     const problem = await this.#namespacesProblem

@@ -6,7 +6,7 @@ import type { ErrorJSON } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder.ts'
 import { referenceTo } from '../../engine/rows/data-reference.ts'
-import type { FabricName } from '../../fabric/launch.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 import type { CaseSpec } from './case-messages.ts'
 import { type CaseEnd, type CaseOptions, runInProcess } from './case-process.ts'
 import type { PlannedCase } from './plan-cases.ts'
@@ -33,7 +33,7 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const { case: one, own, reach, warmsUp, timings } = planned
   const system = referenceToSystem(planned.system)
   if (one.forecast) return withTimingsIn(timings, () => forecastCase(planned, options))
-  if (system === undefined || (own && typeof own.model !== 'string') || (isOnMpi(one.fabric) && (await isInMpiJob())))
+  if (system === undefined || (own && typeof own.model !== 'string') || (usesMpi(one.fabric) && (await isInMpiJob())))
     return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
@@ -46,8 +46,6 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
     if (temporary) rmSync(dir, { recursive: true, force: true })
   }
 }
-
-export const isOnMpi = (fabric: FabricName): boolean => fabric === 'mpi' || fabric === 'hybrid'
 
 /** Whether this process belongs to an MPI job, whose processes are then the workers. */
 export const isInMpiJob = async (): Promise<boolean> => (await import('../../fabric/mpi/resident.ts')).residentWorld() !== undefined

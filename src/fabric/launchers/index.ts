@@ -1,5 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
-import { fabricNames, type Launch, type LaunchOptions, type LaunchResult } from '../launch.ts'
+import { fabricNames, type Launch, type LaunchOptions, type LaunchResult, usesMpi } from '../launch.ts'
 import { parseHosts, requireSlots } from '../mpi/host-list.ts'
 
 /**
@@ -56,7 +56,7 @@ export function checkLaunch(options: CheckedOptions): void {
   if (hosts !== undefined) {
     const numHosts = parseHosts(hosts).length
     const ranksPerProcess = fabric === 'mpi' ? 1 : (threadsPerProcess ?? Math.ceil(workers / numHosts))
-    if (fabric === 'mpi' || fabric === 'hybrid') requireSlots(hosts, workers / ranksPerProcess, ranksPerProcess, mpirunArgs)
+    if (usesMpi(fabric)) requireSlots(hosts, workers / ranksPerProcess, ranksPerProcess, mpirunArgs)
   }
   if (timeoutMs !== undefined && !(timeoutMs > 0)) throw new ConfigError(`launch: wrong timeoutMs — expected more than 0, got ${timeoutMs}`)
   for (const fault of faults) {

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { JobPlace } from './job-frame.ts'
+import { messageOf } from '../../base/errors.ts'
 
 const connectMs = 5000
 
@@ -11,7 +12,7 @@ export async function connectToDriver({ addresses, port }: JobPlace): Promise<So
     try {
       return await open(address, port)
     } catch (error) {
-      failures.push(`${address}: ${error instanceof Error ? error.message : String(error)}`)
+      failures.push(`${address}: ${messageOf(error)}`)
     }
   }
   throw new Error(`rank process cannot reach the driver — tried ${failures.join('; ')} (open the port, or put all hosts into one network)`)

@@ -16,6 +16,7 @@ import { runJob } from '../launch/run-job.ts'
 import type { RunEvent } from '../options/events.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentPlan, type AgentSpec, planAgent } from './plan-agent.ts'
+import { messageOf } from '../../base/errors.ts'
 
 export { type AgentSpec, planAgent }
 
@@ -81,7 +82,7 @@ async function writeAnimation(policy: Policy, dir: string): Promise<Pick<RunReco
     replaceFile(join(dir, animationFile), new TextEncoder().encode(animation))
     return { animation }
   } catch (error) {
-    process.emitWarning(`${animationFile} was not written: ${error instanceof Error ? error.message : String(error)}`, 'TuttiWarning')
+    process.emitWarning(`${animationFile} was not written: ${messageOf(error)}`, 'TuttiWarning')
     return {}
   }
 }

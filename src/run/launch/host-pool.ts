@@ -13,6 +13,7 @@ import { namedSlots, withoutHosts } from '../../fabric/mpi/named-hosts.ts'
 import type { RunEvent } from '../options/events.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import { readHosts } from './host-source.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/how-to/cluster.md explains them. */
 const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PROGRAM: 30_000 } as const
@@ -86,13 +87,12 @@ export class HostPool implements Disposable {
   constructor(spec: SpreadOptions, onNote: (text: string) => void = warn) {
     const { fabric, hosts, hostsFrom, mpirunArgs = [], minWorkers } = spec
     const workers = givenWorkers(spec)
-    const usesMpi = fabric === 'mpi' || fabric === 'hybrid'
     this.#spec = spec
     this.#note = onNote
     // `hostsFrom` selects from the hosts of an allocation, as `hosts` does.
-    this.#named = usesMpi ? namedSlots(hosts, mpirunArgs, workers ?? 1, hostsFrom === undefined ? process.env : {}) : []
+    this.#named = usesMpi(fabric) ? namedSlots(hosts, mpirunArgs, workers ?? 1, hostsFrom === undefined ? process.env : {}) : []
     this.#most = workers ?? (hostsFrom === undefined ? 1 : Infinity)
-    this.isElastic = usesMpi && (hostsFrom !== undefined || (minWorkers !== undefined && this.#named.length > 0))
+    this.isElastic = usesMpi(fabric) && (hostsFrom !== undefined || (minWorkers !== undefined && this.#named.length > 0))
     if (this.isElastic || this.#named.length > 0) for (const name in defaultMs) waitMs(name as keyof typeof defaultMs)
     setMaxListeners(0, this.#closed.signal)
     this.#setList([])

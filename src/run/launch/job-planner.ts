@@ -8,7 +8,7 @@ import { settleCheckpoint } from '../../engine/checkpoint/rescue.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { Restart } from '../../engine/records/record.ts'
 import { closeCopies } from '../../engine/rows/data-reference.ts'
-import type { LaunchOptions } from '../../fabric/launch.ts'
+import { type LaunchOptions, usesMpi } from '../../fabric/launch.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { recoveryOf } from '../../systems/recovery.ts'
@@ -157,6 +157,6 @@ function checkHostOptions({ fabric = 'threads', workers, minWorkers = 1, hosts, 
   if (hostsFrom !== undefined && (fabric === 'threads' || fabric === 'virtual'))
     throw new ConfigError(`hostsFrom: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
   const most = typeof workers === 'number' ? workers : hostsFrom === undefined ? 1 : Infinity
-  if (minWorkers > most && (fabric === 'mpi' || fabric === 'hybrid'))
+  if (minWorkers > most && usesMpi(fabric))
     throw new ConfigError(`minWorkers: more than workers — expected at most ${most}, got ${minWorkers} (raise workers)`)
 }

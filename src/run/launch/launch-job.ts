@@ -5,7 +5,7 @@ import { type Attempt, ownerOf, setOwner } from '../../engine/checkpoint/folder-
 import { endAttempt, removeRescues, rescuesIn } from '../../engine/checkpoint/rescue.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
-import type { LaunchOptions, LaunchResult } from '../../fabric/launch.ts'
+import { type LaunchOptions, type LaunchResult, usesMpi } from '../../fabric/launch.ts'
 import { launch } from '../../fabric/launchers/index.ts'
 
 export type LaunchedJob = Job & { readonly attempt?: Attempt }
@@ -16,7 +16,7 @@ export async function launchJob(options: LaunchOptions<Job>, isLocal: boolean): 
   if (job.checkpoint === undefined) return launch(options)
   const { dir, isTemporary } = job.checkpoint
   const id = randomBytes(8).toString('hex')
-  const isRemote = fabric === 'mpi' || fabric === 'hybrid'
+  const isRemote = usesMpi(fabric)
   // No other run knows a temporary folder, and a short fit must not touch the disk.
   const ownsFolder = !isTemporary && writeFailure(() => setOwner(dir, id)) === undefined
   removeRescues(dir)

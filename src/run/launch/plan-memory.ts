@@ -2,7 +2,7 @@
 import { requireScratch } from '../../data/disk/scratch-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
-import type { ProcessInfo } from '../../fabric/launch.ts'
+import { type ProcessInfo, usesMpi } from '../../fabric/launch.ts'
 import { giveBackMemory, memoryFor, shortCount } from '../../base/memory/machine.ts'
 import { formatBytes, grouped } from '../../base/text/format.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
@@ -121,7 +121,7 @@ function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend }: Memo
   const numWorkers = processesOnHost * threadsPerProcess
   const dataBytes = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
   const ofThreads = (fabric === 'virtual' ? 1 : numWorkers) * idleBytes.thread
-  const ofProcesses = fabric === 'mpi' || fabric === 'hybrid' ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
+  const ofProcesses = usesMpi(fabric) ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
   const ofBackends = hasBackend ? processesOnHost * idleBytes.backend : 0
   return {
     dataBytes,

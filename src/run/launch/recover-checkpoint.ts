@@ -8,6 +8,7 @@ import { readConfig } from '../../engine/records/run-folder.ts'
 import { launch } from '../../fabric/launchers/index.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** A host that has not started its process within this time is left out, in ms. */
 const startMs = 10_000
@@ -27,7 +28,7 @@ export async function recoverCheckpoint({ resume, hosts, hostsFrom, mpirunArgs =
   const id = ownerOf(dir)
   if (id === undefined || isLocked(resume)) return
   const config = readConfig(resume)
-  const hadProcesses = config?.fabric === 'mpi' || config?.fabric === 'hybrid'
+  const hadProcesses = config !== undefined && usesMpi(config.fabric)
   // Replicas differ by at most one step, which is not worth the wait for a host that is down.
   if (hadProcesses && !(await finishedRescues(dir, id)).some(({ rank }) => rank === undefined) && residentWorld() === undefined) {
     const job = { id, dir, ownsFolder: true, isRemote: true }

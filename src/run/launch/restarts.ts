@@ -2,7 +2,7 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import { counted } from '../../base/text/format.ts'
 import { warn } from '../../base/warn.ts'
-import type { FaultSpec } from '../../fabric/launch.ts'
+import { type FaultSpec, usesMpi } from '../../fabric/launch.ts'
 import { FailureLimit } from '../../fabric/launchers/failure-limit.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
 import type { SpreadOptions } from '../options/spec.ts'
@@ -35,7 +35,7 @@ export class Restarts {
     const { fabric, faults = [], restarts = faults.length > 0 || fabric === 'virtual' ? 0 : undefined } = spec
     this.faults = faults
     this.#limit = restarts
-    this.#hasProcesses = fabric === 'mpi' || fabric === 'hybrid'
+    this.#hasProcesses = usesMpi(fabric)
     this.#isResident = this.#hasProcesses && residentWorld() !== undefined
     this.areOn = restarts !== 0 && !this.#isResident
     const unused = (['restarts', 'minWorkers', 'hostsFrom'] as const).find((name) => spec[name])

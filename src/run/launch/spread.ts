@@ -1,6 +1,6 @@
 import { warn } from '../../base/warn.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { fabricNames } from '../../fabric/launch.ts'
+import { fabricNames, usesMpi } from '../../fabric/launch.ts'
 import { checkLaunch } from '../../fabric/launchers/index.ts'
 import { leavesThisHost, numberOfHosts } from '../../fabric/mpi/host-list.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
@@ -79,10 +79,9 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
     }
   }
   const hosts = options.hosts ?? []
-  if (hosts.length > 0 && fabric !== 'mpi' && fabric !== 'hybrid')
+  if (hosts.length > 0 && !usesMpi(fabric))
     throw new ConfigError(`hosts: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
-  if (options.mpirunArgs?.length && fabric !== 'mpi' && fabric !== 'hybrid')
-    warn(`mpirunArgs has no effect on the fabric ${fabric} (choose mpi or hybrid)`)
+  if (options.mpirunArgs?.length && !usesMpi(fabric)) warn(`mpirunArgs has no effect on the fabric ${fabric} (choose mpi or hybrid)`)
   const threadsPerProcess =
     fabric === 'hybrid'
       ? (options.threadsPerProcess ?? Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2))))

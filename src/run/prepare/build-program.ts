@@ -1,4 +1,4 @@
-import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { ConfigError, TuttiError, messageOf } from '../../base/errors.ts'
 import type { DeepSystem } from '../../systems/define.ts'
 import { checkInstructions } from '../../engine/program/check-instructions.ts'
 import { checkProgram, isSame } from '../../engine/dry-run/check-program.ts'
@@ -36,7 +36,7 @@ export function built(system: { readonly id: string }, build: () => unknown): un
     return build()
   } catch (cause) {
     if (cause instanceof TuttiError) throw cause
-    const message = cause instanceof Error ? cause.message : String(cause)
+    const message = messageOf(cause)
     const error = new ConfigError(`${system.id}: build failed — ${message} (TUTTI_DEBUG=1 shows where)`, {
       stack: cause instanceof Error ? cause.stack : undefined,
     })

@@ -13,6 +13,7 @@ import { ownersOf } from '../owners.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import type { Spread } from '../launch/spread.ts'
 import { sharesBatches } from './check-combination.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** Assigns the rows of a dataset to the workers, and decides how they get them. @throws {ConfigError} if the partition does not fit */
 export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanOptions, 'workers' | 'isReadAgain'>): JobRows {
@@ -21,7 +22,7 @@ export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanO
     const rows = planRows(dataset, { ...options, workers: spread.workers, sizes: owners.sites.map((site) => site.rows) })
     return { data: referenceForWorkers(dataset, true), rows: { ...rows, owners: { leastCount: owners.leastCount } } }
   }
-  const hasProcesses = spread.fabric === 'mpi' || spread.fabric === 'hybrid'
+  const hasProcesses = usesMpi(spread.fabric)
   const readsSplits = options.needs === 'splits'
   const data = referenceForWorkers(dataset, !hasProcesses, readsSplits)
   const sharesScratch = spread.isLocal && process.platform === 'linux'

@@ -47,6 +47,7 @@ import { workloadOptions } from '../../options/workload-options.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 import { hasSettings, recallSettings, rememberSettings } from './saved-settings.ts'
 import { runStandby } from './standby.ts'
+import { usesMpi } from '../../../fabric/launch.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -114,7 +115,7 @@ interface RunFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unkn
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
 function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
   const { minWorkers = 1, fabric, restarts, hosts, mpirunArg = [] } = { ...recallSettings(dir), ...flags }
-  const mayShrink = (fabric === 'mpi' || fabric === 'hybrid') && restarts !== 0 && namedSlots(hosts, mpirunArg, 1).length > 0
+  const mayShrink = usesMpi(fabric) && restarts !== 0 && namedSlots(hosts, mpirunArg, 1).length > 0
   return { ...flags, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 

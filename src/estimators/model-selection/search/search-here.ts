@@ -1,5 +1,5 @@
 import { throwIfAborted } from '../../../base/abort.ts'
-import { ConfigError } from '../../../base/errors.ts'
+import { ConfigError, messageOf } from '../../../base/errors.ts'
 import { withOptions } from '../../recipe.ts'
 import { workersFor, workersOf } from '../../../run/launch/spread.ts'
 import { type FoldTask, Search, trainingRows } from '../../../systems/search/parts/search.ts'
@@ -51,8 +51,7 @@ export async function searchHere(job: SearchJob): Promise<Searched> {
       const attempt: Promise<unknown> = trial(task)
         .then(
           (result) => search.done(task, result),
-          (error: unknown) =>
-            errorScore === 'raise' ? failed.abort(error) : search.failed(task, error instanceof Error ? error.message : String(error)),
+          (error: unknown) => (errorScore === 'raise' ? failed.abort(error) : search.failed(task, messageOf(error))),
         )
         .finally(() => running.delete(attempt))
       running.add(attempt)

@@ -2,6 +2,7 @@ import type { MachineInfo } from '../../../engine/records/record.ts'
 import type { Paradigm } from '../../../engine/records/summary.ts'
 import { type Case, type ComparedParadigm, losesOnPurpose } from './case.ts'
 import { capital, counted } from '../../../base/text/format.ts'
+import { usesMpi } from '../../../fabric/launch.ts'
 
 /** A mode that a comparison skipped, and the reason. */
 export interface Skipped {
@@ -34,7 +35,7 @@ export function whyMissing(
     return runs.every(losesOnPurpose) ? `${name} ran only with faults injected.` : `${name} has no finished run: ${how}.`
   }
   const needsMpi = paradigm === 'distributed' || paradigm === 'hybrid'
-  const ranOnMpi = of.cells.some((cell) => cell.fabric === 'mpi' || cell.fabric === 'hybrid')
+  const ranOnMpi = of.cells.some((cell) => usesMpi(cell.fabric))
   const hasMpi = ranOnMpi || Object.keys(machine.versions).some((key) => /mpi/i.test(key))
   if (needsMpi && !hasMpi) return `${name} is missing: the records show no MPI on this machine.`
   if (coresNeeded[paradigm] > machine.cores) {

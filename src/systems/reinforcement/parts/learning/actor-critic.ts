@@ -83,7 +83,7 @@ export class ActorCritic {
 
 /**
  * The gradient graph of L = Σ −log π(a_i|x_i)·A_i + c_v·½ Σ (v_i − V(x_i))² − β Σ H(π(·|x_i)), for a model that outputs actor and critic as
- * `[batch, actions + 1]`. Its extra inputs are `action` (int32) and `advantage`, `value` and `valid` (float32), all `[batch]`. A3C, A2C,
+ * `[batch, actions + 1]`. Its extra inputs are `action` (int32) and `advantage`, `value` and `valid` (float32), all `[batch]`. A3C,
  * IMPALA and SEED differ only in A and v.
  */
 function actorCriticGraph(model: Model, { valueCost, entropyCost }: Costs): Graph {
