@@ -1,6 +1,18 @@
-/** The entry point of a `KernelThread`. It imports only types from tutti, because any code would load a whole bundle. */
-import { receiveMessageOnPort, workerData } from 'node:worker_threads'
-import type { KernelThreadData } from './kernel-thread.ts'
+/** The entry point of a `KernelThread`. It imports nothing from tutti, because any code would load a whole bundle. */
+import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads'
+
+/** The `workerData` of a `KernelThread`. */
+export interface KernelThreadData {
+  readonly module: WebAssembly.Module
+  /** Holds the `WebAssembly.Memory` when the state becomes `joining`. */
+  readonly port: MessagePort
+  readonly kernel: string
+  /** The arguments of the next call. The kernel ignores those that it does not take. */
+  readonly values: Float64Array<SharedArrayBuffer>
+  /** Two words: one of `states`, and the last result of the kernel. */
+  readonly words: Int32Array<SharedArrayBuffer>
+  readonly states: Readonly<Record<'starting' | 'loaded' | 'joining' | 'idle' | 'running' | 'ended', number>>
+}
 
 const { module, port, kernel, values, words, states } = workerData as KernelThreadData
 const { starting, loaded, joining, idle, running, ended } = states

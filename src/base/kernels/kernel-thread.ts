@@ -1,20 +1,8 @@
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import { BackendError } from '../errors.ts'
 import type { Segment, SharedMemory } from '../memory/segment.ts'
+import type { KernelThreadData } from './kernel-thread-entry.ts'
 import { kernelModule } from './load.ts'
-
-/** The `workerData` of a `KernelThread`. */
-export interface KernelThreadData {
-  readonly module: WebAssembly.Module
-  /** Holds the `WebAssembly.Memory` when the state becomes `joining`. */
-  readonly port: MessagePort
-  readonly kernel: string
-  /** The arguments of the next call. The kernel ignores those that it does not take. */
-  readonly values: Float64Array<SharedArrayBuffer>
-  /** Two words: one of {@link threadStates}, and the last result of the kernel. */
-  readonly words: Int32Array<SharedArrayBuffer>
-  readonly states: typeof threadStates
-}
 
 /** The states of the kernel thread. In `loaded`, it waits for permission to instantiate the module. */
 const threadStates = { starting: 0, loaded: 1, joining: 2, idle: 3, running: 4, ended: 5 } as const
