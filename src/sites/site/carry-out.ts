@@ -20,6 +20,8 @@ import { trainAtSite } from './train-at-site.ts'
 /** A request at a site that trusts its group. */
 export interface Task {
   readonly attempt: SiteAttempt
+  /** The name of the site. */
+  readonly name: string
   readonly dir: string
   readonly rules: Rules
   readonly table: OwnTable
@@ -97,7 +99,7 @@ function openly<Result>(check: () => Result): Result {
 
 async function selectRows(request: Selection, task: Task): Promise<Selected> {
   const { dir, table, rules } = task
-  const { train, test } = table.select(request, task.attempt.secretFor('held-out rows'))
+  const { train, test } = table.select(request, task.name, task.attempt.secretFor('held-out rows'))
   const { leastRows, leastCount } = rules
   refuseUnless(train.length + test.length >= leastRows, `it has fewer than ${leastRows} usable rows in ${request.table}`)
   const isEnough = train.length >= leastCount && (request.heldOut === 0 || test.length >= leastCount)

@@ -94,14 +94,16 @@ export class OwnTable {
 
   /**
    * Leaves out the rows whose target is missing or has no agreed class. The coordinator cannot influence which rows are held out.
+   * @param site - Its name. Without it, all sites would hold out the same of their equal rows, and the score would be too low.
    * @param secret - With differential privacy, it decides which are. Otherwise the counts could confirm a guess about a new row.
    */
-  select({ target, heldOut, columns, epsilon }: Selection, secret: Uint8Array): Selected {
+  select({ target, heldOut, columns, epsilon }: Selection, site: string, secret: Uint8Array): Selected {
     for (const { name } of columns) this.#column(name)
     const words = target && (epsilon === undefined ? target.classes : this.#ownClasses(target))
     const targets = target && this.#valuesOf({ name: target.name, words })
     const usable = Int32Array.from(upTo(this.ids.length)).filter((row) => !targets || !Number.isNaN(targets[row]))
-    const lots = epsilon === undefined ? this.ids : encrypted(this.ids, secret)
+    const salt = crc32(site)
+    const lots = epsilon === undefined ? this.ids.map((id) => word(id, 2, salt, 0)) : encrypted(this.ids, secret)
     const isHeldOut = (row: number): boolean => lots[row]! % 10 < heldOut
     return { train: usable.filter((row) => !isHeldOut(row)), test: usable.filter(isHeldOut) }
   }

@@ -144,7 +144,7 @@ class SiteServer implements AsyncDisposable {
     const onFinished = (work: () => void): void => {
       this.#onFinished = work
     }
-    return await carryOut({ attempt, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
+    return await carryOut({ attempt, name, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
   }
 
   async #open(rules: TableRules): Promise<OwnTable> {
