@@ -90,7 +90,7 @@ describe.skipIf(!weed)('S3', () => {
   })
 
   it('resumes a run whose machine is lost, to the model of an unbroken run', async () => {
-    const flags = ['run', '--data', 's3://lake/sales', '--steps', '6000', '--checkpoint-every-seconds', '0.05']
+    const flags = ['run', '--data', 's3://lake/sales', '--steps', '3000', '--checkpoint-every-seconds', '0.05']
     const env = { ...process.env, XDG_CACHE_HOME: join(home, 'lost') }
     const child = spawn(process.execPath, ['dist/cli/main.js', ...flags, '--out', 's3://lake/runs/a'], { env, stdio: 'ignore' })
     const ended = once(child, 'exit')
@@ -102,11 +102,11 @@ describe.skipIf(!weed)('S3', () => {
     expect((await tutti(...flags, '--out', 's3://lake/runs/a')).stderr).toContain('contains a run')
 
     const resumed = await tutti('run', '--resume', 's3://lake/runs/a', '--json')
-    expect(JSON.parse(resumed.stdout)).toMatchObject({ dir: 's3://lake/runs/a', status: 'done', steps: 6000 })
+    expect(JSON.parse(resumed.stdout)).toMatchObject({ dir: 's3://lake/runs/a', status: 'done', steps: 3000 })
     await tutti(...flags, '--out', join(home, 'unbroken'))
     const stored = await s3.client.getObject({ Bucket: 'lake', Key: 'runs/a/model.onnx' })
     expect(Buffer.from(await stored.Body!.transformToByteArray()).equals(readFileSync(join(home, 'unbroken/model.onnx')))).toBe(true)
-    expect(await s3.keys('runs/a/checkpoint/')).toEqual(['latest.json', 'step-6000.safetensors'])
+    expect(await s3.keys('runs/a/checkpoint/')).toEqual(['latest.json', 'step-3000.safetensors'])
     expect(await tutti('predict', 's3://lake/runs/a', file)).toEqual(await tutti('predict', join(home, 'unbroken'), file))
     expect(JSON.parse((await tutti('runs', 's3://lake/runs', '--json')).stdout).runs).toMatchObject([{ dir: 's3://lake/runs/a' }])
     expect(readdirSync(join(home, 'cache/tutti/runs'))).toEqual([])

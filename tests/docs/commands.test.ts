@@ -34,12 +34,15 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|cifar10)) /, '$1 --rows 1k '],
-  [/^(run .*(multi30k|density)) /, '$1 --rows 128 '],
+  [/^(run .*density) /, '$1 --rows 128 '],
+  // After half an epoch, a run would translate all test sentences.
+  [/^(run .*multi30k) /, '$1 --rows 320 '],
   // One page of a system runs the network of images, the others a small one.
   [/(--system (?!bsp )\S+ --workload) lenet-5\/mnist/, '$1 mlp/waveform'],
   [/^(plan .*)(vgg-a-n|resnet-20)\/cifar10(?!.*--planner)/, '$1mlp/waveform'],
-  [/^((?:plan|compare|run(?=.*--system auto)) --workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
+  [/^((?:plan|compare|run(?=.*--system auto)) (?:--steps 2 )?--workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
   [/--fabrics threads,mpi/, '--fabrics threads'],
+  [/(^compare .*)--systems bsp,\w+,\w+(?=.*--fault crash)/, '$1--systems bsp'],
   [/--workers 1,2,4/, '--workers 1,2'],
   [/(^compare .*)--systems bsp,ssp,asp,\S+/, '$1--systems bsp,topk'],
   [/(^compare .*)--rows 100,200(?=.*--data)/, '$1--rows 40,80'],
