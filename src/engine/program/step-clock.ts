@@ -31,7 +31,7 @@ export class StepClock {
 
   /**
    * @param steps - The planned number of steps. It determines which are sampled, and five steps near a tenth of the run are traced.
-   * @param isReal - Whether the rank has a thread of its own
+   * @param isReal - Whether the rank has its own thread
    */
   constructor(now: () => number, rank: number, steps: number, isReal = false) {
     this.#isReal = isReal

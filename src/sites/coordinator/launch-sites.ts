@@ -66,7 +66,7 @@ export async function runAtSites(
   return { record, state: results[0]?.state ?? {} }
 }
 
-/** What all attempts of a training share. */
+/** The values that all attempts of a training share. */
 interface SiteRun {
   readonly hub: Hub
   readonly request: RequestFor<'train'>
