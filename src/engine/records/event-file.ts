@@ -24,9 +24,9 @@ export class EventFile {
         appendFileSync(this.#path, wanted.subarray(written.length))
         return
       }
-      // A running TensorBoard reads only what is appended, or files with later names.
+      // A running TensorBoard reads only what is appended, or files with later names. A run may replace another within a second.
       const later = names.map((name) => Number(name.split('.')[3]) + 1)
-      const path = join(dir, `events.out.tfevents.${Math.max(Math.floor(startOf(config)), ...later)}.tutti`)
+      const path = join(dir, `events.out.tfevents.${Math.max(Date.parse(config.startedAt), ...later)}.tutti`)
       for (const name of names) rmSync(join(dir, name), { force: true })
       replaceFile(path, wanted)
       this.#path = path
