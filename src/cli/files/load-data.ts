@@ -11,6 +11,7 @@ import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { localPath, noteRowsRead } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
+import { withoutWarnings } from '../../base/warn.ts'
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
 export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
@@ -20,7 +21,7 @@ const sampleRows = 2000
 /**
  * Rejects data that is too large before all of it is read.
  * @param countRows - Estimates the rows of all data; undefined skips the check
- * @throws {MemoryError} and nothing else, because other errors may be due to the sample. The real run reports those that are not.
+ * @throws {MemoryError} and nothing else, because other errors and warnings may be due to the sample. The real run reports the rest.
  */
 export async function checkEarly(
   countRows: () => Promise<number | undefined> | number | undefined,
@@ -30,8 +31,10 @@ export async function checkEarly(
   try {
     const rows = (await countRows()) ?? 0
     if (rows <= 10 * sampleRows) return
-    const sample = await readFirst(sampleRows)
-    await check(sample, rows / sample.rows)
+    await withoutWarnings(async () => {
+      const sample = await readFirst(sampleRows)
+      await check(sample, rows / sample.rows)
+    })
   } catch (error) {
     if (error instanceof MemoryError) throw error
   }
