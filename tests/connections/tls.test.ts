@@ -59,6 +59,8 @@ describe.skipIf(!postgresPrograms)('PostgreSQL with TLS', () => {
     ['sslmode=require&sslrootcert=system', /expected verify-full/],
     ['sslmode=verify-ca', /a file in sslrootcert/],
     ['sslrootcert=DIR/none.crt', /none.crt.*check the files/],
+    ['sslmode=disable&channel_binding=require', /offers no channel binding/],
+    ['channel_binding=required', /expected disable, prefer, require, got required/],
     ['sslmode=on', /expected one of disable, .*, got on/],
   ])('refuses %s', async (settings, line) => {
     await expect(isEncrypted(settings)).rejects.toThrow(line)
@@ -82,5 +84,7 @@ describe.skipIf(!postgresPrograms)('PostgreSQL with TLS', () => {
     }
     for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
     expect(await isEncrypted('', 'bob@127.0.0.1')).toBe(true)
+    vi.stubEnv('PGCHANNELBINDING', 'require')
+    await expect(isEncrypted('', 'bob@127.0.0.1')).rejects.toThrow(/offers no channel binding/)
   })
 })

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import type { Client } from 'pg'
+import type { Client, Connection } from 'pg'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadPostgres } from '../../base/memory/optional-packages.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
@@ -55,8 +55,10 @@ export async function* queryAsCsv(address: string, query: string, signal: AbortS
 async function connect(url: URL): Promise<Client> {
   const { Client } = await loadPostgres()
   const patience = { connectionTimeoutMillis: patienceMs, keepAlive: true, keepAliveInitialDelayMillis: patienceMs }
-  const enableChannelBinding = /^(require|prefer)$/.test(url.searchParams.get('channel_binding') ?? '')
+  const binding = url.searchParams.get('channel_binding')
+  const enableChannelBinding = binding !== 'disable'
   const client = new Client({ connectionString: url.href, application_name: 'tutti', enableChannelBinding, ...patience })
+  if (binding === 'require') requireBinding(client.connection)
   try {
     // The running query gets the same error.
     await client.on('error', () => {}).connect()
@@ -69,6 +71,25 @@ async function connect(url: URL): Promise<Client> {
   }
 }
 
+/** Refuses a login that is not bound to the TLS connection, before the password is used. The client library would accept it. */
+function requireBinding(connection: Connection): void {
+  let isBound = false
+  const refuse = (): void => {
+    connection.stream.destroy()
+    connection.emit('error', new Error('the server offers no channel binding'))
+  }
+  connection.on('authenticationSASL', ({ mechanisms }: { mechanisms: string[] }) => {
+    if (!('encrypted' in connection.stream && mechanisms.includes('SCRAM-SHA-256-PLUS'))) refuse()
+  })
+  // The library checks the server's proof in this message.
+  connection.on('authenticationSASLFinal', () => {
+    isBound = true
+  })
+  for (const other of ['authenticationCleartextPassword', 'authenticationMD5Password']) connection.on(other, refuse)
+  connection.on('authenticationOk', () => isBound || refuse())
+}
+
+const bindingModes = ['disable', 'prefer', 'require']
 const tlsModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full']
 /** The parameters that name files, and the files in `~/.postgresql/` that psql uses without them. */
 const tlsFiles = { sslrootcert: 'root.crt', sslcert: 'postgresql.crt', sslkey: 'postgresql.key' }
@@ -93,6 +114,10 @@ function withTlsSettings(url: URL): URL {
   if (mode === 'verify-ca' && !settings.has('sslrootcert')) throw fault('verify-full, or a file in sslrootcert')
   settings.set('sslmode', mode === 'allow' ? 'prefer' : mode)
   settings.set('uselibpqcompat', 'true')
+  const binding = settings.get('channel_binding') || process.env['PGCHANNELBINDING'] || 'disable'
+  if (!bindingModes.includes(binding))
+    throw new ConfigError(faultText('postgres: channel_binding is unknown', bindingModes.join(', '), binding, 'change it'))
+  settings.set('channel_binding', binding)
   return url
 }
 
@@ -100,6 +125,7 @@ function withTlsSettings(url: URL): URL {
 const fixes: readonly (readonly [RegExp, string])[] = [
   [/^(0A|2[25]|42)/, 'give one query that only reads, such as select * from TABLE'],
   [/not support SSL|pg_hba.*encryption/, 'check sslmode, and that the server admits this user and machine'],
+  [/no channel binding/, 'it needs TLS, and a login with a password of the kind scram-sha-256'],
   [/^28.*certificate/, 'name your certificate and its key in sslcert and sslkey'],
   [/^28|asks for a password/, 'put the password into PGPASSWORD or ~/.pgpass'],
   [/^ENOENT.*open|^EACCES.*open|^ERR_OSSL/, 'check the files of sslrootcert, sslcert and sslkey'],
