@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest'
 import { data } from '../../dist/index.js'
 import { rng } from '../../dist/base/rng.js'
 import { conform } from './conformance.ts'
+import { withWarnings } from './with-warnings.ts'
 import { slow } from '../slow.ts'
 
 const alike = {
@@ -210,4 +211,10 @@ describe('regression losses', () => {
     const bound = new HistGradientBoostingRegressor({ loss: 'quantile', monotonicCst: [1, 0] })
     await expect(bound.fit(x, y)).rejects.toThrow('monotonicCst does not support the loss quantile')
   })
+})
+
+it('warns that maxLeafNodes: 0 does not mean no limit', async () => {
+  const model = new GradientBoostingRegressor({ maxLeafNodes: 0, nEstimators: 1 })
+  const { warnings } = await withWarnings(() => model.fit([[1], [2], [3]], [1, 2, 3], { fabric: 'virtual' }))
+  expect(warnings).toEqual([expect.stringMatching(/maxLeafNodes is raised to 2.*got 0 \(use Infinity/)])
 })

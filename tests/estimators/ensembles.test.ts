@@ -144,3 +144,11 @@ it('ensembles reject invalid members and folds with one line', async () => {
   ]
   for (const [refused, message] of refusals) await expect((async () => refused())()).rejects.toThrow(message)
 })
+
+it('takes an array after the target of score for the weights', async () => {
+  const model = await new e.VotingRegressor({ estimators: regressors }).fit(rows.x, rows.values, how)
+  const sampleWeight = rows.x.map((_, row) => 1 + (row % 4) ** 2)
+  const weighted = await model.score(rows.x, rows.values, { sampleWeight })
+  expect(weighted).not.toBe(await model.score(rows.x, rows.values))
+  expect(await model.score(rows.x, rows.values, sampleWeight as never)).toBe(weighted)
+})

@@ -19,6 +19,7 @@ import { numericRows, type Target, toDataset, withTargetInMemory } from '../matr
 import { type Member, MetaEstimator, type Parts } from '../meta-estimator.ts'
 import { describeCheck } from '../onnx-checks.ts'
 import type { RawRows } from '../pipeline.ts'
+import { scoreOptions } from '../score-options.ts'
 import { classesOf, fittedSteps, lastStep, type Method, requireTask } from './members.ts'
 
 /** The result of a method of an ensemble. It is a promise if a member predicts asynchronously. */
@@ -129,7 +130,8 @@ export abstract class ClassEnsemble<Options extends object, Facts, Members exten
   /** The accuracy. @param y - The true classes, unless `x` is a dataset that contains them */
   score(x: RawRows, y?: Target, weighted?: Weighted): Answer<Members, number> {
     const data = this.labelled(x, y)
-    const accuracy = after(this.classScores(x), (scores) => accuracyOf(scores, this.classes_, data, y !== undefined, weighted))
+    const how = scoreOptions(this, weighted)
+    const accuracy = after(this.classScores(x), (scores) => accuracyOf(scores, this.classes_, data, y !== undefined, how))
     return accuracy as Answer<Members, number>
   }
 
@@ -153,6 +155,6 @@ export abstract class ValueEnsemble<Options extends object, Facts, Members exten
   /** The coefficient of determination R². @param y - The true values, unless `x` is a dataset that contains them */
   score(x: RawRows, y?: Target, weighted?: Weighted): Answer<Members, number> {
     const { target } = this.labelled(x, y)
-    return after(this.values(x), (values) => r2Score(target!.values, values, weighted)) as Answer<Members, number>
+    return after(this.values(x), (values) => r2Score(target!.values, values, scoreOptions(this, weighted))) as Answer<Members, number>
   }
 }

@@ -2,7 +2,7 @@ import type { Given, Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
-import { countOrInfinity } from './tree-options.ts'
+import { boostedLeaves, countOrInfinity } from './tree-options.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
 import { optionTable } from '../read-options.ts'
 
@@ -67,7 +67,7 @@ const { defaults, known } = optionTable<GradientBoostingOptions>({
 
 /** The plan for the system `gbt-hist`. */
 function planOf(options: Required<GradientBoostingOptions>, rows: number, loss: ReturnType<typeof systemLoss>): Plan {
-  const { nEstimators: maxSteps, learningRate, maxDepth, maxLeafNodes, minSamplesLeaf, l2Regularization, maxBins, seed } = options
+  const { nEstimators: maxSteps, learningRate, maxDepth, minSamplesLeaf, l2Regularization, maxBins, seed } = options
   const { nIterNoChange: patience, validationFraction } = options
   return {
     system: 'gbt-hist',
@@ -75,7 +75,7 @@ function planOf(options: Required<GradientBoostingOptions>, rows: number, loss: 
     seed,
     systemOptions: {
       ...loss,
-      leaves: Math.max(2, Math.min(maxLeafNodes, 2 ** maxDepth, rows)),
+      leaves: boostedLeaves(options, rows),
       depth: Math.min(64, maxDepth),
       learningRate,
       l2: l2Regularization,

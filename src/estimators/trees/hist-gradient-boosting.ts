@@ -7,7 +7,7 @@ import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { type ClassWeight, withClassWeight } from '../class-weight.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
 import { categoriesOf, columnOf } from './categorical-columns.ts'
-import { countOrInfinity } from './tree-options.ts'
+import { boostedLeaves, countOrInfinity } from './tree-options.ts'
 import type { UnitLimits } from '../warn-of-units.ts'
 import { optionTable } from '../read-options.ts'
 
@@ -95,7 +95,7 @@ const { defaults, known } = optionTable<HistGradientBoostingOptions>({
 const ifNull = { categoricalFeatures: [], validationFraction: 0 }
 
 function planOf(who: string, options: Required<HistGradientBoostingOptions>, data: Dataset): Plan {
-  const { maxIter: maxSteps, learningRate, maxLeafNodes, maxDepth, minSamplesLeaf, l2Regularization, maxBins, seed } = options
+  const { maxIter: maxSteps, learningRate, maxDepth, minSamplesLeaf, l2Regularization, maxBins, seed } = options
   const { earlyStopping, nIterNoChange, tol, validationFraction } = options
   const stops = earlyStopping === 'auto' ? data.rows > 10_000 : earlyStopping
   const monotonic = monotonicOf(who, options.monotonicCst, data)
@@ -105,7 +105,7 @@ function planOf(who: string, options: Required<HistGradientBoostingOptions>, dat
     seed,
     input: { categorical: categoriesOf(who, options.categoricalFeatures, data), ...(monotonic && { monotonic }) },
     systemOptions: {
-      leaves: Math.max(2, Math.min(maxLeafNodes, 2 ** maxDepth, data.rows)),
+      leaves: boostedLeaves(options, data.rows),
       depth: Math.min(maxDepth, 64),
       learningRate,
       l2: l2Regularization,

@@ -2,6 +2,8 @@ import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { warn } from '../../base/warn.ts'
 import { type ClassWeight, weightsOfLabels } from '../class-weight.ts'
 import type { Plan, Reading } from '../estimator.ts'
 import { optionTable } from '../read-options.ts'
@@ -44,6 +46,13 @@ export const countOrInfinity: Kind = {
   expected: 'a positive integer, or Infinity',
   fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value),
 }
+
+/** The most leaves that a boosted tree can have. Too small a limit gives a warning instead of an error, because saved models may have one. */
+export function boostedLeaves({ maxLeafNodes, maxDepth }: Required<Pick<TreeOptions, 'maxLeafNodes' | 'maxDepth'>>, rows: number): number {
+  if (maxLeafNodes < 2) warn(faultText('boosting: maxLeafNodes is raised to 2', 'at least 2', maxLeafNodes, 'use Infinity for no limit'))
+  return Math.max(2, Math.min(maxLeafNodes, 2 ** maxDepth, rows))
+}
+
 const rowsOrShare: Kind = {
   expected: 'a number of rows, or a fraction of them below 1',
   fits: (value) => kinds.positive.fits(value) && ((value as number) < 1 || Number.isInteger(value)),
