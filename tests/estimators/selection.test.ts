@@ -161,3 +161,11 @@ describe('cross-validation', () => {
     await expect(crossValScore(new GradientBoostingClassifier(), x)).rejects.toThrow('expected classes as y, one per row')
   })
 })
+
+it('does not take an own estimator with a member named steps for a pipeline', async () => {
+  class Mine extends LinearRegression {
+    steps = 10
+  }
+  const x = Array.from({ length: 8 }, (_, row) => [row])
+  expect([...(await crossValScore(new Mine(), x, x.flat(), { cv: 2 }))]).toEqual([expect.closeTo(1), expect.closeTo(1)])
+})

@@ -32,11 +32,11 @@ export const namedMembers: Kind = required({
 export type Method = 'predictProba' | 'decisionFunction' | 'predict'
 
 /** The member itself, or the last step of a pipeline. */
-export const lastStep = (member: Member): AnyEstimator => ('steps' in member ? (member.steps.at(-1) as AnyEstimator) : member)
+export const lastStep = (member: Member): AnyEstimator => ('steps_' in member ? (member.steps.at(-1) as AnyEstimator) : member)
 
 /** The steps of a fitted member. An estimator is its own only step. */
 export const fittedSteps = (member: Member): readonly (Transformer | Estimator<object, unknown>)[] =>
-  'steps' in member ? member.steps_ : [member]
+  'steps_' in member ? member.steps_ : [member]
 
 /** The classes of a fitted member. Empty for a regressor. */
 export const classesOf = (member: Member): readonly (number | string)[] =>

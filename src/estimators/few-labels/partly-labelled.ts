@@ -6,11 +6,13 @@ import { classNumbers, rowsThatAre, unlabelled } from '../../data/rows/unlabelle
 import { DataError, ShapeError } from '../../base/errors.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { accuracyOf, type Labels } from '../classifier.ts'
+import { lastStep } from '../ensemble/members.ts'
+import type { Member } from '../meta-estimator.ts'
 import { type Labelled, type PartialTarget, requireLength, type Rows, rowsAsDataset, type Target, toDataset } from '../matrix.ts'
 
 /** Whether an estimator, or the last step of a pipeline, learns from unlabelled rows. */
 export function takesUnlabelled(model: object): boolean {
-  return 'takesUnlabelled' in ('steps' in model ? ((model.steps as readonly object[]).at(-1) as object) : model)
+  return 'takesUnlabelled' in lastStep(model as Member)
 }
 
 /** Replaces the target of a dataset by these class numbers. */

@@ -26,7 +26,7 @@ export function splittersIn(model: unknown): Splitter[] {
   if (Array.isArray(model)) return model.flatMap(splittersIn)
   if (!isModel(model)) return []
   const { steps, options = {}, constructor: kind } = model as { steps?: unknown[]; options?: object }
-  if (steps) return splittersIn(steps.at(-1))
+  if (steps && 'steps_' in (model as object)) return splittersIn(steps.at(-1))
   return [...('cv' in options ? [{ owner: kind.name, cv: options.cv }] : []), ...splittersIn(Object.values(options))]
 }
 
