@@ -13,7 +13,8 @@ export interface DesignRows {
 }
 
 /** The first arguments of every kernel that reads such rows. */
-export const rowArguments = ({ starts, columns, values, width }: DesignRows) => [...addressesOf(starts, columns, values), width] as const
+export const rowArguments = ({ starts, columns, values, width }: DesignRows) =>
+  [starts?.byteOffset ?? 0, columns?.byteOffset ?? 0, values.byteOffset, width] as const
 
 /** The end of the name of the kernel for such rows. */
 export const rowType = ({ values }: DesignRows) => (values instanceof Float32Array ? 'Float32' : 'Float64')

@@ -188,8 +188,10 @@ export function numbersByRank(plan: RowPlan): RowNumbers[] {
 
 /** Returns the position of each row in a plan's order, or undefined if it is the order of the dataset. */
 export function placesOf(plan: RowPlan): Int32Array | undefined {
-  const positions = plan.order && new Int32Array(plan.rows).map((_, at) => at)
-  return positions && inRowOrder(positions, plan)
+  if (plan.order === undefined) return undefined
+  const positions = new Int32Array(plan.rows)
+  for (let at = 0; at < plan.rows; at++) positions[at] = at
+  return inRowOrder(positions, plan)
 }
 
 /** The largest number of rows that one rank owns. */

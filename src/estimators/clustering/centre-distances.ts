@@ -18,7 +18,7 @@ import { highestClass } from '../../systems/shared/highest-class.ts'
 /** −2c and |c|², measured from an origin near the centres, because the squares would lose precision far from 0. */
 function termsOf({ values, shape: [k = 0, d = 0] }: NamedTensor, far?: number) {
   const origin = middleOf(values, k, d, far)
-  const apart = Float64Array.from(values, (value, at) => value - origin[at % d])
+  const apart = new Float64Array(values).map((value, at) => value - origin[at % d])
   const squares = new Float64Array(k).map((_, c) => apart.subarray(c * d, (c + 1) * d).reduce((sum, value) => sum + value * value, 0))
   return { k, d, origin, squares, weights: apart.map((value) => -2 * value) }
 }

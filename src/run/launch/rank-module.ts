@@ -25,12 +25,14 @@ import type { LaunchedJob } from './launch-job.ts'
 export const rankModule: RankModule<LaunchedJob, RankResult> = {
   async prepare(job, process) {
     if (job.attempt) cleanHost(job.attempt)
-    return await (job.kind === 'roles' ? placeRows(roleNeeds(job, process, await findRoles(job)), process) : prepareTraining(job, process))
+    if (job.kind === 'train') return await prepareTraining(job, process)
+    return await placeRows(roleNeeds(job, process, await findRoles(job)), process)
   },
   *run(rank): RankTask<RankResult> {
     using _ = useFolders(rank.job, rank.job.attempt?.isLocal ? undefined : askBlocking, rank.emit)
-    if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, yield* waitFor(findRoles(rank.job)))
-    return yield* runTraining(rank as typeof rank & { job: TrainJob })
+    if (rank.job.kind === 'train') return yield* runTraining(rank as typeof rank & { job: TrainJob })
+    const roles = yield* waitFor(findRoles(rank.job))
+    return yield* runRoles(rank as typeof rank & { job: RoleJob }, roles)
   },
   *serve(rank): RankTask {
     if (rank.job.kind === 'train') yield* serveTraining(rank as typeof rank & { job: TrainJob })

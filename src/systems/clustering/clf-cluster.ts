@@ -11,7 +11,6 @@ import type { Site, State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { averageLinkage } from './hac-chain.ts'
 import { clusteringSystem } from './parts/clustering-system.ts'
-import { rowsBy } from '../../data/rows/fold-numbers.ts'
 
 /** A database with its tree. `name` is its value in the column that names the databases. */
 const databaseFields = { name: 'float64', rows: 'int32', tree: 'uint8[]' } as const
@@ -81,8 +80,7 @@ export const clfCluster = defineRoleSystem({
       const { data, range, width: d } = site
       const { column, depth, k } = site.options
       const x = rowsAs<Values>(data.features instanceof Float32Array ? Float32Array : Float64Array, data, range.start, range.end)
-      const own = rowsBy(Float64Array.from({ length: range.end - range.start }, (_, row) => x[row * d + column]))
-      if (own.size > mostDatabases) throw wrongCount(column, 'more')
+      const own = rowsByName(x, d, column)
 
       let all = localTrees.fromState(site.resumed)[0]?.databases
       if (all === undefined) {
@@ -125,6 +123,18 @@ function growTrees(site: Site<ClassMemory>, own: ReadonlyMap<number, readonly nu
 
 /** The rows with a missing name form the last database. */
 const byName = (a: Database, b: Database): number => a.name - b.name || Number(Number.isNaN(a.name)) - Number(Number.isNaN(b.name))
+
+/** The rows of each value in a column. It fails early, because a column of ids would fill the memory. */
+function rowsByName(x: Values, d: number, column: number): Map<number, number[]> {
+  const rows = new Map<number, number[]>()
+  for (let row = 0; row * d < x.length; row++) {
+    const name = x[row * d + column]
+    if (!rows.has(name)) rows.set(name, [])
+    rows.get(name)?.push(row)
+    if (rows.size > mostDatabases) throw wrongCount(column, 'more')
+  }
+  return rows
+}
 
 function wrongCount(column: number, got: number | string): ConfigError {
   return new ConfigError(
