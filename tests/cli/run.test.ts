@@ -221,7 +221,7 @@ describe('tutti run', () => {
     expectOneLine(off.stderr, /driver onednn: the library is switched off — expected no TUTTI_ONEDNN=off/)
     expectOneLine(
       run('/no/such.so').stderr,
-      /driver onednn: \/no\/such\.so \(TUTTI_ONEDNN\) cannot be loaded — expected a library of oneDNN/,
+      /driver onednn: \/no\/such\.so \(TUTTI_ONEDNN\) cannot be loaded — expected oneDNN .*no.such.file/i,
     )
     expect(existsSync(join(home, 'run'))).toBe(false)
   })

@@ -6,7 +6,7 @@
  * @see oneAPI Deep Neural Network Library, C API, dnnl.h
  */
 import { koffi } from '../../../base/memory/koffi.ts'
-import { BackendError } from '../../../base/errors.ts'
+import { BackendError, messageOf } from '../../../base/errors.ts'
 import { keepLoaded } from '../../../base/memory/keep-loaded.ts'
 import type { Precision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
@@ -102,14 +102,15 @@ function open(): Library | { readonly problem: string } {
   let problem: string | undefined
   for (const file of wanted === undefined ? libraryNames() : [wanted]) {
     const library = tryLoad(file)
-    if (library === undefined) continue
+    if (typeof library === 'string') {
+      if (wanted !== undefined) problem = `${wanted} (${libraryVariable}) cannot be loaded — expected oneDNN 2.6 or 3, got “${library}”`
+      continue
+    }
     const version = koffi.decode(library.func('const int *dnnl_version()')(), koffi.array('int', 3)) as number[]
     if (isUsable(version)) return prepare(library, file, version)
     problem ??= `${file} has an unsupported version — expected 2.6 to 3.x, got ${version.join('.')}`
   }
-  if (problem !== undefined) return { problem }
-  if (wanted !== undefined) return { problem: `${wanted} (${libraryVariable}) cannot be loaded — expected a library of oneDNN 2.6 or 3` }
-  return { problem: 'the library is not installed — expected libdnnl of version 2.6 or 3' }
+  return { problem: problem ?? 'the library is not installed — expected libdnnl of version 2.6 or 3' }
 }
 
 /** Versions before 2.6 lack `dnnl_softmax_v2`. */
@@ -117,14 +118,14 @@ function isUsable([major, minor]: readonly number[]): boolean {
   return major === 3 || (major === 2 && (minor as number) >= 6)
 }
 
-function tryLoad(file: string): ReturnType<typeof koffi.load> | undefined {
+/** The library, or the reason that the system's loader gives. */
+function tryLoad(file: string): ReturnType<typeof koffi.load> | string {
   try {
     const library = koffi.load(file)
     keepLoaded(file)
     return library
-  } catch {
-    // The caller tries the next name, which is for another version or platform.
-    return undefined
+  } catch (error) {
+    return messageOf(error)
   }
 }
 
