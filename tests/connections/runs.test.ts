@@ -27,6 +27,20 @@ describe('tutti runs', () => {
     expect((await tutti('runs', first, second)).stdout).toMatch(/second +done +solo +customers +1 +20 +accuracy \d/)
   })
 
+  it('compares fits and searches by their flags', async () => {
+    const fitInto = (name: string, ...more: string[]) =>
+      tutti('fit', 'examples/customers.csv', '--workers', '1', '--out', join(runs, 'fits', name), ...more)
+    await fitInto('tree', '--estimator', 'decision-tree', '--set', 'max-depth=3')
+    await fitInto('search', '--estimator', 'logistic-regression', '--trials', '1')
+    const listed = JSON.parse((await tutti('runs', join(runs, 'fits/tree'), join(runs, 'fits/search'), '--json')).stdout)
+    expect(listed.differences).toEqual([
+      { option: 'estimator', values: ['decision-tree', 'logistic-regression'] },
+      { option: 'set.maxDepth', values: [3, null] },
+      { option: 'trials', values: [null, 1] },
+    ])
+    expect((await tutti('explain', join(runs, 'fits/search'), '--by', 'worker')).stderr).toContain('cannot repeat the training')
+  })
+
   it('lists fits, and unfinished and damaged runs', async () => {
     const dir = join(runs, 'others')
     for (const name of ['killed', 'running', 'damaged']) cpSync(first, join(dir, name), { recursive: true })
@@ -37,6 +51,7 @@ describe('tutti runs', () => {
     const fitted = await tutti('fit', 'examples/customers.csv', '--estimator', 'logistic-regression', '--out', join(dir, 'done'), '--json')
     const listed = JSON.parse((await tutti('runs', dir, '--json')).stdout).runs
     expect(listed).toMatchObject(['damaged', 'killed', 'running', 'done'].map((status) => ({ dir: join(dir, status), status })))
+    expect([listed[0].reason, listed[3].estimator]).toEqual(['config.json cannot be read', 'logistic-regression'])
     expect(listed[1]).toMatchObject({ steps: 20, score: { name: 'accuracy' } })
     expect(fitted.stdout).toContain(String(listed[3].score.value))
     expect(await tutti('runs', join(dir, 'nothing'))).toMatchObject({ exitCode: 2 })

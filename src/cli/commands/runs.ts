@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
-import { relative } from 'node:path'
+import { join, relative } from 'node:path'
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
+import { textWidth } from '../../base/text/text-width.ts'
 import type { Difference, ListedRun } from '../../engine/records/list-runs.ts'
 import { scoreText } from '../../engine/records/run-score.ts'
 import type { AddCommand } from '../terminal/context.ts'
-import { formatTable } from '../terminal/table.ts'
+import { formatTable, terminalWidth } from '../terminal/table.ts'
 
 /** `tutti runs` lists past runs, and shows how they differ. */
 export const addRuns: AddCommand = (program, { output }) => {
@@ -21,7 +22,9 @@ export const addRuns: AddCommand = (program, { output }) => {
     )
     .action(async (given: string[]) => {
       const { differences, isRunFolder, listRuns } = await import('../../engine/records/list-runs.ts')
-      const folders = given.length > 0 ? given : ['runs'].filter((dir) => existsSync(dir))
+      // The list shows the names of runs without `runs/`.
+      const asListed = (dir: string): string => [dir, join('runs', dir)].find((each) => existsSync(each)) ?? dir
+      const folders = given.length > 0 ? given.map(asListed) : ['runs'].filter((dir) => existsSync(dir))
       // S3 has no lock that shows whether a driver is alive.
       const isUnknown = ({ dir, status }: ListedRun): boolean => status === 'killed' && output.aliased(dir) !== dir
       const runs = listRuns(folders).map((run): ListedRun => (isUnknown(run) ? { ...run, status: 'unfinished' } : run))
@@ -34,14 +37,27 @@ export const addRuns: AddCommand = (program, { output }) => {
     })
 }
 
+/** The width that the columns after the name usually need. */
+const factsWidth = 66
+
 function formatRuns(runs: readonly ListedRun[], names: readonly string[]): string {
-  const rows = runs.map((run, at) => ({ ...run, name: names[at] }))
+  // A long name gets a line of its own, so that it can be copied.
+  const rows = runs.flatMap((run, at): (ListedRun & { name?: string; line?: string })[] =>
+    textWidth(names[at]!) > Math.max(12, terminalWidth() - factsWidth)
+      ? [{ ...run, line: names[at]! }, run]
+      : [{ ...run, name: names[at]! }],
+  )
+  const dataOf = (workload: string): string => shownText(workload.replace(/.*\//, '').replace(/(\.[a-z]+)+$/i, ''))
   return formatTable(rows, [
-    { title: 'run', value: ({ name }) => name },
+    { title: 'run', value: ({ name = '' }) => name, rest: ({ line }) => line },
     { title: 'status', value: ({ status }) => status },
-    { title: 'system', value: ({ system }) => system },
-    { title: 'data', value: ({ workload }) => workload && shownText(String(workload).replace(/.*\//, '')), isOptional: true },
-    { title: 'workers', value: ({ workers }) => formatCount(workers), align: 'right' },
+    {
+      title: 'method',
+      value: ({ system, estimator }) => shownText(String(estimator === undefined || estimator.includes(',') ? (system ?? '–') : estimator)),
+      rest: ({ reason }) => reason,
+    },
+    { title: 'data', value: ({ workload }) => workload && dataOf(String(workload)), isOptional: true },
+    { title: 'workers', value: ({ workers }) => formatCount(workers), align: 'right', isOptional: true },
     { title: 'steps', value: ({ steps }) => formatCount(steps), align: 'right', isOptional: true },
     { title: 'score', value: ({ score }) => score && scoreText(score).replace(/^(test|prequential) /, '') },
     { title: 'time', value: ({ trainSeconds }) => formatSeconds(trainSeconds), align: 'right' },

@@ -14,7 +14,11 @@ export interface ListedRun {
   readonly dir: string
   /** `killed` means that the run has neither ended nor a living driver. On S3, that cannot be told from `running`: both are `unfinished`. */
   readonly status: RunSummary['status'] | 'running' | 'killed' | 'unfinished' | 'damaged'
+  /** Why it is damaged. */
+  readonly reason?: string
   readonly system?: string
+  /** The value of `--estimator`. */
+  readonly estimator?: string | undefined
   readonly workload?: string
   readonly workers?: number
   readonly steps?: number
@@ -22,6 +26,17 @@ export interface ListedRun {
   readonly trainSeconds?: number
   readonly startedAt?: string
 }
+
+type Settings = readonly (readonly [string, unknown])[]
+
+/** What `tutti fit` adds to a record. */
+interface RecordedFit {
+  readonly flags: { readonly estimator?: string; readonly set?: Settings; readonly systemSet?: Settings }
+  /** Identifies the whole table. */
+  readonly fingerprint: string
+}
+
+const fitIn = (dir: string) => readConfig(dir)?.options?.['fit'] as RecordedFit | undefined
 
 export const isRunFolder = (dir: string): boolean =>
   existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
@@ -54,11 +69,12 @@ function runFoldersIn(dir: string, depth: number): string[] {
 }
 
 function describeRun(dir: string): ListedRun {
+  const damaged = (what: string): ListedRun => ({ dir, status: 'damaged', reason: `${what} cannot be read` })
   if (hasOnlyModel(dir)) return { dir, status: 'done', startedAt: statSync(descriptionIn(dir)!).mtime.toISOString() }
   try {
     const [config, summary] = [readConfig(dir), readSummary(dir)]
-    const isDamaged = summary?.status === undefined && existsSync(join(dir, 'summary.json'))
-    if (config?.recordVersion !== recordVersion || typeof config.system !== 'string' || isDamaged) return { dir, status: 'damaged' }
+    if (config?.recordVersion !== recordVersion || typeof config.system !== 'string') return damaged('config.json')
+    if (summary?.status === undefined && existsSync(join(dir, 'summary.json'))) return damaged('summary.json')
     const metrics: readonly MetricRow[] = summary?.score ? [] : readMetrics(dir)
     // A fit has more to do after its record has ended.
     const hasEnded = summary !== undefined && (summary.status !== 'done' || !existsSync(join(dir, 'fit.json')))
@@ -68,9 +84,9 @@ function describeRun(dir: string): ListedRun {
     const { score = ofStream } = scoreOfRun({ config, metrics, summary: summary ?? {} })
     const { steps = metrics.at(-1)?.step ?? 0, trainSeconds = metrics.at(-1)?.time ?? 0 } = summary ?? {}
     const { system, workload, workers, startedAt } = config
-    return { dir, status, system, workload, workers, steps, score, trainSeconds, startedAt }
+    return { dir, status, system, estimator: fitIn(dir)?.flags.estimator, workload, workers, steps, score, trainSeconds, startedAt }
   } catch {
-    return { dir, status: 'damaged' }
+    return damaged('the record')
   }
 }
 
@@ -82,31 +98,44 @@ export interface Difference {
 
 /** The options in which runs differ. Nested ones have names such as `optimizer.learningRate`. */
 export function differences(dirs: readonly string[]): Difference[] {
-  const flags = dirs.map(flagsOf)
-  // A search or a script records no flags, which is no difference.
-  const all = dirs.map((dir, at) => new Map(flattened({ ...(!flags.includes(undefined) && flags[at]), ...optionsOf(dir) })))
+  const fits = dirs.map(fitIn).filter((fit) => fit !== undefined)
+  const flags = dirs.map((dir) => fitIn(dir)?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? ''))
+  // A script records no flags, which is no difference.
+  const flagsOf = (at: number): object => (flags.includes(undefined) ? {} : namingFlags(flags[at]!))
+  // Fits are compared by the user's flags, because each estimator has other options in its system, and prepares the rows in its own way.
+  const given = dirs.map((dir, at) => (fits.length === dirs.length ? optionsOfFit(fits[at]!, dir) : { ...flagsOf(at), ...optionsOf(dir) }))
+  const all = given.map((options) => new Map(flattened(options)))
   return [...new Set(all.flatMap((options) => [...options.keys()]))]
     .map((option) => ({ option, values: all.map((options) => options.get(option) ?? null) }))
     .filter(({ values }) => new Set(values.map((value) => JSON.stringify(value))).size > 1)
 }
 
 /** The flags that name the data and the model. The record has the others as options. */
-function flagsOf(dir: string): object | undefined {
-  const fit = readConfig(dir)?.options?.['fit'] as { readonly flags?: Record<string, unknown> } | undefined
-  const flags = fit?.flags ?? objectIn(readText(join(dir, 'command.json')) ?? '')
-  const names = ['data', 'query', 'target', 'model', 'estimator', 'adapt', 'freeze', 'split', 'ignore']
-  return flags && Object.fromEntries(names.map((name) => [name, (flags as Record<string, unknown>)[name]]))
+const namingFlags = (flags: object): object =>
+  Object.fromEntries(Object.entries(flags).filter(([name]) => /^(data|query|target|model|estimator|adapt|freeze|split|ignore)$/.test(name)))
+
+function optionsOfFit({ flags: { set, systemSet, ...flags }, fingerprint }: RecordedFit, dir: string): object {
+  const shaping = Object.entries(flags).filter(([name]) => !/^(out|save|force|json|quiet|resume|resumeOrStart)$/.test(name))
+  return {
+    ...Object.fromEntries(shaping),
+    ...{ set: Object.fromEntries(set ?? []), systemSet: Object.fromEntries(systemSet ?? []), dataHash: fingerprint.slice(0, 12) },
+    ...placeOf(readConfig(dir)!),
+  }
 }
 
 function optionsOf(dir: string): object {
   const config: Partial<RunConfig> = readConfig(dir) ?? {}
-  const { system, workload, origin, rows, fabric, workers, hosts, seed, globalBatchSize, systemOptions, version } = config
+  const { system, workload, origin, rows, globalBatchSize, systemOptions } = config
   const { fit: _, comparison: __, maxSteps, ...training } = config.options ?? {}
   return {
     ...{ system, workload, origin, rows, dataHash: (config.givenHash ?? config.dataHash)?.slice(0, 12) },
-    ...{ fabric, workers, hosts, seed, globalBatchSize, ...training, maxSteps: maxSteps === anySteps ? undefined : maxSteps },
-    ...{ systemOptions, version, cpu: config.machine?.cpu },
+    ...{ globalBatchSize, ...training, maxSteps: maxSteps === anySteps ? undefined : maxSteps, systemOptions },
+    ...placeOf(config),
   }
+}
+
+function placeOf({ fabric, workers, hosts, seed, version, machine }: Partial<RunConfig>): object {
+  return { fabric, workers, hosts, seed, version, cpu: machine?.cpu }
 }
 
 function flattened(value: unknown, name = ''): [string, unknown][] {

@@ -147,7 +147,7 @@ export class FitFolder {
   /** Writes the files of the final model. Unless the second fit has failed, it removes those that are only needed to resume. */
   finish({ model, scored, modelRows, parts, encoder, search, scores, failure }: Omit<Fitted, 'files'>): FitFiles {
     // The rest of the record describes the fit that was scored.
-    this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...(!search && this.#command()) }))
+    this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...this.#command() }))
     if (scores) this.#tryTo(() => new RunFolder(this.#dir).addScore(recordedScore(scores)))
     describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
     if (search) this.#files.onnx = this.#saveOnnx(model)
@@ -180,7 +180,7 @@ export class FitFolder {
     writeFailure(() => replaceFile(join(this.#dir, fitStateFile), new TextEncoder().encode(text)))
   }
 
-  /** With these flags, `tutti explain --by worker` repeats the fit. Those of the launcher may contain secrets. */
+  /** `tutti runs` compares these flags, and `tutti explain --by worker` repeats the fit. Those of the launcher may contain secrets. */
   #command(): object | undefined {
     const safe = (name: string, value: unknown) =>
       name === 'mpirunArg' ? undefined : typeof value === 'string' ? withoutLogin(value) : value
