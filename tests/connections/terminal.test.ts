@@ -56,12 +56,42 @@ it.each([
   ['systems', '--family', 'x'],
 ])('has room for tutti %s', async (...args) => expect(tooWide(await inTerminal(...args))).toEqual([]))
 
-it('aligns Japanese names, and leaves no bar', async () => {
+it('aligns Japanese names', async () => {
   const text = await inTerminal('fit', table, '--estimator', 'decision-tree', '--out', join(home, 'fit'))
   expect(tooWide(text)).toEqual([])
   const screen = screenOf(text)
-  expect(screen.filter((line) => /░| left\b/.test(line))).toEqual([])
   expect(new Set(screen.filter((line) => /^ +(継続|解約|accuracy) .* \d\.\d\d /.test(line)).map(widthOf)).size).toBe(1)
+})
+
+it('leaves no bar', async () => {
+  const text = await inTerminal('run', '--data', table, '--steps', '20', '--out', join(home, 'run'))
+  expect(text).toContain('░')
+  expect(screenOf(text).filter((line) => /░| left\b/.test(line))).toEqual([])
+})
+
+it('erases the bar before it prints predictions', async () => {
+  const text = await inTerminal('predict', join(home, 'fit'), table)
+  expect(text).toContain('predict 0 bytes')
+  expect(screenOf(text).filter((line) => !/^((継続|解約),[\d.]+)?$/.test(line))).toEqual([])
+})
+
+it('keeps the columns of scores, effects and runs under their titles, if the names are long', async () => {
+  const [file, out] = [join(home, 'long.csv'), join(home, 'runs/2026-12-30T06-08-27-decision-tree-long')]
+  const classOf = (n: number) => `${['Adelie', 'Chinstrap', 'Gentoo'][n % 3]} penguin of the islands near the Antarctic Peninsula`
+  const rows = Array.from(
+    { length: 90 },
+    (_, n) => `${n % 3 === 0 ? 1 : 0},${n % 3 === 1 ? '大阪府大阪市北区梅田' : '北海道'},${classOf(n)}`,
+  )
+  writeFileSync(file, `お客様の年齢を満年齢で表した値をさらに長くしたもの,住所,species\n${rows.join('\n')}`)
+  const fitted = await inTerminal('fit', file, '--estimator', 'decision-tree', '--out', out)
+  expect(fitted).toMatch(/\n +true ↓ +\(1\) +\(2\) +\(3\)\nAdelie .*….*Peninsula \(1\) +6 +0 +0\n/)
+  expect(fitted).toMatch(/\nGentoo .*….*Peninsula +1.00 +1.00 +1.00 +6\n/)
+  const explained = screenOf(await inTerminal('explain', out, file, '--rows', '1'))
+  const titles = explained.find((line) => line.includes('raises it'))!
+  const bars = explained.filter((line) => line.includes('█')).map((line) => widthOf(line.slice(0, line.indexOf('█'))))
+  expect(new Set(bars)).toEqual(new Set([titles.indexOf('raises it')]))
+  expect(await inTerminal('runs', join(home, 'runs'))).toMatch(/\n2026-\S+-long\n +done +decision-tree +long .*accuracy 100.* \S+ \S+\n$/)
+  expect(tooWide(fitted + explained.join('\n'))).toEqual([])
 })
 
 it('colours errors and warnings, unless NO_COLOR is set', async () => {

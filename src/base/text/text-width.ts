@@ -30,6 +30,14 @@ export function cutText(text: string, columns: number): string[] {
   return pieces
 }
 
+/** Replaces the middle of a text that is wider than `columns` with `…`, because names often differ only at one end. */
+export function shortened(text: string, columns: number): string {
+  if (textWidth(text) <= columns) return text
+  const reversed = (whole: string): string => [...whole].reverse().join('')
+  const half = Math.floor((columns - 1) / 2)
+  return `${cutText(text, half)[0]}…${reversed(cutText(reversed(text), half)[0]!)}`
+}
+
 /** Fills lines with words. A word that is longer than a line stays whole, so that a path can be copied. */
 export function fillLines(words: readonly string[], columns: number): string[] {
   const lines: string[] = []

@@ -14,7 +14,7 @@ export interface Interrupts {
    * After this call, the first interrupt only aborts `signal`. Call it again if there is more to save.
    * @param saving - What the command then saves, such as "a checkpoint". Without it, the process ends within a second
    */
-  listen(saving?: string): this
+  listen(saving?: string, verb?: 'saving' | 'finishing'): this
   /** Handles interrupts that arrived while this thread was busy. Later interrupts end the process at once. Idempotent. */
   close(): Promise<void>
   [Symbol.dispose](): void
@@ -34,7 +34,7 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
  */
 export function watchInterrupts(output: Output, endNow: (exitCode: number) => void, emitter: NodeJS.EventEmitter = process): Interrupts {
   const controller = new AbortController()
-  let saving: string | undefined
+  let work: string | undefined
   let late: NodeJS.Timeout | undefined
   const endWithin = (ms: number): void => {
     const due = performance.now() + ms
@@ -49,10 +49,10 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
       if (signal !== 'SIGHUP') endNow(exitCodes.interrupted)
       return
     }
-    if (saving === undefined) {
+    if (work === undefined) {
       output.note('stopping (Ctrl-C again: at once)')
       endWithin(endingMs.first)
-    } else output.note(`stopping, and saving ${saving} (Ctrl-C again: at once, without it)`)
+    } else output.note(`stopping, and ${work} (Ctrl-C again: at once, without it)`)
     controller.abort(new AbortError('interrupted'))
   }
   const ignore = (): void => {
@@ -61,8 +61,8 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
   }
   return {
     signal: controller.signal,
-    listen(what) {
-      saving = what
+    listen(what, verb = 'saving') {
+      work = what && `${verb} ${what}`
       // Replacing the listener would lose a signal that arrived while the thread was busy.
       for (const signal of signals) if (!emitter.listeners(signal).includes(onSignal)) emitter.on(signal, onSignal)
       return this

@@ -39,7 +39,9 @@ export class Output {
 
   /** Prints a line of the result. Control characters are removed for a terminal, but not for a file or a pipe. */
   print(text: string): void {
-    if (!this.json) this.stdout.write(`${this.stdout.isTTY === true ? shownLines(text) : text}\n`)
+    if (this.json) return
+    if (this.stdout.isTTY === true) this.eraseBar()
+    this.stdout.write(`${this.stdout.isTTY === true ? shownLines(text) : text}\n`)
   }
 
   /** Prints a note on standard error. */
@@ -49,9 +51,13 @@ export class Output {
 
   /** Like {@link note}, but also with `--quiet`. */
   fail(text: string): void {
-    // The next tick draws the bar again, below the note.
-    if (sinksWithBar.has(this.stderr)) this.stderr.write('\r\x1b[K')
+    this.eraseBar()
     this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
+  }
+
+  /** Makes room for a line. The next tick draws the bar again, below that line. */
+  eraseBar(): void {
+    if (sinksWithBar.has(this.stderr)) this.stderr.write('\r\x1b[K')
   }
 
   aliased(text: string): string {

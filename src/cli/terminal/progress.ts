@@ -71,15 +71,17 @@ class BarProgress implements Progress {
   readonly #now: () => number
   /** The first update. The rate is measured from here, because earlier units belong to a previous run or to the setup. */
   #first: { readonly done: number; readonly ms: number } | undefined
+  #hasEnd: boolean
   #closed = false
 
   constructor(output: Output, { title, total, unit, now = () => performance.now() }: ProgressOptions) {
     this.#output = output
     this.#now = now
+    this.#hasEnd = total > 0 && total < Number.POSITIVE_INFINITY
     this.#bar = new cliProgress.SingleBar({
-      format(_, { progress, value, total: now }, { text, left }: { text: string; left: string }) {
-        const count = `${total < Number.POSITIVE_INFINITY ? `${formatCount(value)}/${formatCount(now)}` : formatCount(value)} ${unit}`
-        const facts = total < Number.POSITIVE_INFINITY ? { progress, count, left, text } : { count, text }
+      format: (_, { progress, value, total: now }, { text, left }: { text: string; left: string }) => {
+        const count = `${this.#hasEnd ? `${formatCount(value)}/${formatCount(now)}` : formatCount(value)} ${unit}`
+        const facts = this.#hasEnd ? { progress, count, left, text } : { count, text }
         return barLine(title, facts, (output.stderr.columns || 80) - 1)
       },
       stream: withoutPlaces(output.stderr),
@@ -96,7 +98,10 @@ class BarProgress implements Progress {
 
   update(done: number, text?: string, total?: number): void {
     if (this.#closed) return
-    if (total !== undefined && total > 0) this.#bar.setTotal(total)
+    if (total !== undefined && total > 0) {
+      this.#hasEnd = total < Number.POSITIVE_INFINITY
+      this.#bar.setTotal(total)
+    }
     this.#bar.update(done, { left: this.#timeLeft(done), ...(text === undefined ? {} : { text }) })
   }
 

@@ -11,12 +11,14 @@ export interface Column<Row> {
   readonly align?: 'left' | 'right'
   /** Whether the column is left out if the table is too wide (default: false). */
   readonly isOptional?: boolean
+  /** Whether its words are split before the table is (default: false). */
+  readonly canBreak?: boolean
   /** Marks the last of the columns that identify a row (default: the first column). */
   readonly endsName?: boolean
 }
 
 /** The width of the terminal. Infinite if there is none. */
-function terminalWidth(): number {
+export function terminalWidth(): number {
   return process.stdout.isTTY ? process.stdout.columns || Number.POSITIVE_INFINITY : Number.POSITIVE_INFINITY
 }
 
@@ -31,7 +33,7 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
   const texts = columns.map(({ title }, j) => [title, ...cells.map((line) => line[j] ?? '')])
   const optional = columns.findLastIndex(({ isOptional }) => isOptional)
   if (optional >= 0 && totalOf(texts.map(widest)) > most) return formatTable(rows, columns.toSpliced(optional, 1), most)
-  const widths = narrowed(texts, most)
+  const widths = narrowed(texts, columns, most)
   const naming = columns.findIndex(({ endsName }) => endsName) + 1 || 1
   if (totalOf(widths) > most && columns.length > naming + 1) {
     const fitting = Math.max(
@@ -60,16 +62,18 @@ const widest = (texts: readonly string[]): number => texts.reduce((most, text) =
 const totalOf = (widths: readonly number[]): number => widths.reduce((sum, size) => sum + size + 2, -2)
 
 /** A number and its unit stay together. */
-const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:%|m?s|[KMG]iB)(?:\s|,|$))/)
+const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:%|m?s|[KMG]iB)(?:[\s,.]|$))/)
 
 /** A longer word is split if the table is too wide otherwise. */
 const longestWord = 30
+/** The same for a column with `canBreak`. */
+const longestPiece = 12
 
 /** Computes the column widths. Shrinks the widest columns until the table fits, and splits words only as a last resort. */
-function narrowed(texts: readonly (readonly string[])[], most: number): number[] {
+function narrowed(texts: readonly (readonly string[])[], columns: readonly { canBreak?: boolean }[], most: number): number[] {
   const widths = texts.map(widest)
   const ofWords = texts.map((column) => widest(column.flatMap(wordsOf)))
-  for (const least of [ofWords, ofWords.map((size) => Math.min(size, longestWord))])
+  for (const least of [ofWords, ofWords.map((size, j) => Math.min(size, columns[j]!.canBreak ? longestPiece : longestWord))])
     for (let over = totalOf(widths) - most; over > 0; over--) {
       const able = [...widths.keys()].filter((j) => widths[j]! > least[j]!)
       if (able.length === 0) break
@@ -100,5 +104,5 @@ const lineWidth = 110
 
 /** Wraps text at spaces. A word that is longer than a line is not split. */
 export function wrapText(text: string, columns = Math.min(lineWidth, terminalWidth())): string {
-  return fillLines(text.split(/\s+/), columns).join('\n')
+  return fillLines(wordsOf(text), columns).join('\n')
 }

@@ -1,7 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
-import { padText, textWidth } from '../../base/text/text-width.ts'
+import { padText, shortened, textWidth } from '../../base/text/text-width.ts'
 import { checkOptions } from './options.ts'
 import { confusionMatrix } from './classification.ts'
 import { type ClassOptions, type Label, pairsOf, type Truth, truthValues } from './labels.ts'
@@ -73,14 +73,30 @@ export function report(truth: Truth, predictions: ArrayLike<Label>, options: Cla
     const given = [right as ArrayLike<number>, predictions as ArrayLike<number>, options] as const
     return valuesReport(r2Score(...given), rootMeanSquaredError(...given), meanAbsoluteError(...given))
   }
+  return classesReport(truth, predictions, options, Number.POSITIVE_INFINITY)
+}
+
+/** The columns that {@link classificationReport} needs beside the names. */
+const scoreColumns = 41
+
+/** The scores of the classes and their confusion matrix. Long names are shortened to fit into `columns`. */
+export function classesReport(truth: Truth, predictions: ArrayLike<Label>, options: ClassOptions, columns: number): string {
   const { labels } = pairsOf('report', truth, predictions, options)
+  const names = labels.map((label) => shortened(String(label), Math.max(12, columns - scoreColumns)))
   // No warning is needed, because the matrix below shows which classes were never predicted.
-  const scores = classificationReport(truth, predictions, { ...options, zeroDivision: 0 })
+  const scores = classificationReport(truth, predictions, { ...options, targetNames: names, zeroDivision: 0 })
   if (labels.length > mostColumns) return scores
   const matrix = confusionMatrix(truth, predictions, { classes: options.classes, sampleWeight: options.sampleWeight, labels })
-  const names = labels.map(String)
-  const cells = [names, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
-  const widths = names.map((_, column) => Math.max(...cells.map((row) => textWidth(row[column]))))
+  const numbers = names.map((_, at) => `(${at + 1})`)
+  const numbered = names.map((name, at) => `${name} ${numbers[at]}`)
+  const forms = [matrixLines(matrix, names, names), matrixLines(matrix, numbered, numbers)]
+  const fitting = forms.find((lines) => lines.every((line) => textWidth(line) <= columns))
+  return fitting ? `${scores}\n${fitting.join('\n')}\n` : scores
+}
+
+function matrixLines(matrix: readonly (readonly number[])[], names: readonly string[], heads: readonly string[]): string[] {
+  const cells = [heads, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
+  const widths = heads.map((_, column) => Math.max(...cells.map((row) => textWidth(row[column]))))
   const margin = Math.max('true ↓'.length, ...names.map(textWidth))
   const lines = cells.map((row, at) =>
     [
@@ -88,7 +104,7 @@ export function report(truth: Truth, predictions: ArrayLike<Label>, options: Cla
       ...row.map((cell, column) => padText(cell, widths[column], 'right')),
     ].join('  '),
   )
-  return `${scores}\n${' '.repeat(margin)}  predicted →\n${lines.join('\n')}\n`
+  return [`${' '.repeat(margin)}  predicted →`, ...lines]
 }
 
 const isLabel = (value: Label): boolean => typeof value === 'string' || Number.isInteger(value)

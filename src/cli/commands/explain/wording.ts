@@ -60,11 +60,11 @@ export function rowText(row: FileRow, unit: Unit, explaining: Explaining): strin
   const levels = `${levelText(row.base, unit)} on average, and ${levelText(row.prediction, unit)} for this row`
   const lead = `${headline(row, unit)}\nThe ${quantityText(unit, row.class)} is ${levels}.`
   if (parts.length === 0) return `${lead} No column changes it.`
-  const table = formatTable(
-    parts,
-    [{ title: 'column', value: ({ name }) => name }, { title: 'value', value: ({ value }) => value }, ...effectColumns(parts, unit)],
-    Number.POSITIVE_INFINITY,
-  )
+  const table = formatTable(parts, [
+    { title: 'column', value: ({ name }) => name, canBreak: true },
+    { title: 'value', value: ({ value }) => value, canBreak: true },
+    ...effectColumns(parts, unit),
+  ])
   return `${lead} The difference comes from:\n\n${table}`
 }
 

@@ -1,8 +1,8 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Findings } from '../../../estimators/trust/report/findings.ts'
-import { wrapText } from '../../terminal/table.ts'
+import { terminalWidth, wrapText } from '../../terminal/table.ts'
 import { accuracyScore, confusionMatrix } from '../../../data/metrics/classification.ts'
-import { report, valuesReport } from '../../../data/metrics/report.ts'
+import { classesReport, valuesReport } from '../../../data/metrics/report.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
 import { labelledRows } from '../../../data/rows/unlabelled.ts'
 import { readSummary } from '../../../engine/records/run-folder.ts'
@@ -13,7 +13,7 @@ import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
 import { formatCount, formatSeconds } from '../../../base/text/format.ts'
-import { padText, textWidth } from '../../../base/text/text-width.ts'
+import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
@@ -92,7 +92,10 @@ export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolea
   ] as const
   const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
   // Sums of weights would be printed with all their digits.
-  const text = report(...given).replaceAll(/ +(\d+\.\d{4,})$/gm, (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`)
+  const text = classesReport(...given, terminalWidth()).replaceAll(
+    / +(\d+\.\d{4,})$/gm,
+    (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`,
+  )
   const unit = isWeighted ? '\n\nThe support and the other counts are sums of weights, not numbers of rows.' : ''
   return { text: text.trimEnd() + unit, facts: { accuracy: accuracyScore(...given), classes, confusion } }
 }
@@ -132,10 +135,11 @@ function importanceText({ importances, task, parts }: Fitted): string {
   if (most === undefined)
     return importances.length === 0 ? '' : 'No single column is important: shuffling any one of them does not lower the score.'
   const nameOf = namesInFile(parts.all)
-  const width = Math.max(...shown.map(({ column }) => textWidth(nameOf(column))))
-  const lines = shown.map(({ column, importance }) => {
+  const names = shown.map(({ column }) => shortened(nameOf(column), Math.max(12, terminalWidth() - barLength - 10)))
+  const width = Math.max(...names.map(textWidth))
+  const lines = shown.map(({ importance }, at) => {
     const bar = '█'.repeat(Math.max(1, Math.round((barLength * importance) / most.importance)))
-    return `${padText(nameOf(column), width)}  ${importance.toFixed(4)}  ${bar}`
+    return `${padText(names[at]!, width)}  ${importance.toFixed(4)}  ${bar}`
   })
   const score = task === 'classes' ? 'the accuracy' : 'R²'
   return [`Most important columns (${score} drops by this much if the column is shuffled):`, ...lines].join('\n')

@@ -25,7 +25,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
     },
     ...inferenceRoutes(model, flags.name, first),
   }
-  using stop = interrupts().listen('the answers to the open requests')
+  using stop = interrupts().listen('the open requests', 'finishing')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))
   output.printJsonLines()
   output.result({ model: model.name, url: server.url }, () => `serving ${model.name} at ${server.url}/predict`)
