@@ -80,6 +80,10 @@ describe('a served pipeline', () => {
   })
 
   const { age: _, ...withoutAge } = rows[0]
+  it('accepts names in another letter case, as in a file', async () => {
+    expect(await server.post([{ ...withoutAge, AGE: rows[0].age }])).toEqual(await server.post([rows[0]]))
+  })
+
   it.each<[string, unknown, number, RegExp, string?]>([
     ['a missing column', [rows[0], withoutAge], 400, /row 1 lacks age/],
     ['a list as a value', [{ ...rows[0], age: [1] }], 400, /row 0 has a wrong value for age/],

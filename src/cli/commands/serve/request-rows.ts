@@ -5,6 +5,7 @@ import { kinds } from '../../../base/option-checks.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { makeDataset } from '../../../data/make-dataset.ts'
+import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
 import { type Cell, type ColumnInfo, isNumber, meaningOf, missingTexts, type Table } from '../../../data/preprocessing/table.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
@@ -70,21 +71,18 @@ export function cellIn(value: unknown, { name }: ColumnInfo, row: number): Cell 
 export function valuesIn(given: unknown, names: readonly string[], row: number): readonly unknown[] {
   if (Array.isArray(given) && given.length === names.length) return given
   if (!isObject(given)) throw badRow(row, 'cannot be read', `an object with ${listed(names)}, or a list of ${names.length} values`, given)
-  return names.map((name) => {
-    if (Object.hasOwn(given, name)) return given[name]
-    const keys = Object.keys(given).slice(0, 1000).map(brief)
-    const nearest = nearestName(
-      name,
-      keys.filter((key) => !names.includes(key)),
-    )
-    throw badRow(
-      row,
-      `lacks ${name}`,
-      listed(names),
-      listed(keys) || 'nothing',
-      nearest ? `rename ${nearest}` : 'send null for a missing value',
-    )
-  })
+  if (names.every((name) => Object.hasOwn(given, name))) return names.map((name) => given[name])
+  // As in a file, a name may have another letter case.
+  const keys = Object.keys(given)
+  const asColumns = (all: readonly string[]) => all.map((name) => ({ name }))
+  const places = columnPlaces(asColumns(keys), asColumns(names))
+  const lacking = names[places.indexOf(-1)]
+  if (lacking === undefined) return places.map((at) => given[keys[at]!])
+  const shown = keys.slice(0, 1000).map(brief)
+  const unused = shown.filter((key) => !names.includes(key))
+  const nearest = nearestName(lacking, unused)
+  const fix = nearest ? `rename ${nearest}` : 'send null for a missing value'
+  throw badRow(row, `lacks ${lacking}`, listed(names), listed(shown) || 'nothing', fix)
 }
 
 /** Returns a function that makes a dataset with the columns of training, as the readers of files do. */

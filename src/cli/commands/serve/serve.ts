@@ -28,7 +28,7 @@ export const addServe: AddCommand = (program, context) => {
   const command = program
     .command('serve')
     .summary('predict over HTTP')
-    .description('Serves a saved model over HTTP, with the same answers as tutti predict.')
+    .description('Serves a saved model over HTTP. With the same --batch-size, it has the same answers as tutti predict.')
     .argument('<model>', 'a run folder, a model file or a pretrained model, as for tutti predict')
     .option('--port <n>', 'port to listen on; 0 takes a free one', integerIn({ min: 0, max: 65_535 }), 8080)
     .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
