@@ -5,6 +5,7 @@ import sys
 
 import torch
 from PIL import Image
+from tokenizers import Tokenizer
 from transformers import AutoTokenizer
 from transformers.models.auto.image_processing_auto import AutoImageProcessor
 
@@ -20,9 +21,11 @@ def outputs_of(model, folder):
         return model.encode(job["texts"]).flatten().tolist()
     if model.main_input_name == "pixel_values":
         return model(**AutoImageProcessor.from_pretrained(folder)(Image.open(job["picture"]), return_tensors="pt")).logits.flatten().tolist()
-    if model.config.model_type == "gpt2":
-        return model(torch.arange(model.config.n_positions)[None]).logits.flatten().tolist()
     tokenizer = AutoTokenizer.from_pretrained(folder)
+    if model.config.model_type == "gpt2":
+        text = job["texts"][0]
+        assert tokenizer(text).input_ids == Tokenizer.from_file(f"{folder}/tokenizer.json").encode(text).ids
+        return model(torch.arange(model.config.n_positions)[None]).logits.flatten().tolist()
     logits = [model(**tokenizer(text, truncation=True, return_tensors="pt")).logits for text in job["texts"]]
     return torch.cat([each.flatten() for each in logits]).tolist()
 

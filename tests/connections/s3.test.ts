@@ -2,10 +2,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createServer, type IncomingMessage, request as send } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { data } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
+import { startCommand } from '../cli/start-command.ts'
 import { startRelay } from '../sites/relay.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed, startS3, tuttiTrusting } from './programs.ts'
@@ -35,6 +38,48 @@ describe.skipIf(!weed)('S3', () => {
     vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${relay.port}`)
     return relay
   }
+
+  /** Sends each request on to the store, unless `intercept` returns a text for its answer, or a status. */
+  async function throughProxy(intercept: (request: IncomingMessage) => Promise<string | number | undefined>): Promise<void> {
+    const proxy = createServer(async (request, response) => {
+      const own = await intercept(request)
+      if (own !== undefined) return void response.writeHead(typeof own === 'number' ? own : 200).end(typeof own === 'string' ? own : '')
+      const { method, headers, url: path } = request
+      request.pipe(
+        send({ host: '127.0.0.1', port: s3.port, method, headers, path }, (answer) =>
+          answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
+        ),
+      )
+    })
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => proxy.close().closeAllConnections())
+    vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`)
+  }
+
+  it('refuses a file that changes after the listing', async () => {
+    await s3.put('changing/part-1.csv', part(0, 10))
+    await throughProxy(async ({ url }) => void (url!.includes('part-1.csv') && (await s3.put('changing/part-1.csv', part(0, 20)))))
+    await expect(data.readFile('s3://lake/changing/')).rejects.toThrow(/cannot be read — PreconditionFailed/)
+  })
+
+  it('refuses a key that leaves its folder', async () => {
+    // SeaweedFS cannot store such a key, but Amazon's store can.
+    const listing = '<ListBucketResult><Contents><Key>odd/../my.csv</Key><Size>4</Size></Contents></ListBucketResult>'
+    await throughProxy(async ({ url }) => (url!.includes('list-type') ? listing : undefined))
+    await expect(data.readFile('s3://lake/odd/')).rejects.toThrow('the key ../my.csv leaves its folder')
+  })
+
+  it('warns of a failed upload, and trains on', async () => {
+    let isDown = true
+    await throughProxy(async ({ method, url }) => (isDown && method === 'PUT' && url!.includes('/checkpoint/step-') ? 403 : undefined))
+    const out = 's3://lake/flaky'
+    const command = startCommand(['run', '--data', file, '--steps', '10000000', '--checkpoint-every-seconds', '0.05', '--out', out])
+    await command.says('the run continues, and the upload is tried again')
+    isDown = false
+    command.child.kill('SIGINT')
+    expect(await command.ended).toBe(130)
+    expect(await s3.keys('flaky/'), command.stderr()).toContain('checkpoint/latest.json')
+  })
 
   it.each(['my data.csv', 'sales', 'sales/', 'sales/**/part-*.csv'])('reads %s like the file', async (key) => {
     expect((await data.readFile(`s3://lake/${key}`)).hash).toBe((await data.readFile(file)).hash)

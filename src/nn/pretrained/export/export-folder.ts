@@ -59,7 +59,7 @@ export async function exportFolder(
     library: adapter ? 'peft' : python.task === 'sentences' ? 'sentence-transformers' : 'transformers',
     bytes: writeFolder(dir, files),
     parameters: Object.values(all).reduce((sum, { values }) => sum + values.length, 0),
-    python: loadingLines(python, dir, adapter ? [name!, revision] : undefined),
+    python: loadingLines(python, dir, 'classes.json' in files, adapter ? [name!, revision] : undefined),
   }
 }
 
@@ -167,7 +167,12 @@ function writeFolder(dir: string, files: Files): number {
 }
 
 /** @param base - For an adapter: the name and the revision of the pretrained model */
-function loadingLines({ task, head }: PythonModel, dir: string, base: readonly [string, string | undefined] | undefined): string[] {
+function loadingLines(
+  { task, head }: PythonModel,
+  dir: string,
+  hasClasses: boolean,
+  base?: readonly [string, string | undefined],
+): string[] {
   const [folder, auto] = [JSON.stringify(dir), `AutoModelFor${task}`]
   // Python would compute with the type in which the pretrained model is stored.
   const exact = base ? ', model_kwargs={"dtype": "float32"}' : ''
@@ -175,7 +180,7 @@ function loadingLines({ task, head }: PythonModel, dir: string, base: readonly [
     return [
       'from sentence_transformers import SentenceTransformer',
       `model = SentenceTransformer(${folder}${exact})`,
-      ...(head ? ['scores = model.encode(["a text"])  # before the softmax; see classes.json'] : []),
+      ...(head ? [`scores = model.encode(["a text"])${hasClasses ? '  # before the softmax; see classes.json' : ''}`] : []),
     ]
   if (!base) return [`from transformers import ${auto}`, `model = ${auto}.from_pretrained(${folder})`]
   return [
