@@ -9,6 +9,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { data, LogisticRegression, Pipeline } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { startRelay } from '../sites/relay.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -39,6 +40,8 @@ describe('standard input', slow, () => {
     expect(piped(csv, 'fit', '--data', '-', ...logistic, '--out', out).stderr).toContain('read 1,200 rows from stdin')
     const { stdout, stderr } = piped(gzipSync(csv), 'predict', out, '-')
     expect([stdout, stderr]).toEqual([(await tutti('predict', model, file)).stdout, 'read 1,200 rows from stdin\n'])
+    expect(piped(csv, 'evaluate', out, '-', '--out', join(home, 'piped.html')).stderr).toContain('read 1,200 rows from stdin')
+    expect(piped('a,b\na,c\n', 'rules', '--data', '-').stderr).toContain('read 2 baskets from stdin')
     expect(readdirSync(scratch)).toEqual([])
   })
 
@@ -95,6 +98,20 @@ describe('a web server', () => {
     listener = ({ url, headers }, response) =>
       response.writeHead(headers['if-none-match'] ? 304 : 200, { etag: '"1"' }).end(`x,y\n${'1,2\n'.repeat(Number(url!.at(-1)))}`)
     for (const rows of [1, 2]) expect((await data.readFile(at(`t.csv?key=${rows}`))).rows).toBe(rows)
+  })
+
+  it('gets a warning if it cannot show that its file is complete', async () => {
+    listener = ({ socket }) => socket.end(`HTTP/1.0 200 OK\r\n\r\n${csv}`)
+    expect((await withWarnings(() => data.readFile(at('old.csv')))).warnings).toEqual([expect.stringContaining('the file may be cut')])
+    listener = (_, response) => response.write(csv, () => response.end())
+    expect((await withWarnings(() => data.readFile(at('chunks.csv')))).warnings).toEqual([])
+  })
+
+  it('gets a fix for each fault', async () => {
+    listener = (_, response) => response.writeHead(401).end()
+    await expect(data.readFile(at('my.csv'))).rejects.toThrow('(add USER:PASSWORD@')
+    await expect(data.readFile(at('my.csv', 'ann:wrong@'))).rejects.toThrow('(check the user and the password)')
+    await expect(data.readFile(at('my.csv').replace('http', 'https'))).rejects.toThrow('so try http://')
   })
 
   it('is refused if it sends a page', async () => {

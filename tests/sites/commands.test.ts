@@ -130,6 +130,7 @@ it.each([
   [['run', '--group', 'clinics', '--data', 'patients', '--fabric', 'mpi'], /--fabric: it does not apply with --group/],
   [['group', 'admit', 'north'], /has no group \(start with tutti group create/],
   [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=b.csv'], /the invitation is damaged/],
+  [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=postgres://db/shop'], /--table: this address is not supported/],
   [['site', 'run'], /has no site \(start with tutti site join/],
   [['fit', '--group', 'clinics', '--data', 'patients', '--workers', '2'], /--workers: it does not apply with --group/],
   [['fit', ...table, '--epsilon', '1'], /--epsilon: privacy for rows needs sites/],

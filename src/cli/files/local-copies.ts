@@ -42,9 +42,9 @@ export async function localPath(source: string, options: Pick<CopyOptions, 'quer
 }
 
 /** Prints the number of rows of a pipe or a query, because the user has no file in which to count them. */
-export function noteRowsRead(path: string, rows: number, output: Output): void {
+export function noteRowsRead(path: string, rows: number, output: Output, unit = 'row'): void {
   const [source = ''] = [...knownTo(output).copies].find(([, copy]) => copy.path === path) ?? []
-  if (['stdin', 'postgres'].includes(remoteKind(source) ?? '')) output.note(`read ${counted(rows, 'row')} from ${remoteName(source)}`)
+  if (['stdin', 'postgres'].includes(remoteKind(source) ?? '')) output.note(`read ${counted(rows, unit)} from ${remoteName(source)}`)
 }
 
 export function removeCopies(output: Output): void {

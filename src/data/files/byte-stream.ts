@@ -44,7 +44,7 @@ export async function openByteStream(path: string, context: ReadContext = {}): P
     const refusal = (got: string, mend: string) => fileFault({ area: 'data', path, what: 'cannot be read', expected: 'a file', got, mend })
     if (stats.isDirectory()) throw refusal('a folder', 'name a file in the folder')
     // Pipes are rejected, because readers read the beginning more than once.
-    if (!stats.isFile()) throw refusal('a pipe or a device', 'save it as a file first')
+    if (!stats.isFile()) throw refusal('a pipe or a device', 'save it as a file first, or pipe it into standard input and give the name -')
     fileBytes = stats.size
     packing = await packingOf(file, fileBytes)
   } catch (error) {

@@ -159,6 +159,9 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
   let timer = setTimeout(() => silence.abort(), timeoutMs)
   const signals = signal ? AbortSignal.any([signal, silence.signal]) : silence.signal
   let file: FileHandle | undefined
+  let position = 0
+  let total: number | undefined
+  const cut = (): string => `the connection ended after ${position}${total === undefined ? '' : ` of ${total}`} bytes`
   try {
     const headers: Record<string, string> = { ...options.headers, 'accept-encoding': 'identity' }
     if (had > 0) headers['range'] = `bytes=${had}-`
@@ -176,9 +179,9 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
       const waitMs = isPassing ? retryAfterMs(response) : Infinity
       return { state: waitMs < Infinity ? 'broken' : 'refused', answer, waitMs }
     }
-    let position = goesOn ? had : 0
+    position = goesOn ? had : 0
     const rest = Number(response.headers.get('content-length') ?? Number.NaN)
-    const total = Number.isFinite(rest) ? position + rest : options.sizeBytes
+    total = Number.isFinite(rest) ? position + rest : options.sizeBytes
     // A server that ignores Range sends the whole file, so the partial file is overwritten.
     file = await open(part, goesOn ? 'r+' : 'w')
     for await (const piece of response.body) {
@@ -191,15 +194,15 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
       if (position > (options.sizeBytes ?? Infinity)) return { state: 'complete' }
       report(options, position, total)
     }
-    if (total !== undefined && position < total)
-      return { state: 'broken', answer: `the connection ended after ${position} of ${total} bytes` }
-    return { state: 'complete' }
+    return total !== undefined && position < total ? { state: 'broken', answer: cut() } : { state: 'complete' }
   } catch (error) {
     throwIfAborted(signal, `download: ${options.name}`)
     if (isDiskError(error)) throw unwritable(part, 'written', error, options.movedBy)
-    if (isCertificateFault(causeCode(error))) return { state: 'refused', answer: reasonOf(error, url) }
-    const state = !file && unreachable.has(causeCode(error)) ? 'unreachable' : 'broken'
-    return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error, url) }
+    const code = causeCode(error)
+    if (isCertificateFault(code) || code === 'ERR_SSL_WRONG_VERSION_NUMBER') return { state: 'refused', answer: reasonOf(error, url) }
+    if (silence.signal.aborted) return { state: 'broken', answer: `no response for ${timeoutMs} ms` }
+    if (file && /^(UND_ERR_|ECONNRESET)/.test(code)) return { state: 'broken', answer: cut() }
+    return { state: !file && unreachable.has(code) ? 'unreachable' : 'broken', answer: reasonOf(error, url) }
   } finally {
     clearTimeout(timer)
     await file?.close()

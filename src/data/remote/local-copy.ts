@@ -7,6 +7,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { shownAddress } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { warn } from '../../base/warn.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { certificateFix, isCertificateFault, tryDownload, unwritable } from '../files/download.ts'
@@ -131,14 +132,23 @@ async function fromHttp(address: string, context: ReadContext): Promise<LocalCop
     if (known && last?.status === 304) return cached(join(versions, known))
     const fault = (got: string, fix: string) =>
       new DataError(faultText(`data: ${shownAddress(address)} cannot be read`, 'a data file', got, fix))
-    if (reason !== undefined)
-      throw fault(reason, isCertificateFault(reason) ? certificateFix : 'check the address, its login and the network')
+    if (reason !== undefined) throw fault(reason, fixFor(reason, 'authorization' in headers))
     if (isWebPage() && /^\s*</.test(new TextDecoder().decode(await readHead(path, 1024))))
       throw fault('a web page', 'use the link to the raw file, which must need no sign-in')
-    const tag = last?.headers.get('etag') ?? ''
+    const hasEnd = ['content-length', 'transfer-encoding'].some((header) => last?.headers.has(header))
+    if (!hasEnd)
+      warn(`data: the server of ${shownAddress(address)} does not announce a length, so the file may be cut (check the number of rows)`)
+    const tag = (hasEnd && last?.headers.get('etag')) || ''
     const version = !isSigned && tag !== '' && tag.length <= longestTag ? `v-${Buffer.from(tag).toString('base64url')}` : undefined
     return { path: await withEnding(path), version }
   })
+}
+
+function fixFor(reason: string, hasLogin: boolean): string {
+  if (isCertificateFault(reason)) return certificateFix
+  if (reason.includes('WRONG_VERSION')) return 'the server does not use TLS, so try http://'
+  if (/^HTTP 40[13]/.test(reason)) return hasLogin ? 'check the user and the password' : 'add USER:PASSWORD@, or use a new signed link'
+  return reason.startsWith('HTTP 4') ? 'check the address' : 'check the server and the network, and try again'
 }
 
 async function fromS3(address: string, { only, ...context }: CopyOptions): Promise<LocalCopy> {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AbortError, ConfigError } from '../../base/errors.ts'
+import { requireLocalPath } from '../../base/files/local-path.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
@@ -25,6 +26,7 @@ export interface JoinOptions {
 
 /** Writes the folder of a site. An existing site keeps its key and its rules, and only gets the given tables. @returns the folder */
 export async function setUpSite(invitation: string, { name, tables, home, note }: JoinOptions): Promise<string> {
+  for (const file of Object.values(tables)) requireLocalPath('--table', file)
   const { secret, ...contact } = parseInvitation(invitation)
   const dir = siteFolder(contact.group, home)
   requireName('--name', name)

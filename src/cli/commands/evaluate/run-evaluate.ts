@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Command } from 'commander'
+import { shellWord } from '../../../base/text/shell-word.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { replaceFile, requireWritable } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
@@ -9,9 +10,9 @@ import { findModelToUse } from '../../../engine/records/find-model.ts'
 import { openForecaster } from '../../../estimators/open-saved.ts'
 import { readProfile } from '../../../estimators/trust/profile.ts'
 import { findingsPage } from '../../../estimators/trust/report/findings.ts'
-import { shellWord } from '../../../estimators/trust/warning.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { nameOfData } from '../../files/load-data.ts'
+import { noteRowsRead } from '../../files/local-copies.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { scoreSection, verdictText } from '../fit/fit-report.ts'
 import type { EvaluateFlags } from './evaluate.ts'
@@ -29,6 +30,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   const profile = readProfile(source)
   const targetName = opened.targetName ?? profile?.table?.target
   const truth = await readTruth(file, { ...opened, targetName }, flags, (text) => output.note(shownText(text)))
+  noteRowsRead(file, truth.targets.length, output)
   if (typeof profile?.weight === 'string' && flags.weight === undefined)
     output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
   requireWritable(report)

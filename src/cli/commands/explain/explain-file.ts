@@ -75,7 +75,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
     )
   }
   if (hasMore && flags.rows === undefined)
-    output.note(`${basename(file)} has more rows; choose how many with --rows, or write all with -o why.csv`)
+    output.note(`${basename(output.aliased(file))} has more rows; choose how many with --rows, or write all with -o why.csv`)
 }
 
 const firstOf = (block: Dataset, most: number): Dataset => (block.rows > most ? take(block, most) : block)

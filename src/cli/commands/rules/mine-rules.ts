@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { noteRowsRead } from '../../files/local-copies.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Item } from '../../../data/convert/from-baskets.ts'
@@ -49,6 +50,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   const data = await showLoading(output, basename(path), (onProgress) =>
     readBaskets(path, given('basket', 'item', 'delimiter', 'sheet', 'headerRow', 'encoding'), { onProgress }),
   )
+  noteRowsRead(path, data.rows, output, 'basket')
   for (const text of assumptions(data)) output.note(text)
   if (flags.basket === undefined && hasEqualLines(data))
     output.note(`all lines of ${data.name} have equally many items; if it is a table with one item per row, add --basket and --item`)
