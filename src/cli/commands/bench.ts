@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isModuleFile } from '../../base/files/module-file.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import type { BenchContext, Benchmark, BenchReport, BenchRow } from '../../experiments/bench/bench.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
@@ -117,7 +118,7 @@ function benchmarksIn(folder: string): string[] {
 }
 
 function findBenchmark(name: string, folders: readonly string[], names: readonly string[]): string {
-  if (/\.[mc]?[jt]s$/.test(name)) return resolve(name)
+  if (isModuleFile(name)) return resolve(name)
   const found = folders.map((folder) => join(folder, name, 'main.ts')).find((file) => existsSync(file))
   if (found !== undefined) return found
   const hint =

@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/text/shell-word.ts'
 import { TuttiError } from '../../base/errors.ts'
 import { reworded } from '../terminal/failure.ts'
 import { flagOf } from '../terminal/output.ts'
@@ -10,7 +11,7 @@ export function withTableFlags(text: string): string {
   return text
     .replaceAll(/\b(numeric|categorical|text|ignore): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g, (_, option: string, list: string) => {
       const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => cell(name ?? all))
-      return `${flagOf(option)} ${argument(names.join(','))}`
+      return `${flagOf(option)} ${shellWord(names.join(','))}`
     })
     .replaceAll(/\bdecimal: '([.,])'/g, (_, point: string) => `${flagOf('decimal')} ${point}`)
     .replaceAll("task: 'classification'", '--task classes')
@@ -30,6 +31,3 @@ export function withTableFlagsIn(thrown: unknown): unknown {
 
 /** Quotes a name for a comma-separated list, if necessary. */
 const cell = (name: string): string => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name)
-
-/** Quotes a text as one shell argument, if necessary. */
-const argument = (text: string): string => (/^[\p{L}\p{N}_.,:%+@/-]+$/u.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`)

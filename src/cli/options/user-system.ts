@@ -1,8 +1,9 @@
+import { isModuleFile } from '../../base/files/module-file.ts'
 import type { AnySystem } from '../../systems/define.ts'
 
 /** Whether `--system` is a file name instead of an id. */
 export function isSystemFile(text: string): boolean {
-  return /\.[mc]?[jt]s$/.test(text) || text.startsWith('.') || text.startsWith('/')
+  return isModuleFile(text) || text.startsWith('.') || text.startsWith('/')
 }
 
 /** Finds a system by id, or loads it from the user's file. @throws {ConfigError} if there is none */

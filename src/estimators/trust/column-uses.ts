@@ -1,10 +1,10 @@
+import { shellWord } from '../../base/text/shell-word.ts'
 import { type ColumnKind, columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { Pipeline } from '../pipeline.ts'
-import { shellWord } from './warning.ts'
 
 /** How a fit has used one column of the user's table. */
 export interface ColumnUse {

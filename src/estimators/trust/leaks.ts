@@ -2,11 +2,12 @@
  * Finds columns that predict the target nearly perfectly on their own. The rows are sorted by the column, and each row is predicted from
  * the other rows with the same value, or else from its two neighbours. No row predicts itself, so a column of unique values gains nothing.
  */
+import { shellWord } from '../../base/text/shell-word.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { datePairs } from '../../data/dates/date-parts.ts'
 import type { SampledColumn } from './sample.ts'
 import { timeDirection } from './time-order.ts'
-import { shellWord, type Warning } from './warning.ts'
+import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
 
 /** A column is reported if its error is at most this fraction of the error of a constant prediction. */

@@ -23,8 +23,3 @@ export interface Warning {
 export function warningText({ message }: Warning): string {
   return `warning: ${shownText(message)}`
 }
-
-/** Quotes a name if a shell would not pass it on as one word. */
-export function shellWord(name: string): string {
-  return /^[\p{L}\p{N}_.:-]+$/u.test(name) ? name : `'${name.replaceAll("'", String.raw`'\''`)}'`
-}

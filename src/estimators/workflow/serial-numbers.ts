@@ -1,4 +1,5 @@
 /** Finds serial numbers. This needs the order of the file, which folds lose. Each fold then decides by its own targets whether to use them. */
+import { shellWord } from '../../base/text/shell-word.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -7,7 +8,6 @@ import { columnKinds, presentIn } from '../../data/preprocessing/column-kinds.ts
 import { namesInFile, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tellingIds } from '../../data/preprocessing/telling-ids.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
-import { shellWord } from '../trust/warning.ts'
 
 /** Marks the serial numbers in all parts, without reading a target. */
 export function withSerialNumbers(parts: HeldOut): HeldOut {

@@ -1,4 +1,5 @@
 /** The workload and the rows of a case: a listed workload, or one that is made from the user's dataset. */
+import { isModuleFile } from '../../base/files/module-file.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -35,7 +36,7 @@ export function ownTask(rows: Dataset, given: OwnTask['model'] | undefined, syst
   const hasNetwork = systems.some(trainsNetwork)
   if (given !== undefined && !hasNetwork)
     throw new ConfigError('compare: none of the systems trains a network — expected no model, or a system such as bsp')
-  if (typeof given === 'string' && !isModelName(given) && !/\.[mc]?[jt]s$/.test(given))
+  if (typeof given === 'string' && !isModelName(given) && !isModuleFile(given))
     throw new ConfigError(
       `compare: unknown model '${given}' — expected ${plainModel}, ${ownDefaults.network.name}, cnn, or a file that exports a model`,
     )

@@ -1,4 +1,5 @@
 /** Any environment as a workload, whose id is the name of the environment. */
+import { isModuleFile } from '../../base/files/module-file.ts'
 import type { EnvironmentInfo } from '../../systems/reinforcement/parts/environment.ts'
 import { builtInEnvironment } from '../../systems/reinforcement/parts/environments/index.ts'
 import { isGymId } from '../../systems/reinforcement/parts/gym/gym-id.ts'
@@ -18,7 +19,7 @@ export async function environmentWorkload(name: string): Promise<AgentWorkload> 
  */
 export function workloadOfName(name: string): AgentWorkload | undefined {
   if (typeof name !== 'string') return undefined
-  const environment = isGymId(name) || /\.[mc]?[jt]sx?$/.test(name) ? { id: name, observation: [], actions: 0 } : builtInEnvironment(name)
+  const environment = isGymId(name) || isModuleFile(name) ? { id: name, observation: [], actions: 0 } : builtInEnvironment(name)
   return environment && workloadOf(name, environment)
 }
 

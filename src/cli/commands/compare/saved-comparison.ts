@@ -1,6 +1,7 @@
 /** The settings in the folder of a comparison, with which `--resume` continues or extends it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { isModuleFile } from '../../../base/files/module-file.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import type { Format } from '../../../experiments/publish/formats.ts'
@@ -21,7 +22,7 @@ function withAbsolutePaths(settings: CompareSettings): CompareSettings {
     ...(systems && { systems: systems.map((text) => text.replace(parseSystem(text).name, absolute)) }),
     ...(data !== undefined && { data: portableSource(data) }),
     ...(model !== undefined && { model: absolute(model) }),
-    ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) && { environment: resolve(environment) }),
+    ...(environment !== undefined && isModuleFile(environment) && { environment: resolve(environment) }),
   }
 }
 

@@ -1,3 +1,4 @@
+import { isModuleFile } from '../../../base/files/module-file.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { Model } from '../../../nn/model.ts'
 import type { AgentSpec } from '../../../run/agents/plan-agent.ts'
@@ -26,7 +27,7 @@ export async function withAgentFlags(
 async function agentModelOf(text: string): Promise<NonNullable<AgentSpec['model']>> {
   const hidden = hiddenUnitsOf(text)
   if (hidden) return { hidden }
-  if (!/\.[mc]?[jt]s$/.test(text))
+  if (!isModuleFile(text))
     throw new ConfigError(
       `--model: unknown model '${text}' for an agent — expected hidden layer sizes such as mlp:64,64, or your own file such as ./my-model.ts`,
     )

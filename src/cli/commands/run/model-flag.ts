@@ -1,3 +1,4 @@
+import { isModuleFile } from '../../../base/files/module-file.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import type { TrainSpec } from '../../../run/options/spec.ts'
 import { imageModel, isModelName, ownDefaults, plainModel, workloadName } from '../../../experiments/workloads/own-defaults.ts'
@@ -11,7 +12,7 @@ export const ownWorkloadId = ({ data = '', model = '' }: RunSettings): string =>
 /** The name of a built-in model, or the export of the file that `--model` names. @throws {ConfigError} if there is none */
 export async function modelOf(text = ''): Promise<string | TrainSpec['model']> {
   if (isModelName(text)) return text
-  if (!/\.[mc]?[jt]s$/.test(text))
+  if (!isModuleFile(text))
     throw new ConfigError(
       `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${ownDefaults.network.name}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json${hubHint(text)}`,
     )

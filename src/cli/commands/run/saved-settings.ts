@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { isModuleFile } from '../../../base/files/module-file.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
@@ -26,7 +27,7 @@ function textOf(settings: RunSettings): string {
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
     ...(data === undefined || 'group' in settings ? {} : { data: portableSource(data) }),
     ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
-    ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
+    ...(environment !== undefined && isModuleFile(environment) ? { environment: resolve(environment) } : {}),
   })
 }
 
