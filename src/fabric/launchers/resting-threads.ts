@@ -7,6 +7,8 @@ import { availableCores } from '../../base/memory/machine.ts'
 
 /** How long an idle thread is kept, in ms. */
 const restMs = 5000
+/** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
+const fewThreads = 4
 /** After a run with more memory than this, the thread is told to run the garbage collector. */
 const muchBytes = 2 ** 26
 
@@ -69,7 +71,7 @@ function newThread(): Worker {
  * @returns false if enough threads are kept already
  */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
-  if (resting.size >= availableCores()) return false
+  if (resting.size >= Math.max(fewThreads, availableCores())) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
   const timer = setTimeout(() => {
