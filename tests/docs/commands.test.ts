@@ -15,7 +15,10 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti compare$/, 'the preset takes minutes'],
   [/^tutti suite /, 'tests/suite runs the preset smoke'],
   [/ --environment gym:/, 'needs Python; tests/systems/reinforcement/gymnasium.test.ts runs such commands'],
-  [/^tutti (site |group (?!demo --data examples)|.*--group )/, 'needs owners; tests/sites and tests/hosts/sites.test.ts run such commands'],
+  [
+    /^tutti (site |group (?!demo --data examples(?!.*--out))|.*--group )/,
+    'needs owners; tests/sites and tests/hosts/sites.test.ts run such commands',
+  ],
   [/(https|s3|postgres):\/\/|^sqlite3 |^curl |^MLFLOW|(^tutti|--) serve /, 'needs a server; tests/connections runs such commands'],
   [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
@@ -28,9 +31,10 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^(run|compare) /, '$1 --steps 2 '],
   [/^(run (?!.*--resume).*--out .*)/, '$1 --force'],
   [/--steps 2 (--resume)/, '$1'],
-  // A search tries two models.
+  // A search tries two models, of one kind unless the command names others.
   [/ --minutes \S+/, ''],
   [/^(fit (?!.*--estimator [\w-]+( |$))(?!--resume).*)/, '$1 --trials 2'],
+  [/^(fit (?!.*--(estimator|time) ).* --trials 2)$/, '$1 --estimator decision-tree'],
   [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|cifar10)) /, '$1 --rows 1k '],
@@ -47,6 +51,8 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/(^compare .*)--systems bsp,ssp,asp,\S+/, '$1--systems bsp,topk'],
   [/(^compare .*)--rows 100,200(?=.*--data)/, '$1--rows 40,80'],
   [/(^compare .*)resnet-20\/cifar10/, '$1mlp/waveform'],
+  // Each case of a comparison starts a process.
+  [/(^compare .*)--workers (1,2|2,8)( |$)/, '$1--workers 2 '],
   [/--hosts(-from)? \S+/, '--hosts localhost:2'],
   [/--workers 24 --min-workers 8/, '--workers 2 --min-workers 1'],
   // A square grid cannot have two workers, and neither can SEED with a server.

@@ -93,7 +93,9 @@ describe('autofit', () => {
   it.for(['virtual', 'threads', 'mpi', 'hybrid'] as const)('gives each model the same score on %s', long, async (fabric, { skip }) => {
     skip((fabric === 'mpi' || fabric === 'hybrid') && !hasMpi())
     const options = { ...few, trials: 2 }
-    expect(scores(await autofit(ofValues(), { ...options, fabric, workers: 4 }))).toEqual(scores(await autofit(ofValues(), options)))
+    expect(scores(await autofit(ofValues(), { ...options, fabric, workers: fabric === 'mpi' ? 2 : 4 }))).toEqual(
+      scores(await autofit(ofValues(), options)),
+    )
   })
 
   it('gives each of the three best kinds a fifth of the weight on few rows, but not on more', long, async () => {

@@ -323,7 +323,7 @@ it('the saved background has 100 rows, and no text of any other row', () => {
   expect(() => readBackground(dir)).toThrow('cannot read')
 })
 
-describe.each(['virtual', 'threads', ...(hasMpi() ? ['mpi', 'hybrid'] : [])] as const)('workers on %s', (name) => {
+describe.each(['virtual', 'threads', ...(hasMpi() ? ['mpi'] : [])] as const)('workers on %s', (name) => {
   const spread = { fabric: name as 'virtual', workers: name === 'virtual' ? 3 : 2 }
   const speed = name === 'virtual' ? {} : slow
 

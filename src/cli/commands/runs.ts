@@ -41,7 +41,7 @@ export const addRuns: AddCommand = (program, { output }) => {
 const factsWidth = 66
 
 function formatRuns(runs: readonly ListedRun[], names: readonly string[]): string {
-  // A long name gets a line of its own, so that it can be copied.
+  // A long name gets a separate line, so that it can be copied.
   const rows = runs.flatMap((run, at): (ListedRun & { name?: string; line?: string })[] =>
     textWidth(names[at]!) > Math.max(12, terminalWidth() - factsWidth)
       ? [{ ...run, line: names[at]! }, run]

@@ -64,7 +64,8 @@ describe.each(fileIds)('%s', slowExcept(1, 6), (id) => {
     }
   })
 
-  it.skipIf(!found[id])('resolveSource loads the same rows again', async () => {
+  // These two take seconds to load, and other corpora have the same reader.
+  it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))('resolveSource loads the same rows again', async () => {
     const rows = Math.min(100, registry[id].rows)
     const dataset = await load(id, { rows })
     const again = await resolveSource(structuredClone(dataset.source!))
