@@ -48,9 +48,8 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
   const exclude = [...(test.exclude ?? []), ...leftOut]
   // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
-  const common = { pool: 'forks', runner: 'tests/slow-runner.ts', setupFiles: 'tests/equal-arrays.ts', testTimeout: 60_000 }
   // Node 20 has no `using` declarations, so sources are lowered as in the build.
-  return { oxc: { target: 'es2023' }, test: { ...common, ...test, exclude, env } }
+  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 60_000, ...test, exclude, env } }
 }
 
 // Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.

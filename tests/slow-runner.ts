@@ -3,6 +3,8 @@
  * Without that variable, all tests run.
  */
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from 'vitest'
+// Vitest would run a setup file again for each test file of a shared process, and the copies would slow every comparison.
+import './equal-arrays.ts'
 import { slowFiles } from './slow.ts'
 
 const willRun = ({ mode }: RunnerTask): boolean => mode === 'run' || mode === 'queued'
