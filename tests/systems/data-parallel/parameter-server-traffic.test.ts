@@ -28,7 +28,7 @@ function storeLinks({ traffic }: TrainRun) {
 
 describe('the traffic of a parameter server', () => {
   const others = hasMpi() ? (['virtual', 'mpi'] as const) : (['virtual'] as const)
-  it.each(systems)('%s: the same on each fabric', { ...slow, timeout: 60_000 }, async (system, systemOptions) => {
+  it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { ...slow, timeout: 60_000 }, async (system, systemOptions) => {
     const links = storeLinks(await run({ system, systemOptions, fabric: 'threads', workers: 3 }))
     const owners = Math.min(systemOptions.servers, 3)
     for (let owner = 0; owner < owners; owner++) {
@@ -39,9 +39,7 @@ describe('the traffic of a parameter server', () => {
       expect(links[`pull ${owner}→2`]).toEqual({ bytes: ((pushed?.bytes ?? 0) / 24) * pulls, messages: pulls })
     }
     expect(links[`push 2→${owners}`]).toBeUndefined()
-    // The three send their messages between processes in the same way.
-    for (const fabric of system === 'ssp' ? others : others.slice(0, 1))
-      expect(storeLinks(await run({ system, systemOptions, fabric, workers: 3 }))).toEqual(links)
+    for (const fabric of others) expect(storeLinks(await run({ system, systemOptions, fabric, workers: 3 }))).toEqual(links)
   })
 
   it('takes time on virtual: a slower network makes a longer run', async () => {

@@ -25,8 +25,7 @@ const cases: [string, Partial<TrainSpec>][] = [
   ['ono', tokens((x) => nn.lstm(nn.lstm(x, 8).sequence, 8).sequence)],
   ['p3', tokens((x) => nn.relu(nn.dense(x, 8)))],
   ['planned', { systemOptions: { plan: '0-3/0-3:inputs2/0-3:units2:inputs2/1-2' } }],
-  // fdg stands for ddg, and yadan for tp, because they send the same kinds of messages.
-  ...['lee', 'fdg', 'dgl', 'mpl', 'owt', 'yadan', 'alex2', 'oyama'].map((id): [string, object] => [id, {}]),
+  ...['lee', 'fdg', 'ddg', 'dgl', 'mpl', 'tp', 'owt', 'yadan', 'alex2', 'oyama'].map((id): [string, object] => [id, {}]),
 ]
 
 describe.skipIf(!hasMpi())('on 2 processes of 2 threads', () => {
