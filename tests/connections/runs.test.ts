@@ -39,6 +39,14 @@ describe('tutti runs', () => {
       { option: 'trials', values: [null, 1] },
     ])
     expect((await tutti('explain', join(runs, 'fits/search'), '--by', 'worker')).stderr).toContain('cannot repeat the training')
+
+    const path = join(runs, 'fits/tree/config.json')
+    const config = JSON.parse(readFileSync(path, 'utf8'))
+    const { fingerprint } = config.options.fit
+    for (const damaged of [null, { flags: {} }, { flags: { estimator: 1 }, fingerprint }, { flags: { set: [1] }, fingerprint }]) {
+      writeFileSync(path, JSON.stringify({ ...config, options: { fit: damaged } }))
+      expect(await tutti('runs', join(runs, 'fits/tree'), join(runs, 'fits/search'))).toMatchObject({ exitCode: 0, stderr: '' })
+    }
   })
 
   it('lists fits, and unfinished and damaged runs', async () => {

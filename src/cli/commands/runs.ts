@@ -53,7 +53,7 @@ function formatRuns(runs: readonly ListedRun[], names: readonly string[]): strin
     { title: 'status', value: ({ status }) => status },
     {
       title: 'method',
-      value: ({ system, estimator }) => shownText(String(estimator === undefined || estimator.includes(',') ? (system ?? '–') : estimator)),
+      value: ({ system, estimator }) => shownText(estimator === undefined || estimator.includes(',') ? (system ?? '–') : estimator),
       rest: ({ reason }) => reason,
     },
     { title: 'data', value: ({ workload }) => workload && dataOf(String(workload)), isOptional: true },

@@ -40,7 +40,7 @@ export class Output {
   /** Prints a line of the result. Control characters are removed for a terminal, but not for a file or a pipe. */
   print(text: string): void {
     if (this.json) return
-    if (this.stdout.isTTY === true) this.eraseBar()
+    if (this.stdout.isTTY === true) this.#eraseBar()
     this.stdout.write(`${this.stdout.isTTY === true ? shownLines(text) : text}\n`)
   }
 
@@ -51,12 +51,12 @@ export class Output {
 
   /** Like {@link note}, but also with `--quiet`. */
   fail(text: string): void {
-    this.eraseBar()
+    this.#eraseBar()
     this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
   }
 
   /** Makes room for a line. The next tick draws the bar again, below that line. */
-  eraseBar(): void {
+  #eraseBar(): void {
     if (sinksWithBar.has(this.stderr)) this.stderr.write('\r\x1b[K')
   }
 

@@ -36,7 +36,14 @@ interface RecordedFit {
   readonly fingerprint: string
 }
 
-const fitIn = (dir: string) => readConfig(dir)?.options?.['fit'] as RecordedFit | undefined
+/** Undefined also if that part of the record is damaged. */
+function fitIn(dir: string): RecordedFit | undefined {
+  const fit = readConfig(dir)?.options?.['fit'] as Partial<RecordedFit> | null | undefined
+  if (!fit?.flags) return undefined
+  const { estimator = '', set = [], systemSet = [] } = fit.flags
+  const hasTexts = typeof fit.fingerprint === 'string' && typeof estimator === 'string'
+  return hasTexts && [set, systemSet].every((list) => Array.isArray(list) && list.every(Array.isArray)) ? (fit as RecordedFit) : undefined
+}
 
 export const isRunFolder = (dir: string): boolean =>
   existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
