@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { readRun } from '../../dist/index.js'
 import { slow, slowUnless } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { like } from './like.ts'
 import { runs } from './programs/runs.ts'
 import { signals } from './programs/signals.ts'
 import { commands, uses } from './programs/uses.ts'
@@ -14,14 +15,6 @@ import { plain, tutti } from './record.ts'
 const folder = fileURLToPath(new URL('./0.3.0/', import.meta.url))
 const answers = JSON.parse(readFileSync(join(folder, 'answers.json'), 'utf8')) as Readonly<Record<string, unknown>>
 const scratch = tempFolder('released')
-
-/** Matches a recorded value. Objects may have gained keys, and numbers may differ a little, because processors round differently. */
-function like(value: unknown, digits = 4): unknown {
-  if (typeof value === 'number') return expect.closeTo(value, digits)
-  if (Array.isArray(value)) return value.map((each) => like(each, digits))
-  if (typeof value !== 'object' || value === null) return value
-  return expect.objectContaining(Object.fromEntries(Object.entries(value).map(([key, each]) => [key, like(each, digits)])))
-}
 
 /** Copies an interrupted run, so that it can resume in the copy. */
 function copyOf(name: string): string {
