@@ -19,6 +19,7 @@ const online = ['tests/{pack,pretrained}/**/*.test.ts']
 const built = {
   server: { deps: { external: [/\/dist\//] } },
   globalSetup: 'tests/build-first.ts',
+  setupFiles: 'tests/share-workers.ts',
   testTimeout: 240_000,
   hookTimeout: 240_000,
 }

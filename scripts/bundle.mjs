@@ -22,6 +22,7 @@ const inner = [
   'estimators/explain/background.js',
   'fabric/launchers/native-exit.js',
   'fabric/mpi/resident.js',
+  'fabric/mpi/resting-worlds.js',
   'run/launch/host-pool.js',
   'systems/recovery.js',
   'nn/graph/ops/table.js',

@@ -11,6 +11,7 @@ import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { drawLoss, type Loss } from './loss.ts'
 import { descendantsOf, isWorker, kill, leftOf, type Running } from './processes.ts'
+import { useOwnProcesses } from '../own-processes.ts'
 
 const { TRIES = '6', FIRST = '1' } = process.env
 const losses = Array.from({ length: Number(TRIES) }, (_, i) => drawLoss(Number(FIRST) + i))
@@ -44,6 +45,7 @@ function isExact({ id, repeats, family }: AnySystem, hasContinued: boolean): boo
 }
 
 it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slow, async ([, loss], { annotate, signal }) => {
+  using _own = useOwnProcesses()
   const { system, cause, period, moment, choice } = loss
   const { unbroken, periods } = await runTimed(loss)
   const seen = new Map<number, Running>()

@@ -51,9 +51,11 @@ export function startThreadsAhead(count: number): AsyncDisposable {
   return { [Symbol.asyncDispose]: async () => void (await settled) }
 }
 
+/** Ends the idle threads that have another environment, because they would take the places of useful ones. Returns the others. */
 function usableThreads(): Worker[] {
   const wanted = JSON.stringify(givenEnvironment())
-  return [...resting.keys()].filter((worker) => settings.get(worker) === wanted)
+  for (const worker of resting.keys()) if (settings.get(worker) !== wanted) dismiss(worker)
+  return [...resting.keys()]
 }
 
 function newThread(): Worker {
@@ -74,15 +76,16 @@ export function restThread(worker: Worker, seen: readonly (Segment | undefined)[
   if (resting.size >= Math.max(fewThreads, availableCores())) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
-  const timer = setTimeout(() => {
-    resting.delete(worker)
-    worker.postMessage({ type: 'exit' })
-  }, restMs).unref()
-  resting.set(worker, timer)
+  resting.set(worker, setTimeout(dismiss, restMs, worker).unref())
   // An idle thread must not keep the program alive, and its errors are ignored.
   worker.unref()
   worker.on('error', forget).on('exit', forget)
   return true
+}
+
+function dismiss(worker: Worker): void {
+  forget.call(worker)
+  worker.postMessage({ type: 'exit' } satisfies ToThread)
 }
 
 function wake(worker: Worker): void {

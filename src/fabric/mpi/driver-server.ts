@@ -27,7 +27,7 @@ export class DriverServer {
   readonly token = randomBytes(32).toString('hex')
   /** Processes that have connected so far. */
   connected = 0
-  readonly #run: Run<unknown>
+  #run: Run<unknown>
   readonly #server = createServer()
   readonly #sockets = new Set<Socket>()
   readonly #late: NodeJS.Timeout
@@ -59,6 +59,13 @@ export class DriverServer {
     return (this.#server.address() as AddressInfo).port
   }
 
+  /** Accepts the same processes for another run. */
+  serve(run: Run<unknown>): void {
+    this.#run = run
+    this.#lifelines?.serve(run)
+    this.#late.refresh()
+  }
+
   close(): void {
     clearTimeout(this.#late)
     clearInterval(this.#alive)
@@ -80,6 +87,7 @@ export class DriverServer {
   }
 
   #accept(socket: Socket): void {
+    const run = this.#run
     this.#sockets.add(socket)
     socket.setNoDelay(true)
     const silentMs = this.#lifelines ? silenceMs.withLifeline : silenceMs.without
@@ -88,7 +96,7 @@ export class DriverServer {
     let silence: SilenceWatch | undefined
     const silent = (): void => {
       if (link !== undefined)
-        this.#run.gone(link, `no response ${link.host === undefined ? '' : `from host ${link.host} `}for ${silentMs / 1000} s`)
+        run.gone(link, `no response ${link.host === undefined ? '' : `from host ${link.host} `}for ${silentMs / 1000} s`)
       socket.destroy()
     }
     let reader = new FrameReader((value) => {
@@ -116,9 +124,9 @@ export class DriverServer {
           this.#links.add(made)
           silence = watchSilence(silentMs, silent)
         }
-        this.#run.receive(made, message)
+        run.receive(made, message)
       })
-      this.#run.attach(made)
+      run.attach(made)
       reader.push(rest)
     }, helloBytes)
     socket.on('data', (chunk: Buffer) => {
@@ -136,7 +144,7 @@ export class DriverServer {
       silence?.end()
       if (link === undefined) return
       this.#links.delete(link)
-      this.#run.gone(link, link.host === undefined ? 'its process ended' : `its process on host ${link.host} ended`)
+      run.gone(link, link.host === undefined ? 'its process ended' : `its process on host ${link.host} ended`)
     })
   }
 }

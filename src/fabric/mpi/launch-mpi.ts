@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { serialize } from 'node:v8'
 import { ConfigError, TransportError } from '../../base/errors.ts'
 import { giveBackMemory, machineMemory, requireMemory } from '../../base/memory/machine.ts'
+import { givenEnvironment } from '../../base/memory/native-environment.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import { Run } from '../launchers/run.ts'
@@ -11,13 +12,14 @@ import { within } from '../within.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
 import { HostCheck } from './host-check.ts'
 import { leavesThisHost, numberOfHosts, processHosts } from './host-list.ts'
-import { jobFrame } from './job-frame.ts'
+import { jobFrame, type JobPlace } from './job-frame.ts'
 import { daemonMark } from './leftovers.ts'
 import { Lifelines } from './lifelines.ts'
 import { lostHosts } from './lost-hosts.ts'
 import { Mpirun } from './mpirun.ts'
 import { namedHosts } from './named-hosts.ts'
 import { residentWorld } from './resident.ts'
+import { type RestingWorld, restWorld, sharesWorlds, wakeWorld } from './resting-worlds.ts'
 
 /** If processes have not connected after this time, in ms, their hosts are checked. */
 const lateMs = 10_000
@@ -34,15 +36,20 @@ const causeMs = 300
 const processBytes = 50e6
 const fewerProcesses = 'use fewer workers, several threads in each process with the fabric hybrid, or more hosts'
 
-/** The parts of a launch that show why its start has failed. */
-interface Start {
-  readonly run: Run<unknown>
+/** The processes of one mpirun, and the driver's connections to them. */
+interface World extends RestingWorld {
+  /** The current or last run. */
+  run: Run<unknown>
+  readonly server: DriverServer
+  readonly place: JobPlace
+  readonly hostNames: readonly string[]
   readonly mpirun: Mpirun
   readonly check: HostCheck | undefined
   readonly lifelines: Lifelines
   /** The processes that have ended before all had connected, with their exit codes if known. */
   readonly exits: ReadonlyMap<number, number | undefined>
-  readonly ranksPerProcess: number
+  /** Gives idle processes to another run. */
+  serve(run: Run<unknown>): void
 }
 
 /** Runs the ranks under mpirun, or in the resident world if there is one. `mpi` has one rank per process, and `hybrid` several. */
@@ -56,68 +63,118 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const version = await mpirunVersion()
 
   const run = new Run<Result>(options, options.workers, numProcesses)
-  const everywhere = leavesThisHost(options.hosts, options.mpirunArgs)
+  const stays = mayShare(options)
+  const woken = stays ? (wakeWorld(settingsOf(options, ranksPerProcess)) as World | undefined) : undefined
+  woken?.serve(run)
+  const world = woken ?? (await startWorld(run, options, { version, ranksPerProcess, stays }))
+  const { mpirun, lifelines, server, check, place } = world
+  const late = setTimeout(() => void failByHosts(world), lateMs)
+  const forget = listenToSignals(options, run)
+  const giveUp = (): void => giveUpSoon(run)
+  options.stopAtOnce?.addEventListener('abort', giveUp)
+  let result: LaunchResult<Result>
+  try {
+    lifelines.sendJob(serialize(jobFrame(options, place)))
+    void run.failed.then(() => endFailed(run, mpirun))
+    await run.ended
+    mpirun.quiet = !run.isClean
+    if (stays && run.isClean) return run.result()
+    if (run.isClean) await within(options.signal?.aborted ? leaveMs.failed : leaveMs.finished, mpirun.exited)
+    await lifelines.end(server.connected > 0 ? leaveMs.failed : 0)
+    result = run.result()
+  } finally {
+    if (stays && run.isClean) restWorld(world)
+    else world.end()
+    forget()
+    options.stopAtOnce?.removeEventListener('abort', giveUp)
+    clearTimeout(late)
+    await check?.end()
+  }
+  const { loss } = result
+  if (loss === undefined) return result
+  const at = loss.at - (lifelines.all.some(({ isSilent }) => isSilent) ? silenceOf(options) : 0)
+  const found = await lostHosts(loss.ranks, lifelines.all, world.hostNames, result.error?.details['host'])
+  return { ...result, loss: { ...loss, at, ...found } }
+}
+
+/** Whether a run may use the processes of an earlier one, and leave them to the next. */
+function mayShare({ keepThreads, hosts, mpirunArgs = [], faults = [] }: LaunchOptions<unknown>): boolean {
+  const endsWorkers = faults.some(({ kind }) => kind === 'crash' || kind === 'hang')
+  return sharesWorlds() && keepThreads === true && hosts === undefined && mpirunArgs.length === 0 && !endsWorkers
+}
+
+/** Everything that processes on this machine get at their start, and not with each job. */
+function settingsOf(options: LaunchOptions<unknown>, ranksPerProcess: number): string {
+  return JSON.stringify([options.workers, ranksPerProcess, options.module, silenceOf(options), process.cwd(), givenEnvironment()])
+}
+
+function silenceOf({ survives }: LaunchOptions<unknown>): number {
+  return survives ? silenceMs.survived : silenceMs.fatal
+}
+
+/** Starts mpirun, and the server that its processes connect to. */
+async function startWorld(
+  firstRun: Run<unknown>,
+  options: LaunchOptions<unknown>,
+  { version, ranksPerProcess, stays }: { version: string; ranksPerProcess: number; stays: boolean },
+): Promise<World> {
+  const { hosts, mpirunArgs = [] } = options
+  const numProcesses = options.workers / ranksPerProcess
+  const everywhere = leavesThisHost(hosts, mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
   const exits = new Map<number, number | undefined>()
   const onExit = (index: number, code?: number): void => {
-    if (run.error !== undefined || run.unattached.length === 0) return
-    if (exits.size === 0) setTimeout(() => void failStart(start), causeMs)
+    if (world.run.error !== undefined || world.run.unattached.length === 0) return
+    if (exits.size === 0) setTimeout(() => void failStart(world), causeMs)
     exits.set(index, code ?? exits.get(index))
   }
-  const silentMs = options.survives ? silenceMs.survived : silenceMs.fatal
-  const lifelines = new Lifelines(run, silentMs, onExit)
-  const server = await DriverServer.open(run, everywhere, lifelines)
+  const silentMs = silenceOf(options)
+  const lifelines = new Lifelines(firstRun, silentMs, onExit)
+  const server = await DriverServer.open(firstRun, everywhere, lifelines)
   const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(everywhere) }
-  const job = jobFrame(options, place)
-  const { hosts, mpirunArgs = [] } = options
   const mark = randomBytes(8).toString('hex')
-  const names = namedHosts(hosts, mpirunArgs)
-  const check = names.length === 0 ? undefined : new HostCheck({ names, mpirunArgs, mark })
-  const late = setTimeout(() => void failByHosts(start), lateMs)
+  const hostNames = namedHosts(hosts, mpirunArgs)
+  const check = hostNames.length === 0 ? undefined : new HostCheck({ names: hostNames, mpirunArgs, mark })
   const mpirun = new Mpirun({
     version,
     numProcesses,
     threadsPerProcess: ranksPerProcess,
     hosts: options.fabric === 'hybrid' && hosts ? processHosts(hosts, numProcesses, ranksPerProcess) : hosts,
     moduleUrl: options.module.href,
-    lifeline: { ...place, silentMs, watchesLinks: everywhere && options.survives === true },
+    lifeline: { ...place, silentMs, watchesLinks: everywhere && options.survives === true, stays },
     onExit,
-    onBrokenLink: () => void failByLink(start),
+    onBrokenLink: () => void failByLink(world),
     hasStarted: () => server.connected > 0,
     extraArgs: check ? [...mpirunArgs, '--mca', daemonMark, mark] : mpirunArgs,
   })
-  const start: Start = { run, mpirun, check, lifelines, exits, ranksPerProcess }
-  const forget = listenToSignals(options, run)
-  const giveUp = (): void => void run.endsWithin(patienceMs.aborted).then(() => run.giveUp())
-  options.stopAtOnce?.addEventListener('abort', giveUp)
-  let result: LaunchResult<Result>
-  try {
-    lifelines.job = serialize(job)
-    void mpirun.exited.then(async (how) => {
-      if (await run.endsWithin(causeMs)) return
-      if (run.unattached.length > 0) await failStart(start, how)
-      else if (run.complete) giveUp()
-      else failByMpirun(run, mpirun)
-    })
-    void run.failed.then(() => endFailed(run, mpirun))
-    await run.ended
-    mpirun.quiet = !run.isClean
-    if (run.isClean) await within(options.signal?.aborted ? leaveMs.failed : leaveMs.finished, mpirun.exited)
-    await lifelines.end(server.connected > 0 ? leaveMs.failed : 0)
-    result = run.result()
-  } finally {
-    mpirun.end()
-    forget()
-    options.stopAtOnce?.removeEventListener('abort', giveUp)
-    clearTimeout(late)
-    server.close()
-    await check?.end()
+  let hasMpirun = true
+  const world: World = {
+    ...{ mpirun, server, lifelines, place, hostNames, check, exits },
+    run: firstRun,
+    settings: stays ? settingsOf(options, ranksPerProcess) : '',
+    isAlive: () => hasMpirun && lifelines.all.every(({ socket }) => socket.writable),
+    serve(run) {
+      world.run = run
+      server.serve(run)
+    },
+    end() {
+      mpirun.end()
+      server.close()
+    },
   }
-  const { loss } = result
-  if (loss === undefined) return result
-  const at = loss.at - (lifelines.all.some(({ isSilent }) => isSilent) ? silentMs : 0)
-  const found = await lostHosts(loss.ranks, lifelines.all, names, result.error?.details['host'])
-  return { ...result, loss: { ...loss, at, ...found } }
+  void mpirun.exited.then(async (how) => {
+    hasMpirun = false
+    const { run } = world
+    if (await run.endsWithin(causeMs)) return
+    if (run.unattached.length > 0) await failStart(world, how)
+    else if (run.complete) giveUpSoon(run)
+    else failByMpirun(run, mpirun)
+  })
+  return world
+}
+
+function giveUpSoon(run: Run<unknown>): void {
+  void run.endsWithin(patienceMs.aborted).then(() => run.giveUp())
 }
 
 /** Limits the wait for the processes of a failed run if they have nothing to save. Otherwise, each limits its own last save. */
@@ -138,7 +195,7 @@ function failByMpirun(run: Run<unknown>, { death, complaint, lostHost }: Mpirun)
 }
 
 /** Fails a run in which a connection of MPI has broken, unless a lost process turns out to be the cause. */
-async function failByLink({ run, mpirun }: Start): Promise<void> {
+async function failByLink({ run, mpirun }: World): Promise<void> {
   if (run.unattached.length > 0) return
   mpirun.quiet = true
   await run.endsWithin(causeMs)
@@ -147,7 +204,7 @@ async function failByLink({ run, mpirun }: Start): Promise<void> {
 }
 
 /** Fails a run that has not started if the host check finds a problem. */
-async function failByHosts({ run, check, lifelines }: Start): Promise<void> {
+async function failByHosts({ run, check, lifelines }: World): Promise<void> {
   if (run.unattached.length === 0 || run.error !== undefined) return
   const problem = await check?.problem()
   // The run may have started meanwhile, over a different network.
@@ -159,8 +216,9 @@ async function failByHosts({ run, check, lifelines }: Start): Promise<void> {
 }
 
 /** Fails a run in which mpirun or a process has ended during the start. A killed process or daemon is a loss, but an error is not. */
-async function failStart(start: Start, how = 'an error'): Promise<void> {
-  const { run, mpirun, lifelines, exits, ranksPerProcess } = start
+async function failStart(world: World, how = 'an error'): Promise<void> {
+  const { run, mpirun, lifelines, exits } = world
+  const { ranksPerProcess } = world.place
   if (run.error !== undefined) return
   // If no process has started, the host may have never worked.
   const hasWorked = lifelines.all.length > 0 || /lost communication|Daemon exit status: 137/.test(mpirun.complaint)
@@ -171,7 +229,7 @@ async function failStart(start: Start, how = 'an error'): Promise<void> {
   const killed = [...exits].filter(([, code]) => (code === undefined ? !hasError : code > 128))
   const ranks = killed.flatMap(([index]) => upTo(ranksPerProcess).map((local) => index * ranksPerProcess + local))
   if (ranks.length > 0) return run.lost(ranks, 'its process ended during the start')
-  await failByHosts(start)
+  await failByHosts(world)
   const got = complaint === '' ? how : `${how}: ${complaint}`
   const message = `mpirun: could not start the workers — expected all processes to start, got ${got} (tutti doctor shows what is missing)`
   run.fail(new TransportError(message).toJSON())

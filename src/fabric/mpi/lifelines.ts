@@ -16,6 +16,8 @@ import type { JobPlace } from './job-frame.ts'
 export interface LifelineSpec extends JobPlace {
   readonly silentMs: number
   readonly watchesLinks: boolean
+  /** After a successful run, the process waits for another job (resting-worlds.ts). */
+  readonly stays: boolean
 }
 
 /** Where a process receives heartbeats. Only the first process of a host has a port. */
@@ -50,8 +52,8 @@ export interface Lifeline extends LifelineHello {
 export class Lifelines {
   readonly all: Lifeline[] = []
   /** The job for the first process. It is not sent through mpirun, because Open MPI 5 damages a large input for another host. */
-  job: Uint8Array | undefined
-  readonly #run: Run<unknown>
+  #job: Uint8Array | undefined
+  #run: Run<unknown>
   readonly #silentMs: number
   readonly #onClose: (index: number) => void
 
@@ -59,6 +61,17 @@ export class Lifelines {
     this.#run = run
     this.#silentMs = silentMs
     this.#onClose = onClose
+  }
+
+  /** Reports later losses to another run. */
+  serve(run: Run<unknown>): void {
+    this.#run = run
+  }
+
+  /** Sends the job to the first process, as soon as that has connected. Other idle processes get an empty job, which wakes them. */
+  sendJob(job: Uint8Array): void {
+    if (this.all.length === 0) this.#job = job
+    for (const { socket, index } of this.all) socket.write(frame(index === 0 ? job : new Uint8Array(0)))
   }
 
   /** @returns the listener for the heartbeats */
@@ -79,8 +92,8 @@ export class Lifelines {
     }
     this.all.push(line)
     if (hello.index === 0) {
-      socket.write(frame(this.job))
-      this.job = undefined
+      socket.write(frame(this.#job))
+      this.#job = undefined
     }
     return (beat) => {
       silence.heard()

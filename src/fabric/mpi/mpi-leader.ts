@@ -37,7 +37,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
   }
   const native = mpi as Mpi
   const here = world as MpiWorld
-  for (const comm of made.splice(0)) native.free(comm)
+  const earlier = made.splice(0)
   let base = native.world
   if (message.numProcesses < here.numProcesses) {
     base = native.split(native.world, here.process < message.numProcesses ? 0 : 1, here.process)
@@ -49,6 +49,8 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
     compareIdentities(native, base, message)
     post({ type: 'comms', comms: makeComms(native, base, message) })
   } else post({ type: 'comms', comms: { main: { data: 0n, headers: 0n }, service: undefined, lanes: [], serviceLanes: [], mailbox: [] } })
+  // MPI reuses the ids of freed communicators. So these go last, or a late message of the earlier run could arrive in this one.
+  for (const comm of earlier) native.free(comm)
 }
 
 /** Finalises MPI if this thread initialised it. All processes must call this together. */

@@ -39,6 +39,8 @@ const termMs = 50
 export interface ControlOptions {
   /** The first rank thread stays for the next run. */
   readonly keepLeader: boolean
+  /** The other threads may serve the next run as well. */
+  readonly keepThreads?: boolean
   /** End the process after a failed run. False if the driver runs in this process. */
   readonly exitOnFailure: boolean
   /** The folders (URLs) from which rank modules may be loaded. Undefined allows any, because the command line named the module. */
@@ -113,6 +115,7 @@ export async function controlRun(
         makeComms(leader, { ...comms, service, identity: identityOf(job, jobBytes) }, Math.min(longestTimerMs, run.timeoutMs + extraMs)),
     },
     keepLeader: options.keepLeader,
+    keepThreads: options.keepThreads === true,
   })
   const command = (message: DownMessage): void => {
     if (message.type === 'fail') told = failed = true
@@ -146,6 +149,7 @@ export async function controlRun(
   await Promise.all([host.closed, allowed ? Promise.race([host.start(warmUpLeader), host.closed]) : undefined])
   process.off('SIGTERM', onTerm)
   socket.off('close', driverGone)
+  options.driverLost?.removeEventListener('abort', driverGone)
   silence?.end()
   await new Promise<void>((resolve) => {
     if (socket.destroyed) resolve()

@@ -5,6 +5,7 @@
 import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { koffi } from '../../base/memory/koffi.ts'
+import { exitNow } from '../launchers/native-exit.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import type { JobFrame } from './job-frame.ts'
@@ -37,30 +38,51 @@ lifeline.on('error', (error) => {
     abandonStart()
   }, forwardMs)
 })
-const received = new Promise<Uint8Array>((resolve) => {
-  lifeline.on('message', (message: number | 'lost' | Uint8Array) => {
-    if (message === 'lost') driverLost.abort()
-    else if (typeof message === 'number') limitRetries(message)
-    else resolve(message)
-  })
+let onJob: (job: Uint8Array | undefined) => void = () => {}
+lifeline.on('message', (message: number | 'lost' | Uint8Array) => {
+  if (message === 'lost') driverLost.abort()
+  else if (typeof message === 'number') limitRetries(message)
+  else onJob(message)
 })
 
-const job = process.env['OMPI_COMM_WORLD_RANK'] === '0' ? await received : undefined
+const isFirst = process.env['OMPI_COMM_WORLD_RANK'] === '0'
+let job = isFirst ? await nextJob() : undefined
 // The module loads while MPI starts. If it fails, the run reports the error later.
 import(moduleUrl).catch(() => {})
-const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
-// If its daemon has already ended, Open MPI 5 starts a world of one process.
-if (joined.world.numProcesses < workerData.numProcesses) abandonStart()
-suspendAborts()
-const spec = deserialize(joined.job) as JobFrame
-await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
-  keepLeader: false,
-  exitOnFailure: true,
-  driverLost: driverLost.signal,
-  onPrepared: () => lifeline.postMessage('prepared'),
-  onFailure: endDaemon,
-})
-process.exit(0)
+driverLost.signal.addEventListener('abort', () => onJob(undefined))
+do {
+  // The next job can arrive while this process still closes the current run.
+  const next = nextJob()
+  await runJob(moduleUrl, isFirst ? job : undefined)
+  if (!workerData.stays) process.exit(0)
+  // An idle process waits here, because it would have to poll inside MPI.
+  job = await next
+} while (!driverLost.signal.aborted)
+endDaemon(true)
+exitNow(0)
+
+function nextJob(): Promise<Uint8Array | undefined> {
+  return new Promise((resolve) => {
+    onJob = resolve
+  })
+}
+
+/** Takes part in one run. After a failure, the process exits here. */
+async function runJob(moduleUrl: string, job: Uint8Array | undefined): Promise<void> {
+  const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
+  // If its daemon has already ended, Open MPI 5 starts a world of one process.
+  if (joined.world.numProcesses < workerData.numProcesses) abandonStart()
+  suspendAborts()
+  const spec = deserialize(joined.job) as JobFrame
+  await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
+    keepLeader: workerData.stays,
+    keepThreads: workerData.stays,
+    exitOnFailure: true,
+    driverLost: driverLost.signal,
+    onPrepared: () => lifeline.postMessage('prepared'),
+    onFailure: endDaemon,
+  })
+}
 
 /** Makes a socket close if the driver's host does not acknowledge its data. The host also does that for a busy or suspended driver. */
 function limitRetries(descriptor: number): void {

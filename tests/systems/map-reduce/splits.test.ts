@@ -5,6 +5,7 @@ import { data, fit as runSystem } from '../../../dist/index.js'
 import { rng } from '../../../src/base/rng.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
+import { useOwnProcesses } from '../../own-processes.ts'
 
 const size = { rows: 1200, testRows: 0 }
 const [waves, profiles] = [await data.load('waveform-21', size), await data.load('profiles', size)]
@@ -88,6 +89,7 @@ it.runIf(hasMpi()).each([
   { system: 'boost-mr-grid', rowsOf: countRows, share: 0.8, systemOptions: { rounds: 1 } },
   { system: 'svm-mrsmo', rowsOf: countRows, share: 0.2, systemOptions: { kernel: 'linear' } },
 ])('two processes of $system hold less than 1.5 copies of the rows', slow, async ({ rowsOf, share, ...spec }) => {
+  using _ = useOwnProcesses()
   const bytesFor = async (rows: number) => {
     const { ranks } = await runSystem({ ...spec, data: rowsOf(rows, share), fabric: 'mpi', workers: 2 })
     return ranks[0]!.peakRssBytes + ranks[1]!.peakRssBytes

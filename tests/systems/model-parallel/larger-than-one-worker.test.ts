@@ -7,6 +7,7 @@ import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/in
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
 import { slow } from '../../slow.ts'
+import { useOwnProcesses } from '../../own-processes.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-larger-'))
 const rows = await data.load('waveform-21', { rows: 96, testRows: 1501 })
@@ -71,6 +72,7 @@ it('keepBest starts at the resumed step if the first run did not use it', async 
 
 describe.skipIf(!hasMpi())('on MPI', slow, () => {
   const peaks = async (system: string, width: number): Promise<readonly number[]> => {
+    using _ = useOwnProcesses()
     const model = wide(width, 8, nn.init.constant(1 / width))
     const optimizer = optim.adam({ learningRate: 1e-4 })
     const short = { until: { steps: 4 }, evaluateEvery: 2, out: folder() }
