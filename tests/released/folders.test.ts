@@ -1,0 +1,74 @@
+/** The interrupted runs, the comparison and the suite that 0.4.0 wrote can be continued. */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, expect, it, vi } from 'vitest'
+import { readRun } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { like } from './like.ts'
+import { experiments, runs } from './programs/0.4.0/runs.ts'
+
+const folder = fileURLToPath(new URL('./0.4.0/', import.meta.url))
+const scratch = tempFolder('released')
+const json = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'))
+afterEach(() => void vi.unstubAllEnvs())
+
+/** Copies a folder of the release, without the results that a command must write again. */
+function copyOf(name: string): string {
+  const copy = mkdtempSync(join(scratch, 'copy-'))
+  cpSync(join(folder, name), copy, { recursive: true })
+  rmSync(join(copy, 'results.json'), { force: true })
+  return copy
+}
+
+async function succeed(...args: string[]): Promise<void> {
+  const { exitCode, stderr } = await tutti(...args)
+  expect(exitCode, stderr).toBe(0)
+}
+
+/** The paths of all fields, such as `.cases.cells.label`. */
+function fieldsOf(value: unknown, path = ''): string[] {
+  if (typeof value !== 'object' || value === null) return [path]
+  return [path, ...Object.entries(value).flatMap(([key, each]) => fieldsOf(each, Array.isArray(value) ? path : `${path}.${key}`))]
+}
+
+it.each(Object.entries(runs))('%s resumes, and learns what the release learns', async (name, run) => {
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  const { learned, steps, resumedAt } = json(folder, 'resumed.json')[name]
+  const out = copyOf(`interrupted/${name}`)
+  const values = await run(folder, { out, resume: out })
+  expect(readRun(out).summary).toMatchObject({ status: 'done', steps, resumedAt })
+  // The gradients of asp arrive in any order.
+  if (name === 'asp') expect(Math.hypot(...values.map((value, at) => value - learned[at]))).toBeLessThan(0.3)
+  else expect(values).toEqual(like(learned, 3))
+})
+
+it('a resumed comparison keeps its runs, and the fields of its results', async () => {
+  const out = copyOf('comparison')
+  await succeed('compare', '--resume', out)
+  const before = json(folder, 'comparison/results.json')
+  const after = json(out, 'results.json')
+  expect(after.rows).toEqual(like(before.rows.map(({ checkpoint: _, ...row }: Record<string, unknown>) => row)))
+  expect(after.cases[0].cells).toEqual(like(before.cases[0].cells))
+  // Only a decided verdict has these fields, and the rules for deciding may change.
+  const lasting = fieldsOf(before).filter((path) => !/\.(leader|winner)$/.test(path))
+  const present = new Set(fieldsOf(after))
+  expect(lasting.filter((path) => !present.has(path))).toEqual([])
+})
+
+it('the report of a suite has the stored runs', async () => {
+  const out = copyOf('suite')
+  await succeed('suite', 'report', out)
+  const before = json(folder, 'suite/results.json')
+  const after = json(out, 'results.json')
+  expect(after).toMatchObject({ form: before.form, preset: 'smoke', rows: before.rows })
+  expect(Object.keys(after)).toEqual(expect.arrayContaining(Object.keys(before)))
+})
+
+it('a continued suite repeats no run', slow, async () => {
+  const out = copyOf('suite')
+  await succeed(...experiments.suite.split(' '), '--out', out)
+  expect(json(out, 'results.json').rows).toMatchObject(json(folder, 'suite/results.json').rows)
+})
