@@ -9,6 +9,8 @@ process.env.ORT_DISABLE_TELEMETRY = '1'
 process.env.TUTTI_OFFLINE = '1'
 // Tests start their own broker, and must not send tasks to that of the user.
 process.env.TUTTI_AMQP_URL = ''
+// The Python packages of the tests are installed without bytecode. Unless Python may save it, each start compiles them again.
+process.env.PYTHONDONTWRITEBYTECODE = ''
 
 /** Tests that import dist/ and leave their process as they found it. */
 const sharing = ['tests/{engine,estimators,golden,released}/*.test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
