@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { skipsWithout } from './skips-without.ts'
 import { tempFolder } from './temp-folder.ts'
 
 const installed = fileURLToPath(new URL('../.build/python/bin/python', import.meta.url))
@@ -11,9 +12,8 @@ const has = (program: string, module: string): boolean =>
 const python = [process.env['TUTTI_PYTHON'], installed, 'python3'].find((program) => program && has(program, 'gymnasium'))
 
 /** Without Gymnasium the tests are skipped: `describe.skipIf(skipsGymnasium)(…)`. */
-export const skipsGymnasium = python === undefined
-export const skipsAtari = python === undefined || !has(python, 'ale_py')
-if (skipsAtari) console.log(`gymnasium: skipped, no ${skipsGymnasium ? 'Gymnasium' : 'ale-py'} found (npm run test:all installs it)`)
+export const skipsGymnasium = skipsWithout('Gymnasium', python !== undefined)
+export const skipsAtari = python === undefined || skipsWithout('ale-py', has(python, 'ale_py'))
 
 const source = `
 import os, subprocess, sys, time

@@ -6,13 +6,13 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { skipsWithout } from './skips-without.ts'
 
 /** Debian's script in /usr/sbin would switch to the user and the folders of the system's service. */
 const server = process.env['RABBITMQ_SERVER'] ?? '/usr/lib/rabbitmq/bin/rabbitmq-server'
 
 /** Without RabbitMQ the tests are skipped: `describe.skipIf(skipsRabbitMq)(…)`. */
-export const skipsRabbitMq = !existsSync(server)
-if (skipsRabbitMq) console.log('rabbitmq: skipped, no RabbitMQ found (install rabbitmq-server, or name its script in RABBITMQ_SERVER)')
+export const skipsRabbitMq = skipsWithout('RabbitMQ', existsSync(server), 'install rabbitmq-server, or name its script in RABBITMQ_SERVER')
 
 /** A running broker. */
 export interface RabbitMq {

@@ -1,4 +1,4 @@
-/** Starts the real programs that tutti connects to, on the loopback. `npm run test:all` installs them; without one, its tests are skipped. */
+/** Starts the real programs that tutti connects to, on the loopback. `npm run test:all` installs them. */
 import { execFile, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,12 +8,12 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { vi } from 'vitest'
 import { freePorts } from '../rabbitmq.ts'
+import { skipsWithout } from '../skips-without.ts'
 
 /** The path of a program in `.build/`, or undefined if it is missing. */
 export function installed(path: string): string | undefined {
   const file = fileURLToPath(new URL(`../../.build/${path}`, import.meta.url))
-  if (!existsSync(file) && process.env['TUTTI_TESTS'] !== 'quick') console.log(`skipped: tests that need .build/${path}`)
-  return existsSync(file) ? file : undefined
+  return skipsWithout(`.build/${path}`, existsSync(file)) ? undefined : file
 }
 
 /** Starts a server, and waits until `isReady` resolves to true. Returns the function that ends it. */
@@ -36,9 +36,9 @@ export async function startProgram(command: string[], options: SpawnOptions, isR
 }
 
 const versions = existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql') : []
-export const postgresPrograms = versions
-  .map((version) => `/usr/lib/postgresql/${version}/bin`)
-  .findLast((dir) => existsSync(`${dir}/initdb`))
+const postgresPrograms = versions.map((version) => `/usr/lib/postgresql/${version}/bin`).findLast((dir) => existsSync(`${dir}/initdb`))
+
+export const skipsPostgres = (): boolean => skipsWithout('PostgreSQL', postgresPrograms !== undefined)
 
 /** Writes a self-signed certificate for 127.0.0.1 and its key to `NAME.crt` and `NAME.key`. */
 export async function writeCertificate(dir: string, name: string) {

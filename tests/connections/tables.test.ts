@@ -13,7 +13,7 @@ import { withWarnings } from '../estimators/with-warnings.ts'
 import { startRelay } from '../sites/relay.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { postgresPrograms, startPostgres } from './programs.ts'
+import { skipsPostgres, startPostgres } from './programs.ts'
 
 const home = tempFolder('remote-tables')
 const scratch = join(home, 'scratch')
@@ -151,7 +151,7 @@ it.each([
   expect(stderr).toMatch(line)
 })
 
-describe.skipIf(!postgresPrograms)('PostgreSQL', slow, () => {
+describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
   let server: Awaited<ReturnType<typeof startPostgres>>
   const address = (login = 'ann:se%23cret', port = server.port) => `postgresql://${login}@127.0.0.1:${port}/postgres`
   const all = 'select * from customers order by customer; -- all rows'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { data } from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
-import { postgresPrograms, startPostgres, tuttiTrusting, writeCertificate } from './programs.ts'
+import { skipsPostgres, startPostgres, tuttiTrusting, writeCertificate } from './programs.ts'
 
 const home = tempFolder('tls')
 Object.assign(process.env, { XDG_CACHE_HOME: join(home, 'cache'), NO_PROXY: '127.0.0.1,localhost', no_proxy: '127.0.0.1,localhost' })
@@ -27,7 +27,7 @@ it('reads from HTTPS only if it trusts the certificate', async () => {
   await expect(tuttiTrusting(certFile, 'data', 'show', address.replace('127.0.0.1', 'localhost'))).rejects.toThrow(/ALTNAME_INVALID/)
 })
 
-describe.skipIf(!postgresPrograms)('PostgreSQL with TLS', () => {
+describe.skipIf(skipsPostgres())('PostgreSQL with TLS', () => {
   let server: Awaited<ReturnType<typeof startPostgres>>
   beforeAll(async () => {
     server = await startPostgres({ tls: true })

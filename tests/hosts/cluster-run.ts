@@ -7,12 +7,12 @@ import { expect, onTestFailed, onTestFinished } from 'vitest'
 import { readRun, type RunRecord } from '../../dist/index.js'
 import { type StartedCommand, startCommand } from '../cli/start-command.ts'
 import { descendantsOf, isWorker, kill, type Running } from '../failures/processes.ts'
+import { skipsWithout } from '../skips-without.ts'
 import { canHaveHosts } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 
 const fifth = fileURLToPath(new URL('../../.build/openmpi/bin', import.meta.url))
-const hasFifth = existsSync(join(fifth, 'mpirun'))
-if (canHaveHosts && !hasFifth) process.stderr.write('skipped: tests with Open MPI 5 (npm run test:all installs it)\n')
+const hasFifth = canHaveHosts && !skipsWithout('Open MPI 5', existsSync(join(fifth, 'mpirun')))
 
 export const libraries = ['the installed MPI', 'Open MPI 5'] as const
 export type Library = (typeof libraries)[number]

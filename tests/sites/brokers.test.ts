@@ -10,6 +10,7 @@ import { connectAsync } from 'mqtt'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Group, HistGradientBoostingClassifier, type RunEvent, openGroup, Pipeline } from '../../dist/index.js'
 import { freePort } from '../../dist/sites/local-group.js'
+import { skipsWithout } from '../skips-without.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { formClinics, RunningSites } from './clinics.ts'
@@ -23,7 +24,7 @@ async function treesOf(group: Group, how = {}) {
   return { bytes: Buffer.from(estimator_.toBytes()).toString('base64'), restarts: estimator_.run_.summary.restarts ?? [] }
 }
 
-describe.skipIf(!existsSync(mosquitto))('with Mosquitto', slow, () => {
+describe.skipIf(skipsWithout('Mosquitto', existsSync(mosquitto)))('with Mosquitto', slow, () => {
   const [certificate, key, settings] = ['certificate.pem', 'key.pem', 'mosquitto.conf'].map((name) => join(root, name))
 
   async function startMosquitto() {
