@@ -27,6 +27,21 @@ export interface Broker extends AsyncDisposable {
   readonly stream: Duplex
 }
 
+/**
+ * aedes expects `read()` to return all buffered bytes, and otherwise waits forever for the rest of a packet. Since Node 26, `read()`
+ * returns only one chunk.
+ */
+function readingAll(connection: Duplex): Duplex {
+  const read = connection.read.bind(connection)
+  connection.read = (size?: number | null): unknown => {
+    if (typeof size === 'number') return read(size)
+    const chunks: Buffer[] = []
+    for (let chunk = read(); chunk !== null; chunk = read()) chunks.push(chunk)
+    return chunks.length > 1 ? Buffer.concat(chunks) : (chunks[0] ?? null)
+  }
+  return connection
+}
+
 /** @throws {TransportError} if the port cannot be used */
 export async function startBroker({ host, port, certificate, key, topics, admits }: BrokerOptions): Promise<Broker> {
   const [stream, own] = duplexPair()
@@ -54,7 +69,7 @@ export async function startBroker({ host, port, certificate, key, topics, admits
       bytes += message.length
       if (bytes > mostBytesBeforeLogin && !known.has(connection)) connection.destroy()
     })
-    broker.handle(connection, request)
+    broker.handle(readingAll(connection), request)
   })
   async function close(): Promise<void> {
     await new Promise<void>((resolve) => broker.close(resolve))
@@ -67,6 +82,6 @@ export async function startBroker({ host, port, certificate, key, topics, admits
     const why = { EACCES: 'only root may open a port below 1024', EADDRINUSE: 'another program uses it' }[code ?? ''] ?? code
     throw new TransportError(`group: cannot listen on port ${port} — ${why} (set listen in group.json to another port, and forward to it)`)
   })
-  broker.handle(own)
+  broker.handle(readingAll(own))
   return { stream, [Symbol.asyncDispose]: close }
 }
