@@ -19,6 +19,14 @@ it('the next run reuses threads only with keepThreads', async () => {
   expect(later.filter((id) => first.includes(id))).toEqual([])
 })
 
+it('runs on one worker stay on the thread that has compiled their code', async () => {
+  const [first] = await threadsOf({ workers: 3, keepThreads: true })
+  const alone = () => threadsOf({ workers: 1, keepThreads: true })
+  expect([await alone(), await alone()]).toEqual([[first], [first]])
+  await threadsOf({ workers: 1 })
+  expect(await alone()).toEqual([first])
+})
+
 it('the threads of a failed run are reused, too', async () => {
   const first = await threadsOf({ keepThreads: true })
   await threadsOf({ keepThreads: true, job: { fails: true } })

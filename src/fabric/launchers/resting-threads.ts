@@ -5,7 +5,7 @@ import type { Segment } from '../../base/memory/segment.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 
-/** How long an idle thread is kept, in ms. */
+/** How long an idle thread is kept if no run starts, in ms. */
 const restMs = 5000
 /** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
 const fewThreads = 4
@@ -17,11 +17,17 @@ const resting = new Map<Worker, NodeJS.Timeout>()
 /** The environment variables that each thread started with. A thread keeps its own copy. */
 const settings = new WeakMap<Worker, string>()
 
-/** Returns an idle thread if there is one, and otherwise starts a new one. */
-export function startThread(): Worker {
-  const [worker] = usableThreads()
+/**
+ * Returns an idle thread if there is one, and otherwise starts a new one. V8 compiles the code for each thread again, so runs use the
+ * oldest threads instead of taking turns.
+ * @param isKept - False if the thread ends with its run, which then gets the newest one
+ */
+export function startThread(isKept = true): Worker {
+  const byAge = usableThreads().sort((a, b) => a.threadId - b.threadId)
+  const worker = byAge.at(isKept ? 0 : -1)
   if (worker === undefined) return newThread()
   wake(worker)
+  for (const timer of resting.values()) timer.refresh()
   return worker
 }
 
