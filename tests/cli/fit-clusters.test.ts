@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { slow } from '../slow.ts'
-import { runCommand } from './start-command.ts'
+import { tutti } from './run-command.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-clusters-'))
 const file = join(folder, 'places.csv')
@@ -16,7 +16,7 @@ it.each([
   ['agglomerative', [], /^cluster \d {2}61 rows\ncluster \d {2}40 rows$/m, [61, 40]],
 ])('tutti fit prints the clusters of %s, and tutti predict finds them again', slow, async (id, options, printed, sizes) => {
   const out = join(folder, id)
-  expect((await runCommand(['fit', '--estimator', id, ...options, '--data', file, '--out', out])).stdout).toMatch(printed)
-  const predicted = (await runCommand(['predict', out, file])).stdout.split('\n').filter((line) => /^-?\d/.test(line))
+  expect((await tutti('fit', '--estimator', id, ...options, '--data', file, '--out', out)).stdout).toMatch(printed)
+  const predicted = (await tutti('predict', out, file)).stdout.split('\n').filter((line) => /^-?\d/.test(line))
   expect([...new Set(predicted)].map((cluster) => predicted.filter((other) => other === cluster).length)).toEqual(sizes)
 })

@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import { readRun } from '../../dist/index.js'
-import { tutti } from './run-command.ts'
+import { type Ended, tutti } from './run-command.ts'
 import { runCommand, startCommand } from './start-command.ts'
 import { hasData } from '../has-data.ts'
 import { slow } from '../slow.ts'
 
-const withJson = async (...args: string[]): Promise<Awaited<ReturnType<typeof runCommand>> & { json: unknown }> => {
-  const ended = await runCommand([...args, '--json'])
+const withJson = async (...args: string[]): Promise<Ended & { json: unknown }> => {
+  const ended = await tutti(...args, '--json')
   return { ...ended, json: JSON.parse(ended.stdout) as unknown }
 }
 
@@ -34,8 +34,8 @@ describe('tutti fit', () => {
   it('fits with the system of --system, and with the options of --system-set', slow, async () => {
     const out = join(folder, 'preweak')
     const flags = ['--data', people, '--out', out, '--system', 'boost-preweak', '--system-set', 'local-rounds=3', '--no-refit']
-    expect((await runCommand(['fit', ...flags])).stderr).toContain('--system: a search chooses its own systems')
-    expect((await runCommand(['fit', '--estimator', 'ada-boost', ...flags])).exitCode).toBe(0)
+    expect((await tutti('fit', ...flags)).stderr).toContain('--system: a search chooses its own systems')
+    expect((await tutti('fit', '--estimator', 'ada-boost', ...flags)).exitCode).toBe(0)
     expect(readRun(out).config).toMatchObject({ system: 'boost-preweak', systemOptions: { localRounds: 3 } })
   })
 
@@ -106,24 +106,24 @@ describe('tutti fit', () => {
     const { exitCode, stderr } = await runCommand(['fit', '--estimator', 'gaussian-nb', '--data', people, '--out', out], folder)
     expect(exitCode).toBe(1)
     const [, path] = /^tutti: out: cannot write .* saved as (\S+) instead$/m.exec(stderr)!
-    expect((await runCommand(['predict', path!, people])).exitCode).toBe(0)
+    expect((await tutti('predict', path!, people)).exitCode).toBe(0)
   })
 
   it('keeps the old model exactly until the new one exists', slow, async () => {
     const out = join(folder, 'over')
     const model = join(out, 'model.safetensors')
     const fit = ['fit', '--data', people, '--out', out, '--force', '--estimator']
-    expect((await runCommand([...fit, 'gaussian-nb'])).exitCode).toBe(0)
+    expect((await tutti(...fit, 'gaussian-nb')).exitCode).toBe(0)
     const old = readFileSync(model)
     const endless = startCommand([...fit, 'gradient-boosting', '--set', 'n-estimators=10000000'])
     await endless.says('1 worker')
     endless.child.kill('SIGINT')
     expect(await endless.ended).toBe(130)
     expect(readFileSync(model).equals(old)).toBe(true)
-    expect((await runCommand([...fit, 'k-means', '--set', 'num-init=2'])).exitCode).toBe(0)
+    expect((await tutti(...fit, 'k-means', '--set', 'num-init=2')).exitCode).toBe(0)
     expect(readFileSync(model).equals(old)).toBe(false)
     const run = ['run', '--workload', 'mlp/waveform', '--rows', '600', '--steps', '3', '--out', out, '--force']
-    expect((await runCommand(run)).exitCode).toBe(0)
+    expect((await tutti(...run)).exitCode).toBe(0)
     expect(readdirSync(out).filter((name) => /\.(onnx|safetensors|svg)$/.test(name))).toEqual(['model.onnx'])
   })
 
@@ -142,7 +142,7 @@ describe('tutti fit', () => {
     const fit = ['fit', '--estimator', 'linear-regression', '--data', file]
     const [out, onnx] = [join(folder, 'sales'), join(folder, 'sales.onnx')]
     const flags = ['--numeric', 'price', '--missing-values', 'closed', '--dates', 'day']
-    expect((await runCommand([...fit, ...flags, '--out', out, '--save', onnx])).exitCode).toBe(0)
+    expect((await tutti(...fit, ...flags, '--out', out, '--save', onnx)).exitCode).toBe(0)
     const others = join(folder, 'more-sales.csv')
     writeFileSync(others, 'day;price\n05/04/2024;$1130\n04/05/2024;closed\n13/05/2024;1150\n')
     const values = async (model: string): Promise<number[]> =>
@@ -170,7 +170,7 @@ describe('tutti fit', () => {
       table(['a', 'b', 'y'], (row) => [row % 7, row % 5, row % 4]),
     )
     const out = ['--data', counts, '--out', join(folder, 'again')]
-    const learn = (...more: string[]) => runCommand(['fit', '--estimator', 'hist-gradient-boosting', ...out, ...more])
+    const learn = (...more: string[]) => tutti('fit', '--estimator', 'hist-gradient-boosting', ...out, ...more)
     expect((await learn('--set', 'loss=poisson')).stderr).toContain('--task values learns its numbers')
     expect((await learn('--set', 'loss=gamma', '--task', 'values')).stderr).toContain('expected amounts above 0, got 0')
     expect((await learn('--set', 'loss=poisson', '--task', 'values')).exitCode).toBe(0)
@@ -190,7 +190,7 @@ describe('tutti fit', () => {
       table(['x', 'y'], (row) => (row < 3 ? [1000 + row, -1000] : [row % 10, row % 7])),
     )
     const args = ['--estimator', 'isolation-forest', '--set', 'contamination=0.01', '--data', file, '--out', join(folder, 'odd')]
-    expect((await runCommand(['fit', ...args])).stdout).toMatch(/^others {2}297 rows\noutliers {2}3 rows$/m)
+    expect((await tutti('fit', ...args)).stdout).toMatch(/^others {2}297 rows\noutliers {2}3 rows$/m)
   })
 
   it('prints workers and memory once, and then announces the refit on all rows', async () => {

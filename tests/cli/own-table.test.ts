@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { slow } from '../slow.ts'
+import { tutti } from './run-command.ts'
 import { runCommand } from './start-command.ts'
 
 let home: string
@@ -27,7 +28,7 @@ afterAll(async () => {
 
 describe('a user’s table', () => {
   it('data show lists the columns, their contents, missing values and assumptions', async () => {
-    const { stdout } = await runCommand(['data', 'show', people])
+    const { stdout } = await tutti('data', 'show', people)
     expect(stdout).toMatch(/^people\.csv: 200 rows, 3 columns and a target$/m)
     expect(stdout).toMatch(/^id +id +– +5000 … 5199, mean 5099\.5$/m)
     expect(stdout).toMatch(/^job +words +40 +clerk 20 %, cook 20 %, pilot 20 %, smith 20 %$/m)
@@ -39,10 +40,10 @@ describe('a user’s table', () => {
   it('data show numbers unnamed columns as --target does', async () => {
     const file = join(home, 'unnamed.csv')
     await writeFile(file, Array.from({ length: 60 }, (_, i) => `${(i % 7) / 2},${(i % 5) / 4},${(i % 7) / 2 + i / 100}`).join('\n'))
-    const { stdout } = await runCommand(['data', 'show', file, '--target', '1'])
+    const { stdout } = await tutti('data', 'show', file, '--target', '1')
     expect(stdout.match(/^(column \d|target)/gm)).toEqual(['column 0', 'column 2', 'target'])
     const fit = ['fit', '--estimator', 'ridge', '--data', file, '--target', '0', '--task', 'values', '--out', join(home, 'unnamed')]
-    expect((await runCommand(fit)).stdout).toMatch(/^column 2 +\d/m)
+    expect((await tutti(...fit)).stdout).toMatch(/^column 2 +\d/m)
   })
 
   it('run partitions the rows by a text column', slow, async () => {
@@ -51,55 +52,42 @@ describe('a user’s table', () => {
     await writeFile(file, `age,region,ill\n${rows.join('')}`)
     const flags = '--model mlp:4 --steps 2 --system fl-fedavg --partition by-group:region'.split(' ')
     const run = (clients: number) =>
-      runCommand(['run', '--data', file, ...flags, '--set', `clients=${clients}`, '--out', join(home, `clients-${clients}`)])
+      tutti('run', '--data', file, ...flags, '--set', `clients=${clients}`, '--out', join(home, `clients-${clients}`))
     expect(await run(3)).toMatchObject({ exitCode: 0 })
     expect((await run(4)).stderr).toContain('too few groups — expected at least 4, got 3')
   })
 
   it('run trains on it, and predict accepts its raw rows', async () => {
     const out = join(home, 'run')
-    const run = await runCommand([
-      'run',
-      '--data',
-      people,
-      '--target',
-      'income',
-      '--model',
-      'mlp:16',
-      '--epochs',
-      '80',
-      '--out',
-      out,
-      '--json',
-    ])
+    const run = await tutti('run', '--data', people, '--target', 'income', '--model', 'mlp:16', '--epochs', '80', '--out', out, '--json')
     expect(run.stderr).toContain('not used as a feature, because it only identifies the rows: id')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-16/people', rows: 160, metricName: 'accuracy' })
     expect((JSON.parse(run.stdout) as { finalMetric: number }).finalMetric).toBeGreaterThan(0.85)
     await writeFile(join(home, 'new.csv'), 'age,name,job\n60,Ada,pilot\n60,Bob,clown\n20,Cy,pilot\n')
-    const { stdout } = await runCommand(['predict', out, join(home, 'new.csv')])
+    const { stdout } = await tutti('predict', out, join(home, 'new.csv'))
     expect(stdout.split('\n').map((line) => line.split(',')[0])).toEqual(['>50K', expect.any(String), '<=50K', ''])
     expect(JSON.parse(await readFile(join(out, 'command.json'), 'utf8'))).toMatchObject({ data: people, target: 'income' })
   })
 
   it('the default network learns on two workers, exports to ONNX, and resumes', async () => {
     const out = join(home, 'default')
-    await runCommand(['run', '--data', people, '--workers', '2', '--steps', '150', '--out', out])
-    const run = await runCommand(['run', '--resume', out, '--steps', '300', '--json'])
+    await tutti('run', '--data', people, '--workers', '2', '--steps', '150', '--out', out)
+    const run = await tutti('run', '--resume', out, '--steps', '300', '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-bins/people', steps: 300 })
     expect((JSON.parse(run.stdout) as { finalMetric: number }).finalMetric).toBeGreaterThan(0.9)
     const [model, rows] = [join(home, 'default.onnx'), join(home, 'old-and-young.csv')]
     await writeFile(rows, 'age,job\n60,pilot\n20,pilot\n1e9,cook\n')
-    await runCommand(['export', out, '-o', model])
-    const { stdout } = await runCommand(['predict', model, rows])
+    await tutti('export', out, '-o', model)
+    const { stdout } = await tutti('predict', model, rows)
     expect(stdout.split('\n').map((line) => line.split(',')[0])).toEqual(['>50K', '<=50K', '<=50K', ''])
   })
 
   it('a run whose settings name no model resumes as mlp:64,32', async () => {
     const out = join(home, 'unnamed-model')
-    await runCommand(['run', '--data', people, '--model', 'mlp:64,32', '--steps', '5', '--out', out])
+    await tutti('run', '--data', people, '--model', 'mlp:64,32', '--steps', '5', '--out', out)
     const { model: _, ...settings } = JSON.parse(await readFile(join(out, 'command.json'), 'utf8')) as { model: string }
     await writeFile(join(out, 'command.json'), JSON.stringify(settings))
-    const run = await runCommand(['run', '--resume', out, '--steps', '10', '--json'])
+    const run = await tutti('run', '--resume', out, '--steps', '10', '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-64-32/people', steps: 10 })
   })
 
@@ -109,7 +97,7 @@ describe('a user’s table', () => {
     ['--optimizer', 'lbfgs'],
   ])('%s %s gets the plain model', async (flag, value) => {
     const more = ['--steps', '2', '--global-batch-size', '160']
-    const run = await runCommand(['run', '--data', people, flag, value, ...more, '--out', join(home, value), '--json'])
+    const run = await tutti('run', '--data', people, flag, value, ...more, '--out', join(home, value), '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-64-32/people', status: 'done' })
   })
 
@@ -118,8 +106,8 @@ describe('a user’s table', () => {
     const file = join(home, 'open.csv')
     await writeFile(file, [head, ...rows.map((row, i) => (i % 50 === 0 ? row.replace(/[^,]*$/, '') : row))].join('\n'))
     const note = '4 rows were left out: the target, column 3 (income), has no value there'
-    expect((await runCommand(['data', 'show', file, '--target', 'income'])).stdout).toContain(note)
-    const run = await runCommand(['run', '--data', file, '--steps', '2', '--out', join(home, 'open')])
+    expect((await tutti('data', 'show', file, '--target', 'income')).stdout).toContain(note)
+    const run = await tutti('run', '--data', file, '--steps', '2', '--out', join(home, 'open'))
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) })
   })
 

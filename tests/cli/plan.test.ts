@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { tutti } from './run-command.ts'
 import { runCommand } from './start-command.ts'
 import { slow } from '../slow.ts'
 
@@ -19,13 +20,13 @@ afterEach(async () => {
 const small = ['--workload', 'mlp/waveform', '--rows', '600', '--workers', '2']
 
 it('prints the best systems and a command that runs', async () => {
-  const { exitCode, stdout } = await runCommand(['plan', ...small])
+  const { exitCode, stdout } = await tutti('plan', ...small)
   expect(exitCode).toBe(0)
   expect(stdout).toMatch(/^system +step +speed +busy +memory +sent per step +algorithm$/m)
   expect(stdout).toMatch(/^solo +.* 1\.00×/m)
   const [, command] = /^tutti (run .*)$/m.exec(stdout)!
   expect(command).toContain('--rows 600')
-  const ran = await runCommand([...command!.split(' '), '--steps', '5', '--out', join(home, 'run'), '--json'])
+  const ran = await tutti(...command!.split(' '), '--steps', '5', '--out', join(home, 'run'), '--json')
   expect(ran.exitCode).toBe(0)
 })
 
@@ -40,12 +41,12 @@ it('prints one JSON document, whose command includes the network', slow, async (
 
 it('--planner distributes the layers, and names the system that runs this plan', slow, async () => {
   const asked = ['plan', ...small, '--planner', 'hypar', '--global-batch-size', '16']
-  const { stdout } = await runCommand(asked)
+  const { stdout } = await tutti(...asked)
   expect(stdout).toMatch(/^mlp\/waveform by hypar: .* a step from all/)
   expect(stdout).toMatch(/^d1 +0, 1 +inputs in 2$/m)
   expect(stdout).toMatch(/^tutti run --system tp --workload mlp\/waveform/m)
   expect(stdout).toMatch(/^tutti run --system planned .* --set plan=0-1:inputs2\/0-1:inputs2$/m)
-  const { planner, system, layers } = JSON.parse((await runCommand([...asked, '--json'])).stdout)
+  const { planner, system, layers } = JSON.parse((await tutti(...asked, '--json')).stdout)
   expect({ planner, system, layers: layers.length }).toEqual({ planner: 'hypar', system: 'tp', layers: 2 })
 })
 
@@ -61,7 +62,7 @@ it.each([
   [['plan', ...small, '--planner', 'hypar', '--all', '--fabric', 'mpi'], /compares no systems .* without --all and --fabric$/],
   [['run', '--system', 'auto', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
 ])('rejects %j with code 2 and one line', async (args, line) => {
-  const { exitCode, stderr } = await runCommand(args)
+  const { exitCode, stderr } = await tutti(...args)
   expect(exitCode).toBe(2)
   expect(stderr.trim()).toMatch(line)
   expect(stderr.trim().split('\n')).toHaveLength(1)
@@ -69,7 +70,7 @@ it.each([
 
 it('auto prints the chosen system, and the record names it', slow, async () => {
   const out = join(home, 'run')
-  const { exitCode, stderr } = await runCommand(['run', ...small, '--system', 'auto', '--steps', '5', '--out', out])
+  const { exitCode, stderr } = await tutti('run', ...small, '--system', 'auto', '--steps', '5', '--out', out)
   expect(exitCode).toBe(0)
   const [, system] = /^auto: (\S+), expected to be [\d.]+ times as fast as one worker/m.exec(stderr)!
   for (const file of ['config.json', 'command.json']) expect(JSON.parse(await readFile(join(out, file), 'utf8'))).toMatchObject({ system })

@@ -93,7 +93,7 @@ describe('tutti run', () => {
       command.child.kill('SIGINT')
       expect(await command.ended).toBe(130)
       expectOneLine(command.stderr(), 'tutti: interrupted before the first step, so nothing was learned')
-      expect((await runCommand(args)).exitCode).toBe(0)
+      expect((await tutti(...args)).exitCode).toBe(0)
     },
   )
 
@@ -104,13 +104,13 @@ describe('tutti run', () => {
     await expect.poll(() => existsSync(join(out, 'checkpoint')), { timeout: 30_000 }).toBe(true)
     command.child.kill('SIGKILL')
     await command.ended
-    const { exitCode, stderr } = await runCommand(['run', ...small, '--out', out])
+    const { exitCode, stderr } = await tutti('run', ...small, '--out', out)
     expect(exitCode, stderr).toBe(0)
   })
 
   it('removes the files of a killed run once the next run in its folder has learned something', slow, async () => {
     const out = join(home, 'run')
-    expect((await runCommand(['run', ...small, '--keep-best', '--out', out])).exitCode).toBe(0)
+    expect((await tutti('run', ...small, '--keep-best', '--out', out)).exitCode).toBe(0)
     const command = startCommand(['run', ...endless, '--checkpoint-every-seconds', '0', '--out', out, '--force'])
     await command.says('accuracy')
     command.child.kill('SIGKILL')
@@ -119,7 +119,7 @@ describe('tutti run', () => {
     const incomplete = ['model.onnx.here.7.0.tmp', 'checkpoint/latest.json.here.7.0.tmp'].map((name) => join(out, name))
     for (const path of incomplete) await writeFile(path, '')
     const { step } = JSON.parse(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')) as { step: number }
-    const resumed = await runCommand(['run', '--resume', out, '--steps', String(step + 5)])
+    const resumed = await tutti('run', '--resume', out, '--steps', String(step + 5))
     expect([resumed.exitCode, resumed.stdout], resumed.stderr).toEqual([0, expect.stringMatching(/^accuracy/m)])
     expect([...incomplete, join(out, 'best.onnx')].filter((path) => existsSync(path))).toEqual([])
     expect(existsSync(join(out, 'model.onnx'))).toBe(true)
@@ -178,22 +178,22 @@ describe('tutti run', () => {
 
   it('evaluates a short run once, and overwrites its record only with --force', slow, async () => {
     const args = ['run', '--workload', 'mlp/waveform', '--rows', '600', '--steps', '3', '--out', join(home, 'run')]
-    const first = await runCommand(args)
+    const first = await tutti(...args)
     expect(first.stderr.match(/: accuracy /g)).toHaveLength(1)
-    const again = await runCommand(args)
+    const again = await tutti(...args)
     expect(again.exitCode).toBe(2)
     expectOneLine(again.stderr, /contains a finished run — expected a new folder/)
-    expect((await runCommand([...args, '--force'])).exitCode).toBe(0)
-    expect((await runCommand(['run', '--resume', join(home, 'run'), '--epochs', '1'])).exitCode).toBe(0)
+    expect((await tutti(...args, '--force')).exitCode).toBe(0)
+    expect((await tutti('run', '--resume', join(home, 'run'), '--epochs', '1')).exitCode).toBe(0)
   })
 
   it('does not resume with a changed table, unless the record is too old to detect the change', slow, async () => {
     const [table, out] = [join(home, 'table.csv'), join(home, 'run')]
     const rows = Array.from({ length: 300 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 97},${(i * 37) % 101 > 50 ? 'high' : 'low'}`)
     const write = (lines: readonly string[]) => writeFile(table, ['a,b,y', ...lines].join('\n'))
-    const resume = () => runCommand(['run', '--resume', out, '--steps', '6'])
+    const resume = () => tutti('run', '--resume', out, '--steps', '6')
     await write(rows)
-    expect((await runCommand(['run', '--data', table, '--steps', '3', '--out', out])).exitCode).toBe(0)
+    expect((await tutti('run', '--data', table, '--steps', '3', '--out', out)).exitCode).toBe(0)
     await write(rows.slice(0, 200))
     const fewer = await resume()
     expect(fewer.exitCode).toBe(2)
@@ -229,11 +229,11 @@ describe('tutti run', () => {
   it('reads options from a file, and flags override them', slow, async () => {
     const config = join(home, 'run.json')
     await writeFile(config, JSON.stringify({ workload: 'mlp/waveform', rows: '600', workers: 2, steps: 7, set: { allReduce: 'ring' } }))
-    const { stdout, exitCode } = await runCommand(['run', '--config', config, '--steps', '3', '--out', join(home, 'run'), '--json'])
+    const { stdout, exitCode } = await tutti('run', '--config', config, '--steps', '3', '--out', join(home, 'run'), '--json')
     expect(exitCode).toBe(0)
     expect(JSON.parse(stdout)).toMatchObject({ steps: 3, workers: 2, rows: 600, systemOptions: { allReduce: 'ring' } })
     await writeFile(config, JSON.stringify({ workloads: 'mlp/waveform' }))
-    const wrong = await runCommand(['run', '--config', config])
+    const wrong = await tutti('run', '--config', config)
     expectOneLine(wrong.stderr, "unknown option 'workloads' — did you mean workload?")
   })
 

@@ -7,6 +7,8 @@ import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../
 import { distance } from '../systems/small-run.ts'
 
 const taken = new Set<string>()
+/** The runs on one worker, which many systems are compared with. */
+const baselines = new Map<string, TrainRun>()
 const workers = 2
 /** The number of parts of the global batch that batch norm normalises separately. */
 const partsOf = (id: string): number => {
@@ -32,7 +34,9 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
     expect(run.summary.finalLoss).toBeLessThan(20)
     if (!['bit', '1e-5'].includes(systems[system]!.rung)) return
     const microBatches = feature === 'batch norm' ? partsOf(system) : 1
-    const alone = await trainWith(feature, { system: 'solo', workers: 1, microBatches, ...given })
+    const key = [feature, microBatches, 'model' in given ? system : ''].join()
+    const alone = baselines.get(key) ?? (await trainWith(feature, { system: 'solo', workers: 1, microBatches, ...given }))
+    baselines.set(key, alone)
     expect(distance(run, alone)).toBeLessThan(1e-4)
   },
 )
