@@ -15,6 +15,7 @@ import { formatNumber, formatRatio, formatSpread } from '../../base/text/format.
 import { integerIn } from '../terminal/parse.ts'
 import { formatTable } from '../terminal/table.ts'
 import { installedVersions } from '../../base/files/versions.ts'
+import { pathArgument } from '../files/declared-paths.ts'
 
 interface BenchOptions {
   readonly rounds?: number
@@ -31,7 +32,7 @@ export const addBench: AddCommand = (program, { output }) => {
         'median over the rounds; above 1, tutti is better. Without a name, lists the benchmarks. After Ctrl-C, the next call ' +
         'measures only the missing rows.',
     )
-    .argument('[name]', 'a folder of benchmarks/, or the path of a benchmark file')
+    .addArgument(pathArgument('input', '[name]', 'a folder of benchmarks/, or the path of a benchmark file'))
     .option('--rounds <n>', 'rounds per case, at least 3 (default: set by the benchmark)', integerIn({ min: 3 }))
     .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
     .option('--json', 'print one JSON document')

@@ -9,6 +9,7 @@ import { readUserFile } from '../files/load-data.ts'
 import { showLoading } from '../files/show-loading.ts'
 import { listDatasets } from '../files/dataset-list.ts'
 import { formatCount } from '../../base/text/format.ts'
+import { pathArgument } from '../files/declared-paths.ts'
 import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../options/run-options.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
 
@@ -34,7 +35,13 @@ export const addData: AddCommand = (program, context) => {
   const showing = data
     .command('show')
     .description('describe a dataset: rows, shape, classes, checksum and files; for a table, also its columns and how they were read')
-    .argument('<id|file>', "a dataset such as mnist, a file such as my.csv, a folder of parts, or a pattern such as 'sales/*.parquet'")
+    .addArgument(
+      pathArgument(
+        'table',
+        '<id|file>',
+        "a dataset such as mnist, a file such as my.csv, a folder of parts, or a pattern such as 'sales/*.parquet'",
+      ),
+    )
     .option('--target <column>', 'target column of a file: name, number from 0, or none (default: the last column, if it looks like one)')
     .option('--json', 'print one JSON document')
   addOptions(showing, readingOptions).action((id: string, flags: ShowFlags) => show(id, flags, context))

@@ -2,6 +2,7 @@ import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { pathArgument } from '../files/declared-paths.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { ScriptError } from '../terminal/failure.ts'
 
@@ -14,8 +15,8 @@ export const addExec: AddCommand = (program) => {
       'Runs a TypeScript or JavaScript file that imports tutti. Under mpirun or srun, only rank 0 runs the script. The other processes are ' +
         'the workers of its runs on the fabric "mpi".',
     )
-    .argument('<script>', 'a .ts or .js file')
-    .argument('[args...]', 'arguments for the script, in process.argv')
+    .addArgument(pathArgument('input', '<script>', 'a .ts or .js file'))
+    .addArgument(pathArgument('unchecked', '[args...]', 'arguments for the script, in process.argv'))
     .passThroughOptions()
     .allowUnknownOption()
     .addHelpText(

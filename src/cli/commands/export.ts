@@ -9,6 +9,7 @@ import type { Output } from '../terminal/output.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
+import { pathArgument, pathOption } from '../files/declared-paths.ts'
 import { findModelFile, isPretrained } from '../../engine/records/find-model.ts'
 import { openPretrained } from '../files/pretrained-model.ts'
 
@@ -32,10 +33,22 @@ export const addExport: AddCommand = (program, { output }) => {
         'opset 17, any batch size, for any ONNX runtime) or .safetensors (parameters by name, readable by PyTorch). ' +
         'For a fine-tuned model, a folder gets the files of transformers, sentence-transformers or peft.',
     )
-    .argument('<from>', 'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a pretrained model: hf:NAME or its folder')
-    .requiredOption('-o, --output <file>', 'file to write: .onnx or .safetensors, or a new folder')
+    .addArgument(
+      pathArgument(
+        'model',
+        '<from>',
+        'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a pretrained model: hf:NAME or its folder',
+      ),
+    )
+    .addOption(
+      pathOption(
+        { kind: 'output', fileEndings: ['.onnx', '.safetensors'] },
+        '-o, --output <file>',
+        'file to write: .onnx or .safetensors, or a new folder',
+      ).makeOptionMandatory(),
+    )
     .option('--adapter', 'for a folder: write only the adapters and the head, for peft (default: merge them into the weights)')
-    .option('--base <model>', 'for a folder: the pretrained model that was fine-tuned, unless it came from the hub')
+    .addOption(pathOption('input', '--base <model>', 'for a folder: the pretrained model that was fine-tuned, unless it came from the hub'))
     .addOption(
       new Option('--names <naming>', "tensor names in safetensors: those of tutti, or those of PyTorch's modules")
         .choices(['tutti', 'hugging-face'])

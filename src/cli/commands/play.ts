@@ -5,6 +5,7 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { findModelFile } from '../../engine/records/find-model.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatCount, formatMetric } from '../../base/text/format.ts'
+import { pathArgument, pathOption } from '../files/declared-paths.ts'
 import { argument, parseCount, parseWhole } from '../terminal/parse.ts'
 import { formatFacts } from '../terminal/table.ts'
 
@@ -27,11 +28,13 @@ export const addPlay: AddCommand = (program, { output }) => {
     .command('play')
     .summary('evaluate and animate a trained agent')
     .description('Lets a saved policy play new episodes without exploration. Prints their return, and can write an animation of one more.')
-    .argument('<from>', 'the run folder of an agent, or an .onnx file')
-    .option('--environment <id>', 'where to play; needed unless the environment is built in (default: that of the training)')
+    .addArgument(pathArgument('model', '<from>', 'the run folder of an agent, or an .onnx file'))
+    .addOption(
+      pathOption('input', '--environment <id>', 'where to play; needed unless the environment is built in (default: that of the training)'),
+    )
     .option('--episodes <n>', 'number of episodes (default: 100, unless the environment says otherwise)', argument(parseCount))
     .option('--seed <n>', 'seed of the episodes', argument(parseWhole), 1)
-    .option('-o, --output <file>', 'write an animation to this .svg file')
+    .addOption(pathOption('output', '-o, --output <file>', 'write an animation to this .svg file'))
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action(async (from: string, { environment, episodes, seed, output: target }: PlayFlags) => {

@@ -3,6 +3,7 @@ import { join, relative } from 'node:path'
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
 import { textWidth } from '../../base/text/text-width.ts'
+import { pathArgument } from '../files/declared-paths.ts'
 import type { Difference, ListedRun } from '../../engine/records/list-runs.ts'
 import { scoreText } from '../../engine/records/run-score.ts'
 import type { AddCommand } from '../terminal/context.ts'
@@ -14,7 +15,7 @@ export const addRuns: AddCommand = (program, { output }) => {
     .command('runs')
     .summary('list past runs, or show how they differ')
     .description('Lists runs with their status and score, oldest first. For several run folders, it also shows the options that differ.')
-    .argument('[runs...]', 'run folders, or folders with runs (default: runs)')
+    .addArgument(pathArgument('records', '[runs...]', 'run folders, or folders with runs (default: runs)'))
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
+import { pathArgument } from '../files/declared-paths.ts'
 import { statementText } from '../../experiments/claim-text.ts'
 import type { AnySystem, OptionSpec } from '../../systems/define.ts'
 import type { AddCommand } from '../terminal/context.ts'
@@ -14,7 +15,7 @@ export const addSystems: AddCommand = (program, { output }) => {
     .description(
       'Lists the systems: published methods of training with several workers. With an id, shows its paper, options, costs and tuning advice.',
     )
-    .argument('[id]', 'a system, such as bsp, or your own file')
+    .addArgument(pathArgument('input', '[id]', 'a system, such as bsp, or your own file'))
     .option('--family <name>', 'list only one family, such as pipeline; an unknown name lists all')
     .option('--json', 'print one JSON document')
     .addHelpText(

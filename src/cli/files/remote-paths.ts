@@ -3,89 +3,68 @@ import type { Command } from 'commander'
 import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import type { RemoteFolder } from '../../engine/records/remote-folder.ts'
 import type { Output } from '../terminal/output.ts'
+import { type DeclaredPath, declaredPaths, givenPaths, ofKind, textsOf } from './declared-paths.ts'
 import { localPath, withSecretsAside } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 
-/** These commands save the address of their table, so they fetch it themselves. */
-const saveTheirTable = ['run', 'fit', 'compare']
-
-/** The names of the arguments and options that take tables. */
-const tables = ['data', 'file', 'files', 'id|file', 'background']
-
-const withoutCheckpoints = /^(?!checkpoint\/|earlier\/|refit-checkpoint\/|trace\.json)/
-
-/** The arguments that take a model or a run, and the files of its folder that are needed. */
-const folders: Readonly<Record<string, RegExp>> = {
-  model: withoutCheckpoints,
-  from: withoutCheckpoints,
-  runs: /(^|\/)((config|summary|command|fit|leaderboard|profile)\.json|metrics\.jsonl)$/,
+/** The files that are needed of a remote folder. */
+const neededFiles = {
+  model: /^(?!checkpoint\/|earlier\/|refit-checkpoint\/|trace\.json)/,
+  records: /(^|\/)((config|summary|command|fit|leaderboard|profile)\.json|metrics\.jsonl)$/,
 }
 
-/** One path among the arguments or options of a command. */
-interface Slot {
-  readonly name: string
-  readonly path: string
-  set(path: string): void
-}
-
-function slotsOf(command: Command): Slot[] {
-  const options = command.opts<Record<string, unknown>>()
-  const inList = (name: string, list: unknown[], at: number): Slot[] => {
-    const path = list[at]
-    if (Array.isArray(path)) return path.flatMap((_, each) => inList(name, path, each))
-    return typeof path === 'string' ? [{ name, path, set: (local) => void list.splice(at, 1, local) }] : []
+async function replacePaths(declared: readonly DeclaredPath[], replace: (path: string) => string | Promise<string>): Promise<void> {
+  for (const { get, set } of declared) {
+    const paths: string[] = []
+    for (const path of textsOf(get())) paths.push(await replace(path))
+    if (paths.length > 0) set(Array.isArray(get()) ? paths : paths[0])
   }
-  return [
-    ...command.registeredArguments.flatMap((argument, at) => inList(argument.name(), command.processedArgs, at)),
-    ...['data', 'background'].flatMap((name) => {
-      const path = options[name]
-      return typeof path === 'string' ? [{ name, path, set: (local: string) => void Object.assign(options, { [name]: local }) }] : []
-    }),
-  ]
 }
 
-const hasOption = (command: Command, flag: string): boolean => command.options.some(({ long }) => long === flag)
-
-/** Fetches the tables and models that a command reads. @returns the addresses that the command fetches itself */
-export async function fetchInputs(command: Command, output: Output): Promise<readonly string[]> {
+/** Removes `--query` from the options, because the command gets a file with its result. @throws {ConfigError} unless it suits the tables */
+async function takeQuery(command: Command, tables: readonly DeclaredPath[]): Promise<string | undefined> {
   const options = command.opts<{ query?: string }>()
-  const slots = slotsOf(command).filter(({ path }) => remoteKind(path) !== undefined)
-  const isTable = ({ name }: Slot) => hasOption(command, '--query') && tables.includes(name)
-  const remoteTables = slots.filter(isTable)
-  // The library opens the source of a stream, and saves its address.
-  if (command.name() === 'stream') return slots.map(({ path }) => path)
-  if (saveTheirTable.includes(command.name())) {
-    for (const { path, set } of remoteTables) set(withSecretsAside(path, output))
-    return remoteTables.map(({ path }) => withSecretsAside(path, output))
-  }
   const { query } = options
   delete options.query
-  if (remoteTables.length > 0 || query !== undefined) {
+  const addresses = givenPaths(tables).filter((path) => remoteKind(path) !== undefined)
+  if (addresses.length > 0 || query !== undefined) {
     const { requireQuery } = await import('../../data/remote/local-copy.ts')
-    const paths = remoteTables.map(({ path }) => path)
-    requireQuery(paths, query, '--query')
+    requireQuery(addresses, query, '--query')
   }
-  for (const { name, path, set } of slots)
-    if (Object.hasOwn(folders, name) && /^(s3|http)$/.test(remoteKind(path)!)) set(await localPath(path, { only: folders[name]! }, output))
-  for (const { path, set } of remoteTables) set(await localPath(path, { query }, output))
-  return []
+  return query
 }
 
-/** If `--out` or `--resume` is on S3, gives the command a local folder instead. Call `finish` when the command has ended. */
+/** Fetches the tables and models that a command reads, except those that it fetches itself. */
+export async function fetchInputs(command: Command, output: Output): Promise<void> {
+  const declared = declaredPaths(command)
+  const kept = declared.filter(({ keepsAddress }) => keepsAddress)
+  await replacePaths(kept, (path) => withSecretsAside(path, output))
+  const tables = ofKind(declared, 'table').filter(({ keepsAddress }) => !keepsAddress)
+  const query = tables.length > 0 ? await takeQuery(command, tables) : undefined
+  for (const kind of ['model', 'records'] as const)
+    await replacePaths(ofKind(declared, kind), (path) =>
+      /^(s3|http)$/.test(remoteKind(path) ?? '') ? localPath(path, { only: neededFiles[kind] }, output) : path,
+    )
+  await replacePaths(tables, (path) => localPath(path, { query }, output))
+}
+
+/** If a run folder is on S3, gives the command a local folder instead. Call `finish` when the command has ended. */
 export async function openRemoteFolder(command: Command, output: Output): Promise<Pick<RemoteFolder, 'finish'> | undefined> {
-  if (!hasOption(command, '--force')) return undefined
-  const options = command.opts<{ out?: string; resume?: string | boolean; force?: boolean; resumeOrStart?: boolean }>()
-  const [out, resume] = [options.out, options.resume].map((path) => (typeof path === 'string' ? path.replace(/\/+$/, '') : undefined))
+  const declared = declaredPaths(command)
+  const [written] = ofKind(declared, 'run')
+  const [resumed] = ofKind(declared, 'resumed')
+  const [out, resume] = [written, resumed].map((folder) => textsOf(folder?.get())[0]?.replace(/\/+$/, ''))
   const address = out ?? resume
   const isOnS3 = (path: string | undefined): path is string => remoteKind(path ?? '') === 's3'
-  if (isOnS3(resume) && resume !== address) options.resume = await localPath(resume, {}, output)
+  if (isOnS3(resume) && resume !== address) resumed?.set(await localPath(resume, {}, output))
   if (!isOnS3(address)) return undefined
   const { RemoteFolder } = await import('../../engine/records/remote-folder.ts')
-  const goesOn = resume === address || resume === 'auto' || options.resume === true || options.resumeOrStart === true
+  const options = command.opts<{ force?: boolean; resumeOrStart?: boolean }>()
+  const goesOn = resume === address || resume === 'auto' || resumed?.get() === true || options.resumeOrStart === true
   const how = { mayExist: goesOn || options.force === true, onWarning: (text: string) => output.fail(`warning: ${text}`) }
   const folder = await showLoading(output, remoteName(address), (onProgress) => RemoteFolder.open(address, { ...how, onProgress }))
-  if (out !== undefined) options.out = folder.dir
-  if (resume === address) options.resume = folder.dir
+  if (out !== undefined) written?.set(folder.dir)
+  if (resume === address) resumed?.set(folder.dir)
   output.aliases.set(folder.dir, address)
   const print = output.holdDocument()
   return {

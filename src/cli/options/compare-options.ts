@@ -33,6 +33,7 @@ export function parseSystem(text: string): NamedSystem {
 /** These flags take lists, where `run` takes one value. */
 const compared = ofCompare({
   systems: {
+    path: { kind: 'input' },
     value: 'a,b',
     takes: 'ids from `tutti systems` or your own files, each with optional settings as in ssp:staleness=8',
     parse: parseListOf(String),

@@ -3,8 +3,8 @@ import { extname } from 'node:path'
 import { parseJson } from '../../base/files/parse-json.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { withSecretsAside } from '../files/local-copies.ts'
-import type { Output } from '../terminal/output.ts'
-import { requireLocalOptions } from '../files/command-paths.ts'
+import { flagOf, type Output } from '../terminal/output.ts'
+import { refuseAddresses } from '../files/command-paths.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
@@ -57,7 +57,7 @@ export function settingsOfFile(values: Readonly<Record<string, unknown>>, option
   const key = Object.keys(values).find((each) => !known.includes(each))
   if (key !== undefined)
     throw new ConfigError(`config: ${file}: unknown option '${key}'${didYouMean(key, known) || ` — expected one of ${known.join(', ')}`}`)
-  requireLocalOptions(values)
+  for (const { name, path } of options) if (path) refuseAddresses(flagOf(name), path.kind, values[name])
   return Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, readValue(options.find((option) => option.name === name)!, value, file)]),
   )

@@ -1,4 +1,5 @@
 import type { OptionRow } from '../../base/option-checks.ts'
+import type { PathUse } from '../files/declared-paths.ts'
 import { parseBoolean, parseCount, parseNotNegative, parseNumber, parseOneOf, parseWhole } from '../terminal/parse.ts'
 
 /** Describes a flag. Its help, default and parser come from the declaration of the library option, unless they are given here. */
@@ -15,6 +16,7 @@ interface FlagSpec {
   readonly doc?: string
   parse?(text: string): unknown
   readonly repeatable?: true
+  readonly path?: PathUse
 }
 
 /** The completed flags. Each has the type of its library option, unless it has its own parser. */

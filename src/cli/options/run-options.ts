@@ -4,6 +4,7 @@
  */
 import { type Command, Option } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
+import { declarePath, type PathUse } from '../files/declared-paths.ts'
 import { fabricNames } from '../../fabric/launch.ts'
 import { ending, trainSpec } from '../../run/options/option-table.ts'
 import type { Ending, TrainSpec } from '../../run/options/spec.ts'
@@ -37,6 +38,8 @@ export interface RunOption {
   parse(text: string): unknown
   /** May be given several times; the values form a list. */
   readonly repeatable?: true
+  /** Present if the value may be a path. */
+  readonly path?: PathUse
   /** Heading in the help. */
   readonly group: string
 }
@@ -60,6 +63,7 @@ const ofTrain = flagsOf<TrainSpec>(trainSpec)
 
 const rows = {
   system: {
+    path: { kind: 'input' },
     value: 'id',
     doc: 'id from `tutti systems`, your own file (./my-system.ts), or auto for the fastest system',
     parse: String,
@@ -70,11 +74,13 @@ const rows = {
     parse: String,
   },
   environment: {
+    path: { kind: 'input' },
     value: 'id',
     doc: 'train an agent in this environment: an id from `tutti environment`, your own file (./my-environment.ts), or gym:ID',
     parse: String,
   },
   data: {
+    path: { kind: 'table', keepsAddress: true },
     value: 'file',
     doc: 'your table: a file such as my.csv, an address, - for standard input, or a folder with one subfolder of images per class',
     parse: String,
@@ -91,6 +97,7 @@ const rows = {
     parse: String,
   },
   model: {
+    path: { kind: 'input' },
     value: 'model',
     doc: `hidden layer sizes, such as mlp:64,32, cnn for images, a file that exports a model, or one to fine-tune: hf:NAME, a folder or an .onnx file (default: ${ownDefaults.network.name})`,
     parse: String,
@@ -163,7 +170,7 @@ const spreading = ofTrain({
   workers: {},
   threadsPerProcess: {},
   hosts: { value: 'a:8,b:8', parse: parseHosts },
-  hostsFrom: { value: 'file', parse: String },
+  hostsFrom: { path: { kind: 'input' }, value: 'file', parse: String },
   minWorkers: {},
   restarts: {},
   memory: { value: 'bytes', takes: 'such as 2GB; larger data is read from the disk in passes', parse: parseMemory },
@@ -310,6 +317,7 @@ export function addOptions(command: Command, options: readonly RunOption[]): Com
     const flag = `--${kebabCase(option.name)}`
     const made = new Option(option.value === undefined ? flag : `${flag} <${option.value}>`, option.doc).helpGroup(option.group)
     if (option.value !== undefined) made.argParser(parserOf(option))
+    if (option.path) declarePath(made, option.path)
     command.addOption(made)
   }
   return command

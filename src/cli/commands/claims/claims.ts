@@ -6,6 +6,7 @@ import { ClaimsTable } from './claims-table.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { formatSeconds } from '../../../base/text/format.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { measuredClaims } from './measured-claims.ts'
 import { formatFacts } from '../../terminal/table.ts'
 import { systemNamed } from '../../options/user-system.ts'
@@ -19,8 +20,8 @@ export const addClaims: AddCommand = (program, { output, interrupts, endWith }) 
       'Checks the claims of a system’s paper at the scale of this machine. Prints what was tested, the statement of the paper, and ' +
         'whether it was reproduced. Without an id, checks every system, which takes hours. Ctrl-C stops at once and prints the results so far.',
     )
-    .argument('[id...]', 'ids such as natc, or your own files')
-    .option('--out <file>', 'also write a Markdown table; existing rows of other systems are kept')
+    .addArgument(pathArgument('input', '[id...]', 'ids such as natc, or your own files'))
+    .addOption(pathOption('report', '--out <file>', 'also write a Markdown table; existing rows of other systems are kept'))
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti claims gpipe\n  tutti claims natc detsgrad --json\n  tutti claims --out claims.md')
     .action(async (ids: readonly string[], { out }: { readonly out?: string }) => {

@@ -1,8 +1,8 @@
-import { Option } from 'commander'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import type { CompareCase, CompareProgress, Comparison } from '../../../experiments/compare/compare.ts'
 import { TuttiError } from '../../../base/errors.ts'
 import { counted } from '../../../base/text/format.ts'
+import { pathOption } from '../../files/declared-paths.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
@@ -38,12 +38,15 @@ export const addCompare: AddCommand = (program, context) => {
     .description('Runs every combination of the listed systems, fabrics and workers. Compares their speed, accuracy and communication.')
   addOptions(command, compareOptions)
     .optionsGroup('Record and output:')
-    .option('--config <file>', 'read options from a JSON file or a module; flags override them')
+    .addOption(pathOption('input', '--config <file>', 'read options from a JSON file or a module; flags override them'))
     .addOption(
-      new Option('--resume <dir>', 'continue the comparison in this folder; lists such as --systems extend it').conflicts(['out', 'force']),
+      pathOption('resumed', '--resume <dir>', 'continue the comparison in this folder; lists such as --systems extend it').conflicts([
+        'out',
+        'force',
+      ]),
     )
     .addOption(formatFlag('none'))
-    .option('--out <dir>', 'folder for the records and the report (default: runs/TIME-compare)')
+    .addOption(pathOption('run', '--out <dir>', 'folder for the records and the report (default: runs/TIME-compare)'))
     .option('--force', 'overwrite the report in --out')
     .option('--json', 'print one JSON document: results.json')
     .addHelpText('after', examples)

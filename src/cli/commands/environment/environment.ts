@@ -7,6 +7,7 @@ import { type EnvironmentInfo, infoOf } from '../../../systems/reinforcement/par
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { counted, formatCount, formatNumber } from '../../../base/text/format.ts'
+import { pathArgument } from '../../files/declared-paths.ts'
 import { numberIn } from '../../terminal/parse.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
 
@@ -33,7 +34,9 @@ export const addEnvironment: AddCommand = (program, context) => {
   environment
     .command('check')
     .description('test an environment, and print a fix for each problem; the exit code is 1 if there is a problem')
-    .argument('<id|file>', 'an environment such as cart-pole or gym:CartPole-v1, or a file such as ./my-environment.ts')
+    .addArgument(
+      pathArgument('input', '<id|file>', 'an environment such as cart-pole or gym:CartPole-v1, or a file such as ./my-environment.ts'),
+    )
     .option('--timeout <seconds>', 'maximum time for one call of the environment', numberIn({ min: 1, max: 86_400 }), 30)
     .option('--json', 'print one JSON document')
     .action((name: string, { timeout }: { timeout: number }) => check(name, timeout, context))

@@ -1,3 +1,4 @@
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
@@ -14,10 +15,12 @@ export const addEvaluate: AddCommand = (program, context) => {
     .command('evaluate')
     .summary('score a saved model on new rows')
     .description('Scores a saved model on rows whose targets are known, and writes a report. Reads files as tutti predict does.')
-    .argument('<model>', 'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, or a .safetensors file')
-    .argument('<file>', 'a file with features and targets; rows without a target are skipped')
+    .addArgument(
+      pathArgument('model', '<model>', 'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, or a .safetensors file'),
+    )
+    .addArgument(pathArgument('table', '<file>', 'a file with features and targets; rows without a target are skipped'))
     .option('--weight <column>', 'column with the weight of each row in the scores')
-    .option('--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)')
+    .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
   addReadingFlags(command)
     .option('--json', 'print one JSON document')
     .addHelpText(

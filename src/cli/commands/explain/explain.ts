@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/errors.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { fabricNames, type FabricName } from '../../../fabric/launch.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
@@ -44,13 +45,19 @@ export const addExplain: AddCommand = (program, context) => {
       'With a file, prints the prediction for each row, and the columns that raised or lowered it. ' +
         'Without a file, prints which columns matter most, and how the prediction depends on them. Reads files as tutti predict does.',
     )
-    .argument('<model>', 'a run folder of tutti fit or tutti run, an .onnx file, or a .safetensors file')
-    .argument('[file]', 'a file with the rows to explain')
-    .option('-o, --output <file>', `write a picture to an .svg or .html file, or the contributions of all rows to ${tableEndings}`)
+    .addArgument(pathArgument('model', '<model>', 'a run folder of tutti fit or tutti run, an .onnx file, or a .safetensors file'))
+    .addArgument(pathArgument('table', '[file]', 'a file with the rows to explain'))
+    .addOption(
+      pathOption(
+        'output',
+        '-o, --output <file>',
+        `write a picture to an .svg or .html file, or the contributions of all rows to ${tableEndings}`,
+      ),
+    )
     .option('--by <worker>', 'split the score of a run among its clients or workers, by training again', argument(parseOneOf(['worker'])))
     .option('--trainings <n>', 'with --by: maximum number of trainings (default: 64, or as many as the workers need)', count)
     .option('--class <name>', 'the class to explain (default: the second of two classes, or else the predicted class)')
-    .option('--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)')
+    .addOption(pathOption('table', '--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)'))
     .option(
       '--method <name>',
       'treeshap, linear, ig or shapley (default: the first that suits the model)',

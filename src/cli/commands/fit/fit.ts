@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { CheckpointError, ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
 import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
@@ -46,11 +47,23 @@ export const addFit: AddCommand = (program, context) => {
     .description(
       'Finds the best model for a table, or fits one estimator. Prints its score on held-out rows and the feature importances, and saves the model.',
     )
-    .argument('[data]', 'the same as --data')
+    .addArgument(pathArgument({ kind: 'table', keepsAddress: true }, '[data]', 'the same as --data'))
     .option('--estimator <ids>', 'random-forest, logistic-regression, k-means, …; several are compared; an unknown id lists all')
-    .option('--data <file|id>', "your table: my.csv, 'parts/*.parquet', an address, - for standard input, or an id from `tutti data`")
+    .addOption(
+      pathOption(
+        { kind: 'table', keepsAddress: true },
+        '--data <file|id>',
+        "your table: my.csv, 'parts/*.parquet', an address, - for standard input, or an id from `tutti data`",
+      ),
+    )
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
-    .option('--system <id>', "id from `tutti systems`, or your own file, that fits the estimator (default: the estimator's own system)")
+    .addOption(
+      pathOption(
+        'input',
+        '--system <id>',
+        "id from `tutti systems`, or your own file, that fits the estimator (default: the estimator's own system)",
+      ),
+    )
     .option('--system-set <key=value>', 'option of the system (tutti systems ID lists them); may be repeated', repeatable(parseSetting))
     .option(
       '--test <share>',
@@ -59,7 +72,7 @@ export const addFit: AddCommand = (program, context) => {
       0.2,
     )
     .option('--weight <column>', 'column with the weight of each row in the fits and the scores; it is not a feature')
-    .option('--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder')
+    .addOption(pathOption('input', '--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder'))
     .option('--embed-columns <a,b>', 'columns for --embed (default: all columns of free text)', (text) =>
       text.split(',').map((name) => name.trim()),
     )
@@ -81,10 +94,16 @@ export const addFit: AddCommand = (program, context) => {
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
   addGroupFlags(command)
     .optionsGroup('Record and output:')
-    .option('--resume <dir>', 'resume the fit in this folder, with its original options')
+    .addOption(pathOption('resumed', '--resume <dir>', 'resume the fit in this folder, with its original options'))
     .addOption(resumeOrStartFlag())
-    .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-ESTIMATOR-DATA); may be on S3')
-    .option('--save <file>', 'also save the model to this file: .onnx for other programs, or .safetensors')
+    .addOption(pathOption('run', '--out <dir>', 'folder for the record and the model (default: runs/TIME-ESTIMATOR-DATA); may be on S3'))
+    .addOption(
+      pathOption(
+        { kind: 'output', isModelOfRun: true },
+        '--save <file>',
+        'also save the model to this file: .onnx for other programs, or .safetensors',
+      ),
+    )
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

@@ -1,6 +1,7 @@
 /** The flags for time series. The work is in other modules, so that `--help` is fast. */
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
+import { pathOption } from '../../files/declared-paths.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { argument, numberIn, parseCells, parseCount, parseOneOf } from '../../terminal/parse.ts'
@@ -29,7 +30,7 @@ export function addForecastFlags(command: Command, writesFiles = true): Command 
   command
     .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
     .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', level)
-  return writesFiles ? command.option('--chart <file>', 'for a forecast: draw it in this .svg file') : command
+  return writesFiles ? command.addOption(pathOption('report', '--chart <file>', 'for a forecast: draw it in this .svg file')) : command
 }
 
 /** Runs `tutti predict` if its model is a forecaster. @returns whether it is one */

@@ -1,4 +1,5 @@
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { pathOption } from '../../files/declared-paths.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { integerIn } from '../../terminal/parse.ts'
 import { addGroupFitFlags } from '../fit/fit.ts'
@@ -31,7 +32,7 @@ export const addGroup: AddCommand = (program, context) => {
   const demo = group
     .command('demo')
     .description('Divides a table among sites on this machine, each with its own process, and fits an estimator between them.')
-    .requiredOption('--data <file>', 'your table, such as my.csv')
+    .addOption(pathOption('table', '--data <file>', 'your table, such as my.csv').makeOptionMandatory())
     .requiredOption('--by <column>', 'the column whose values are the sites, such as region')
   addGroupFitFlags(demo, program.commands.find((each) => each.name() === 'fit')!).action(async (flags) =>
     (await actions()).demo(flags, context),
@@ -46,7 +47,7 @@ export const addGroup: AddCommand = (program, context) => {
       'where the broker listens, if a router or load balancer forwards to it (default: the port of --address)',
     )
     .option('--broker <url>', 'use another MQTT broker, such as Mosquitto: wss://HOST:PORT or mqtts://HOST:PORT')
-    .option('--certificate <file>', 'the certificate of that broker, unless an authority has signed it')
+    .addOption(pathOption('input', '--certificate <file>', 'the certificate of that broker, unless an authority has signed it'))
     .option('--sites <n>', 'number of invitations', parseInvitations, 3)
     .option('--json', 'print one JSON document')
     .action(async (name: string, flags) => (await actions()).create(name, flags, context))

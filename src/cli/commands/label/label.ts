@@ -1,3 +1,4 @@
+import { pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { strategies } from '../../../systems/few-labels/parts/uncertainty.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
@@ -25,14 +26,14 @@ export const addLabel: AddCommand = (program, context) => {
     .command('label')
     .summary('name the rows of a table to label next')
     .description('Fits a classifier on the labelled rows of a table, and names the unlabelled rows whose labels would help it most.')
-    .requiredOption('--data <file>', 'your table, such as my.csv')
+    .addOption(pathOption('table', '--data <file>', 'your table, such as my.csv').makeOptionMandatory())
     .option('--count <n>', 'number of rows to name', argument(parseCount), 10)
     .option('--strategy <name>', strategies.join(', '), argument(parseOneOf(strategies)), 'margin')
     .option('--estimator <id>', 'a classifier with probabilities', 'logistic-regression')
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
   addOptions(command, shared)
     .optionsGroup('Output:')
-    .option('-o, --output <file>', `also write these rows with all their columns to a table: ${tableEndings}`)
+    .addOption(pathOption('output', '-o, --output <file>', `also write these rows with all their columns to a table: ${tableEndings}`))
     .option(...exactFlag)
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

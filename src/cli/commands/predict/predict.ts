@@ -1,6 +1,7 @@
 import { Option } from 'commander'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
@@ -28,15 +29,21 @@ export const addPredict: AddCommand = (program, context) => {
         'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text. ' +
         'A pretrained image model reads photos of any size and folders of them, and prints the name of each file first.',
     )
-    .argument(
-      '<model>',
-      'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, a .safetensors file of tutti fit or tutti stream, or a pretrained model: hf:NAME or its folder',
+    .addArgument(
+      pathArgument(
+        'model',
+        '<model>',
+        'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, a .safetensors file of tutti fit or tutti stream, or a pretrained model: hf:NAME or its folder',
+      ),
     )
-    .argument(
-      '[files...]',
-      "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'; for a forecast, optional newer rows",
+    .addArgument(
+      pathArgument(
+        { kind: 'table', isReplaceable: true },
+        '[files...]',
+        "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'; for a forecast, optional newer rows",
+      ),
     )
-    .option('-o, --output <file>', `write the predictions to a table: ${tableEndings}`)
+    .addOption(pathOption('output', '-o, --output <file>', `write the predictions to a table: ${tableEndings}`))
     .option(
       '--keep <column>',
       'column to copy in front of the predictions, such as an id: name, or number from 0; may be repeated',

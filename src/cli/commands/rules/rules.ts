@@ -1,3 +1,4 @@
+import { pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { tableEndings } from '../../tables/table-format.ts'
@@ -28,7 +29,7 @@ export const addRules: AddCommand = (program, context) => {
     .command('rules')
     .summary('find association rules in baskets')
     .description('Finds items that are often in the same basket, and prints rules such as "bread → butter" by descending confidence.')
-    .requiredOption('--data <file>', 'your baskets: a text file with one per line, or a table')
+    .addOption(pathOption('table', '--data <file>', 'your baskets: a text file with one per line, or a table').makeOptionMandatory())
     .option('--basket <column>', 'column of a table that identifies the basket')
     .option('--item <column>', 'column of a table with the item')
     .option('--delimiter <character>', 'character between items or columns (default: detected)')
@@ -36,15 +37,15 @@ export const addRules: AddCommand = (program, context) => {
     .option('--min-confidence <share>', 'minimum fraction of the baskets with the left side that have the right side (default: 0.5)', share)
     .option('--max-length <n>', 'maximum number of items in a rule (default: no limit)', count)
     .option('--max-results <n>', 'fail if there are more itemsets or rules than this (default: 1000000)', count)
-    .option('--system <id>', 'ar-pfp, ar-count, ar-data or ar-candidate (default: ar-pfp)')
+    .addOption(pathOption('input', '--system <id>', 'ar-pfp, ar-count, ar-data or ar-candidate (default: ar-pfp)'))
     .option('--set <key=value>', 'option of the system (tutti systems ID lists them); may be repeated', repeatable(parseSetting))
   addOptions(command, [...readingOptions.filter(({ name }) => ['query', 'sheet', 'headerRow', 'encoding'].includes(name)), ...shared])
     .optionsGroup('Record and output:')
     .option('--top <n>', 'number of rules to print', count, 20)
-    .option('-o, --output <file>', `also write all rules to a table: ${tableEndings}`)
+    .addOption(pathOption('output', '-o, --output <file>', `also write all rules to a table: ${tableEndings}`))
     .option(...exactFlag)
-    .option('--out <dir>', 'write the record and checkpoints to this folder')
-    .option('--resume', 'continue from the checkpoint in --out')
+    .addOption(pathOption('run', '--out <dir>', 'write the record and checkpoints to this folder'))
+    .addOption(pathOption('resumed', '--resume', 'continue from the checkpoint in --out'))
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document with all rules')
     .addHelpText('after', examples)

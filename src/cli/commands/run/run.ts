@@ -1,5 +1,4 @@
 import { join, resolve } from 'node:path'
-import { Option } from 'commander'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { defaultSystem } from '../../../systems/default-system.ts'
 import { automatic } from '../../../run/options/spec.ts'
@@ -16,6 +15,7 @@ import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
 import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { present } from '../../../base/present.ts'
+import { pathOption } from '../../files/declared-paths.ts'
 import { addGroupFlags, type GroupFlags, refuseEpsilon } from '../../options/group-flags.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
@@ -90,13 +90,15 @@ export const addRun: AddCommand = (program, context) => {
     .description('Trains a workload with one system. Writes the metrics, the traffic, a timeline and the model to a run folder.')
   addGroupFlags(addOptions(command, runOptions))
     .optionsGroup('Record and output:')
-    .option('--config <file>', 'read options from a JSON file or a module; flags override them')
-    .option('--resume <dir>', 'resume the run in this folder, with its original options')
+    .addOption(pathOption('input', '--config <file>', 'read options from a JSON file or a module; flags override them'))
+    .addOption(pathOption('resumed', '--resume <dir>', 'resume the run in this folder, with its original options'))
     .addOption(resumeOrStartFlag())
     .addOption(
-      new Option('--standby <dir>', 'wait, and take over the run in this shared folder if its driver is lost').conflicts(folderFlags),
+      pathOption('input', '--standby <dir>', 'wait, and take over the run in this shared folder if its driver is lost').conflicts(
+        folderFlags,
+      ),
     )
-    .option('--out <dir>', 'the run folder, which may be s3://BUCKET/NAME (default: runs/TIME-SYSTEM-WORKLOAD)')
+    .addOption(pathOption('run', '--out <dir>', 'the run folder, which may be s3://BUCKET/NAME (default: runs/TIME-SYSTEM-WORKLOAD)'))
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

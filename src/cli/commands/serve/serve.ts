@@ -1,3 +1,4 @@
+import { pathArgument } from '../../files/declared-paths.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, integerIn, parseCount } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -29,7 +30,7 @@ export const addServe: AddCommand = (program, context) => {
     .command('serve')
     .summary('predict over HTTP')
     .description('Serves a saved model over HTTP. With the same --batch-size, it has the same answers as tutti predict.')
-    .argument('<model>', 'a run folder, a model file or a pretrained model, as for tutti predict')
+    .addArgument(pathArgument('model', '<model>', 'a run folder, a model file or a pretrained model, as for tutti predict'))
     .option('--port <n>', 'port to listen on; 0 takes a free one', integerIn({ min: 0, max: 65_535 }), 8080)
     .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
     .option('--name <name>', 'name of the model in /v2/models/NAME', 'model')

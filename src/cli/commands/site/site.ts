@@ -1,5 +1,6 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { pathArgument } from '../../files/declared-paths.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { repeatable } from '../../terminal/parse.ts'
@@ -31,7 +32,7 @@ export const addSite: AddCommand = (program, context) => {
   site
     .command('join')
     .description('Makes the key and the rules of a site, and waits until the coordinator has admitted it.')
-    .argument('<invitation>', 'the invitation from the coordinator, or a file that contains it')
+    .addArgument(pathArgument('input', '<invitation>', 'the invitation from the coordinator, or a file that contains it'))
     .requiredOption('--name <name>', 'the name of your site, such as north')
     .requiredOption(
       '--table <name=file>',

@@ -1,3 +1,4 @@
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -43,7 +44,7 @@ export const addStream: AddCommand = (program, context) => {
     .description(
       'Predicts each row of CSV or JSON Lines and then learns from it, in constant memory. Prints the predictions, and reports its score and drift on standard error.',
     )
-    .argument('[source]', 'a file, an address, - for standard input (default), or the URL of an AMQP broker')
+    .addArgument(pathArgument('source', '[source]', 'a file, an address, - for standard input (default), or the URL of an AMQP broker'))
     .option('--follow', 'wait for more rows at the end of the file, also after it is truncated or replaced')
     .option('--queue <name>', 'the queue to read from the broker')
     .option('--target <column>', 'column to predict: name, number from 0, or none (default: the last column)')
@@ -52,7 +53,13 @@ export const addStream: AddCommand = (program, context) => {
       'classes, values, clusters or anomalies (default: what suits the target)',
       argument(parseOneOf(['classes', 'values', 'clusters', 'anomalies'])),
     )
-    .option('--system <id>', 'a system for streams, or your own file (default: st-ogd; st-kmeans for clusters, ad-hst for anomalies)')
+    .addOption(
+      pathOption(
+        'input',
+        '--system <id>',
+        'a system for streams, or your own file (default: st-ogd; st-kmeans for clusters, ad-hst for anomalies)',
+      ),
+    )
     .option('--set <key=value>', 'option of the system (tutti systems ID lists them); may be repeated', repeatable(parseSetting))
     .option(
       '--on-drift <action>',
@@ -68,12 +75,18 @@ export const addStream: AddCommand = (program, context) => {
     .option('--columns <a,b>', 'names of the columns, if the rows have no header', argument(parseCells))
     .option('--max-categories <n>', 'codes for a text column; all texts after the first ones share the last (default: 50)', count)
     .optionsGroup('Record and output:')
-    .option('-o, --output <file>', 'write the predictions to this file: CSV, or JSON Lines if it ends in .jsonl')
+    .addOption(
+      pathOption(
+        { kind: 'output', writesInPlace: true },
+        '-o, --output <file>',
+        'write the predictions to this file: CSV, or JSON Lines if it ends in .jsonl',
+      ),
+    )
     .option('--keep <a,b>', 'columns to copy in front of the predictions, such as an id; may be repeated', repeatable(parseCells))
     .option(...exactFlag)
-    .option('--resume <dir>', 'resume the stream in this folder, with its original options')
+    .addOption(pathOption('resumed', '--resume <dir>', 'resume the stream in this folder, with its original options'))
     .addOption(resumeOrStartFlag())
-    .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)')
+    .addOption(pathOption('run', '--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)'))
     .option('--checkpoint-every-seconds <x>', 'time between checkpoints (default: 10)', argument(parseNotNegative))
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print the predictions and the events as JSON, one per line')

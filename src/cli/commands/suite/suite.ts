@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander'
 import { AbortError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { counted } from '../../../base/text/format.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { type Format, formats } from '../../../experiments/publish/formats.ts'
 import { presets } from '../../../experiments/suite/presets.ts'
 import type { SuiteSpec } from '../../../experiments/suite/run-suite.ts'
@@ -40,10 +41,12 @@ export const addSuite: AddCommand = (program, context) => {
   suite
     .command('report')
     .description('Writes the tables and figures of stored results, and runs nothing.')
-    .argument('<dirs...>', 'folders of tutti suite run')
-    .option('--out <dir>', 'folder for the report (default: the first of dirs)')
+    .addArgument(pathArgument('input', '<dirs...>', 'folders of tutti suite run'))
+    .addOption(pathOption('report', '--out <dir>', 'folder for the report (default: the first of dirs)'))
     .addOption(formatFlag('all'))
-    .option('--against <dir>', 'also list the scores, bytes and outcomes of faults that differ from those in this folder')
+    .addOption(
+      pathOption('input', '--against <dir>', 'also list the scores, bytes and outcomes of faults that differ from those in this folder'),
+    )
     .option('--json', 'print one JSON document: results.json')
     .action((dirs: string[], flags: ReportFlags) => report(dirs, flags, context))
 }
@@ -54,9 +57,9 @@ function addRun(suite: Command, context: CommandContext): void {
     .command('run')
     .description('Runs the cases of a preset that have no result in the folder yet, and then writes the report.')
     .option('--preset <name>', `${presets.join(', ')} (default: that of the folder, or smoke)`, argument(parseOneOf(presets)))
-    .option('--out <dir>', 'folder for the records and the report', 'runs/suite')
+    .addOption(pathOption('report', '--out <dir>', 'folder for the records and the report').default('runs/suite'))
     .option('--part <a,b>', 'run only these parts; --dry-run lists them', list)
-    .option('--systems <a,b>', 'run only these systems, and their baselines', list)
+    .addOption(pathOption('input', '--systems <a,b>', 'run only these systems, and their baselines').argParser(list))
     .option('--workloads <a,b>', 'run only these workloads', list)
     .addOption(new Option('--redo <a,b>', 'measure these systems and their baselines again').argParser(list).conflicts('systems'))
     .option('--retry-failed', 'also repeat the runs that failed')
