@@ -1,21 +1,47 @@
+/** A warning belongs to a call or to a model, which says each text once. The next call or model says it again. */
+
 /** A text may quote a value, so a model that serves for months would otherwise collect texts without end. */
 const maxTextsPerOwner = 1000
 
 const saidBy = new WeakMap<object, Set<string>>()
-let thread = {}
+/** The open scopes of this thread. Together, they are one owner. */
+const scopes = new Set<Disposable>()
 let trials = 0
 
-/** Warns the user, unless the text is among the last 1,000 of `owner`, such as a model. */
-export function warnOnce(owner: object, text: string): void {
+/** Adds a text to those of its owner. @returns whether it is new */
+function remember(owner: object, text: string): boolean {
   const said = saidBy.get(owner) ?? new Set<string>()
-  if (trials > 0 || said.has(text)) return
+  if (said.has(text)) return false
   if (said.size === maxTextsPerOwner) said.delete(said.values().next().value!)
   saidBy.set(owner, said.add(text))
-  process.emitWarning(text, 'TuttiWarning')
+  return true
 }
 
-/** Warns the user, for example that a score is undefined for some rows. Each text is emitted once per thread. */
-export const warn = (text: string): void => warnOnce(thread, text)
+/** Warns the user, for example that a score is undefined for some rows. Within a {@link warningScope}, each text is emitted once. */
+export function warn(text: string): void {
+  if (trials === 0 && (scopes.size === 0 || remember(scopes, text))) process.emitWarning(text, 'TuttiWarning')
+}
+
+/** Like {@link warn}, unless the text is among the last 1,000 of `owner`, such as a model. */
+export function warnOnce(owner: object, text: string): void {
+  if (trials === 0 && remember(owner, text)) warn(text)
+}
+
+/**
+ * Repeats no warning until the result is disposed. Open it in a call that repeats its work, such as a cross-validation.
+ * Calls that overlap in time share their texts, as nested calls do. Only `AsyncLocalStorage` could tell them apart, and on Node 20 that
+ * slows down every promise of the application.
+ */
+export function warningScope(): Disposable {
+  const scope = {
+    [Symbol.dispose]() {
+      scopes.delete(scope)
+      if (scopes.size === 0) saidBy.delete(scopes)
+    },
+  }
+  scopes.add(scope)
+  return scope
+}
 
 /** Drops all warnings of this thread until `trial` ends. Use it for work that is repeated afterwards with the real input. */
 export async function withoutWarnings(trial: () => Promise<void>): Promise<void> {
@@ -25,9 +51,4 @@ export async function withoutWarnings(trial: () => Promise<void>): Promise<void>
   } finally {
     trials--
   }
-}
-
-/** Lets a reused worker warn like a new one. */
-export function forgetWarnings(): void {
-  thread = {}
 }

@@ -9,6 +9,7 @@ const { guardOutput } = await import('./terminal/closed-output.ts')
 const { hasFlag, runCli } = await import('./program.ts')
 const { exitCodes } = await import('./terminal/failure.ts')
 const { Output } = await import('./terminal/output.ts')
+const { warningScope } = await import('../base/warn.ts')
 
 const args = process.argv.slice(2)
 const stdout = guardOutput(args[0])
@@ -21,6 +22,8 @@ for (const print of process.listeners('warning')) {
   process.off('warning', print)
   process.on('warning', (warning) => (warning.name === 'TuttiWarning' ? warnings.note(`warning: ${warning.message}`) : print(warning)))
 }
+// A command says each warning once. The script of tutti exec makes its own calls.
+if (args[0] !== 'exec') warningScope()
 
 const exitCode = await runCli(args, { stdout, stderr: process.stderr, endNow })
 // An error of the last write arrives one turn of the event loop later.

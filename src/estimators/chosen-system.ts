@@ -10,6 +10,7 @@ import { requireFinite } from '../data/require-finite.ts'
 import { take } from '../data/rows/take.ts'
 import { requireLabels } from '../data/rows/unlabelled.ts'
 import { permutation } from '../base/rng.ts'
+import { warn } from '../base/warn.ts'
 import type { FitSpec } from '../run/fit.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -64,7 +65,7 @@ export function warnOfLostOptions<Self extends { readonly options: object }>(
   const lost = Object.keys(estimator.options).filter(isLost)
   if (lost.length === 0) return
   const text = `${system} has no option ${lost.join(' or ')}, so it ignores your value (choose another system, or leave the option out)`
-  process.emitWarning(`${estimator.constructor.name}: ${text}`, 'TuttiWarning')
+  warn(`${estimator.constructor.name}: ${text}`)
 }
 
 /** For each kind of model: the estimators that its system for streams fits, and the system's own options for them. */

@@ -2,6 +2,7 @@ import { throwIfAborted } from '../base/abort.ts'
 import { CheckpointError, ConfigError } from '../base/errors.ts'
 import { type Kind, required } from '../base/option-checks.ts'
 import { decodeSafetensors, encodeSafetensors } from '../base/files/safetensors.ts'
+import { warningScope } from '../base/warn.ts'
 import { afterRows, Estimator, type FitOptions, type Plan } from './estimator.ts'
 import type { Form } from './form.ts'
 import { type Labelled, type Rows, type Target, toDataset } from './matrix.ts'
@@ -42,6 +43,7 @@ export abstract class MetaEstimator<Options extends object, Facts> extends Estim
   override fit(x: Rows, how?: FitOptions): Promise<this>
   override fit(x: Rows, y: Target | undefined, how?: FitOptions): Promise<this>
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
+    using _warnings = warningScope()
     const { y, how } = afterRows(second, third)
     const labelled = toDataset(this.constructor.name, x, y, this.task)
     throwIfAborted(how.signal)

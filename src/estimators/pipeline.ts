@@ -14,6 +14,7 @@ import { Transformer, type TransformerJSON } from '../data/preprocessing/transfo
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
+import { warningScope } from '../base/warn.ts'
 import { atSites } from './at-sites.ts'
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
 import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
@@ -78,6 +79,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   fit(x: RawRows, how?: GroupedFitOptions): Promise<this>
   fit(x: RawRows, y: PartialTarget | undefined, how?: GroupedFitOptions): Promise<this>
   async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {
+    using _warnings = warningScope()
     const { y, how } = afterRows(second as Target | FitOptions | undefined, third)
     const last = this.#last.clone()
     const sites = atSites(x)

@@ -1,4 +1,5 @@
 import { kinds } from '../base/option-checks.ts'
+import { warn } from '../base/warn.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { afterRows } from './estimator.ts'
 import type { Target } from './matrix.ts'
@@ -13,8 +14,7 @@ export function scoreOptions(estimator: object, options: Weighted | undefined): 
   if (kinds.array.fits(options)) return { sampleWeight: options as ArrayLike<number> }
   const { sampleWeight, ...others } = options ?? {}
   for (const [name, value] of Object.entries(others))
-    if (value !== undefined && name !== 'signal')
-      process.emitWarning(`${who}: ${name} has no effect — expected only sampleWeight (leave it out)`, 'TuttiWarning')
+    if (value !== undefined && name !== 'signal') warn(`${who}: ${name} has no effect — expected only sampleWeight (leave it out)`)
   return { sampleWeight }
 }
 

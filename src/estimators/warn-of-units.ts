@@ -3,6 +3,7 @@
  * rescale. They declare the units that suit their options, and `fit` warns of others.
  */
 import { upTo } from '../base/up-to.ts'
+import { warn } from '../base/warn.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { copiedRows } from '../data/disk/blocks.ts'
 import { isSparse, widthOf } from '../data/sparse.ts'
@@ -56,7 +57,7 @@ export function warnOfUnits(who: string, data: Dataset, limits: UnitLimits): voi
   const check = (table: Table, own: ColumnLimits, nameOf: (at: number) => string, fix: string): void => {
     const faultIn = (values: number) => faultOf(columnsOf(table, values), own, nameOf)
     const fault = faultIn(fewValues) && faultIn(manyValues)
-    if (fault) process.emitWarning(`${who}: the model may be poor, because ${fault} (${own.fix ?? fix})`, 'TuttiWarning')
+    if (fault) warn(`${who}: the model may be poor, because ${fault} (${own.fix ?? fix})`)
   }
   if (limits.features && !isSparse(data.features))
     check(data, limits.features, (at) => `column ${data.featureNames?.[at] ?? at}`, 'use StandardScaler')

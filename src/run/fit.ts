@@ -20,6 +20,7 @@ import { inRowOrder, largestBlock } from '../engine/rows/row-plan.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
 import { built } from './prepare/build-program.ts'
 import { type Count, type NotNegative, requireOptions, shown } from '../base/option-checks.ts'
+import { warn, warningScope } from '../base/warn.ts'
 import { withAutoResume } from './options/auto-resume.ts'
 import { checkPartition } from './options/check-train-spec.ts'
 import { jobRows } from './prepare/job-rows.ts'
@@ -150,6 +151,7 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
 
 /** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
 export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
+  using _warnings = warningScope()
   requireOptions('fit', given, fitOptions)
   const spec = await withAutoResume(given)
   const sites = ownersOf(spec.data)?.delegate
@@ -194,7 +196,7 @@ export function warnOfCodes(data: Dataset, splitsColumns: boolean): void {
       ? []
       : [`categories are treated as numbers in ${listed(words)}: OneHotEncoder encodes them as columns`]),
   ]
-  if (notes.length > 0) process.emitWarning(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`, 'TuttiWarning')
+  if (notes.length > 0) warn(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`)
 }
 
 /** Returns the values of a learned array. @throws {ConfigError} if the run has no array with this name */

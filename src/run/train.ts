@@ -13,6 +13,7 @@ import type { TrainJob } from '../engine/job/job.ts'
 import { ConfigError, MemoryError, TuttiError } from '../base/errors.ts'
 import { formatBytes } from '../base/text/format.ts'
 import { maximumSegmentBytes } from '../base/memory/segment.ts'
+import { warningScope } from '../base/warn.ts'
 import { trainingNeeds } from '../engine/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { planMemory } from './launch/plan-memory.ts'
@@ -39,6 +40,7 @@ export type { TrainRun }
 export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+  using _warnings = warningScope()
   const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)

@@ -5,11 +5,11 @@ import { expect, it } from 'vitest'
 import { slow } from '../slow.ts'
 import { runCommand } from './start-command.ts'
 
-it('prints a warning of the library as one plain line', slow, async () => {
+it('prints a warning of the library as one plain line, although the command fits twice', slow, async () => {
   const out = join(mkdtempSync(join(tmpdir(), 'tutti-warnings-')), 'run')
-  const flags = ['--data', 'examples/customers.csv', '--estimator', 'svm', '--set', 'max-iter=1', '--no-refit', '--out', out]
+  const flags = ['--data', 'examples/customers.csv', '--estimator', 'svm', '--set', 'max-iter=1', '--out', out]
   const { exitCode, stderr } = await runCommand(['fit', ...flags])
   expect(exitCode).toBe(0)
-  expect(stderr).toMatch(/^warning: SVC: the fit stopped before the optimum/m)
+  expect(stderr.match(/^warning: SVC: the fit stopped before the optimum/gm)).toHaveLength(1)
   expect(stderr).not.toMatch(/TuttiWarning|trace-warnings/)
 })

@@ -11,6 +11,7 @@ import { hasBlurred, losesRange } from '../needs-float64.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
 import { warnOfTargetOptions } from '../readers/unused-options.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
+import { warningScope } from '../../base/warn.ts'
 import { flatten, isListOfRows, isWhole, type Numbers, storedNumbers } from '../numbers.ts'
 
 /** One item of the iterable: a single row, or several consecutive rows. */
@@ -42,6 +43,7 @@ export async function fromAsyncIterable(
   given: IterableOptions & ReadContext = {},
   outer: ReadContext = {},
 ): Promise<Dataset> {
+  using _warnings = warningScope()
   const [options, context] = splitContext<IterableOptions>('fromAsyncIterable', given, outer)
   requireOptions('fromAsyncIterable', options, iterableOptions)
   const { maxRows = Number.POSITIVE_INFINITY, targetWidth = 1 } = options

@@ -4,7 +4,7 @@ import { checkOptions, commonOptions } from './options.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { countClasses, placesOf } from './classification.ts'
 import { type ClassOptions, classesOf, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
-import { warn } from '../../base/warn.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 
 /** The classes to score, and the result of a division by zero. */
 interface ScoredClasses extends ClassOptions {
@@ -69,6 +69,7 @@ export function f1Score(truth: Truth, predictions: ArrayLike<Label>, options: Av
 
 /** The precision, recall, F1 score and number of rows of every class. */
 export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLike<Label>, options: ScoredClasses = {}): ClassScores {
+  using _warnings = warningScope()
   checkOptions('precisionRecallFscoreSupport', options, classOptions)
   const pairs = pairsOf('precisionRecallFscoreSupport', truth, predictions, options)
   const counts = countsOf(pairs, options.labels)
@@ -84,6 +85,7 @@ export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLik
 }
 
 function averaged(who: string, score: Score, truth: Truth, predictions: ArrayLike<Label>, options: AverageOptions): number {
+  using _warnings = warningScope()
   checkOptions(who, options, averageOptions)
   const { average = 'binary', classes = classesOf(truth) } = options
   const unused = average === 'binary' ? 'labels' : 'posLabel'

@@ -14,7 +14,7 @@ import type { ClassOptions, Label, Truth } from './labels.ts'
 import { positive } from './precision-recall.ts'
 import { type Scored, type Scores, scoredRows } from './probabilities.ts'
 import { sortByScore } from '../rows/order.ts'
-import { warn } from '../../base/warn.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 import { weightAt } from './weights.ts'
 
 /** Options of {@link rocAucScore} and {@link averagePrecisionScore}. */
@@ -67,6 +67,7 @@ export function rocAucScore(truth: Truth, scores: Scores, options: RankingOption
  * @param scores - As in {@link rocAucScore}
  */
 export function averagePrecisionScore(truth: Truth, scores: Scores, options: RankingOptions = {}): number {
+  using _warnings = warningScope()
   const who = 'averagePrecisionScore'
   return ofEachClass(who, scoredRows(who, truth, scores, options), options, ({ hits, falsePositives }) => {
     const all = hits.at(-1)!

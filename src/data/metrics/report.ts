@@ -2,6 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
 import { padText, shortened, textWidth } from '../../base/text/text-width.ts'
+import { warningScope } from '../../base/warn.ts'
 import { checkOptions } from './options.ts'
 import { confusionMatrix } from './classification.ts'
 import { type ClassOptions, type Label, pairsOf, type Truth, truthValues } from './labels.ts'
@@ -22,6 +23,7 @@ export interface ReportOptions extends ClassOptions {
 
 /** A text table with the precision, recall, F1 score and number of rows of every class, and their averages. */
 export function classificationReport(truth: Truth, predictions: ArrayLike<Label>, options: ReportOptions = {}): string {
+  using _warnings = warningScope()
   checkOptions('classificationReport', options, { ...classOptions, targetNames: kinds.array, digits: kinds.wholeNumber })
   const { digits = 2, targetNames, ...scored } = options
   const scores = precisionRecallFscoreSupport(truth, predictions, scored)

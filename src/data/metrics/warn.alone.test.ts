@@ -1,12 +1,11 @@
 import { expect, it } from 'vitest'
 import * as metrics from './index.ts'
 
-it('undefined scores warn once, as in scikit-learn', async () => {
+it('undefined scores warn once in each call', async () => {
   const heard: string[] = []
   const listen = ({ message }: Error): void => void heard.push(message)
   process.on('warning', listen)
   const said = async (score: () => unknown): Promise<string[]> => {
-    score()
     score()
     await new Promise((resolve) => setImmediate(resolve))
     return heard.splice(0)
@@ -21,5 +20,11 @@ it('undefined scores warn once, as in scikit-learn', async () => {
     'precisionScore: a class was never predicted, or has no rows, and scores 0 — expected both (zeroDivision sets another score)',
   ])
   expect(await said(() => metrics.accuracyScore(truth, answers))).toEqual([])
+  expect(await said(() => metrics.precisionScore([0, 1, 2], answers, { average: 'macro' }))).toHaveLength(1)
+  expect(await said(() => metrics.precisionRecallFscoreSupport([0, 1, 2], answers))).toHaveLength(1)
+  expect(await said(() => metrics.classificationReport([0, 1, 2], answers))).toEqual([
+    expect.stringMatching(/^precisionRecallFscoreSupport/),
+    expect.stringMatching(/^precisionScore/),
+  ])
   process.off('warning', listen)
 })

@@ -1,6 +1,6 @@
 /** Matches new rows whose codes or dates were read as numbers, by a reader or by a spreadsheet. */
 import { shownText } from '../../base/text/fault-text.ts'
-import { warn } from '../../base/warn.ts'
+import { warnOnce } from '../../base/warn.ts'
 import { firstBlurred } from '../needs-float64.ts'
 import { remembered } from './remembered.ts'
 
@@ -18,12 +18,13 @@ export function withZeros(text: string, known: readonly string[], isKnown: (word
 }
 
 /** Wraps the conversion of a float32 column to codes or dates, so that it warns once about long integers. */
-export function warningOfRounding(name: string, translate: (value: number, row: number) => number): typeof translate {
+export function warningOfRounding(column: { readonly name: string }, translate: (value: number, row: number) => number): typeof translate {
   let hasWarned = false
   return (value, row) => {
     if (value > firstBlurred && !hasWarned) {
       hasWarned = true
-      warn(shownText(`data: float32 rounds the integers of column ${name}, so results may be wrong (read the rows with dtype: 'float64')`))
+      const problem = `float32 rounds the integers of column ${column.name}, so results may be wrong`
+      warnOnce(column, shownText(`data: ${problem} (read the rows with dtype: 'float64')`))
     }
     return translate(value, row)
   }

@@ -8,7 +8,7 @@ import { dateExamples, type DateOrder, daysInColumn, daysOfDate, daysOfNumber, o
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
-import { warn } from '../../base/warn.ts'
+import { warnOnce } from '../../base/warn.ts'
 import { findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
@@ -236,7 +236,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
       ? asWords(own, column.words, missingOf(column))
       : { translate: asNumbers(table.name, own, column) }
     const mayBeRounded = translate && table.dtype === 'float32' && !own.words && (column.words ?? column.date)
-    return { ...column, ...rest, translate: mayBeRounded ? warningOfRounding(column.name, translate) : translate }
+    return { ...column, ...rest, translate: mayBeRounded ? warningOfRounding(column, translate) : translate }
   })
   const isSame = places.length === table.columns.length && readers.every(({ translate }, at) => !translate && places[at] === at)
   return {
@@ -328,7 +328,10 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
     }
   }
   if (own.date && !column.date)
-    warn(shownText(`data: column ${name} had numbers in training, so its dates count as days since 1970-01-01 (give numbers instead)`))
+    warnOnce(
+      column,
+      shownText(`data: column ${name} had numbers in training, so its dates count as days since 1970-01-01 (give numbers instead)`),
+    )
   if (!words) {
     // Only markers that the reader of these rows did not know can still appear as numbers.
     const gaps = numbersIn(column.missing?.filter((text) => !own.missing?.includes(text)))

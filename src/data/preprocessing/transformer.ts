@@ -13,6 +13,7 @@ import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
@@ -38,8 +39,7 @@ function warnOfFitOptions(who: string, given: readonly unknown[]): void {
   const names = given
     .filter(kinds.object.fits)
     .flatMap((options) => ['sampleWeight', 'groups'].filter((name) => name in (options as object)))
-  for (const name of names)
-    process.emitWarning(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`, 'TuttiWarning')
+  for (const name of names) warn(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`)
 }
 
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
@@ -91,6 +91,7 @@ export abstract class Transformer {
   }
 
   #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse, known?: CrossFits): Training {
+    using _warnings = warningScope()
     const table = tableOf(rows)
     const { fitted, training } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use), known)
     this.#fitted = fitted

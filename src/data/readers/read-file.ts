@@ -19,6 +19,7 @@ import type { Reader, ReadOptions } from './reader.ts'
 import { type TableOptions, withTargetAs } from './table-options.ts'
 import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
+import { warningScope } from '../../base/warn.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -78,6 +79,7 @@ async function readWith<O extends ReadOptions>(
   given: O & ReadContext,
   outer: ReadContext,
 ): Promise<Dataset> {
+  using _warnings = warningScope()
   const [plain, context] = splitContext<O>(reader.id, given, outer)
   const options = withTargetAs('target', reader.id, plain)
   const { target } = options as TableOptions

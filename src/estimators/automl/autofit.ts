@@ -8,6 +8,7 @@ import type { AnyEstimator } from '../table.ts'
 import type { Pipeline, RawRows } from '../pipeline.ts'
 import { type Explanation, type ExplainOptions, explain } from '../explain/explain.ts'
 import { type KnownOptions, kinds, requireOptions, shown } from '../../base/option-checks.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../../run/options/known-options.ts'
 import type { Warning } from '../trust/warning.ts'
@@ -91,6 +92,7 @@ export async function autofit(
   table: Dataset,
   options: WorkflowOptions | ForecastOptions = {},
 ): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
+  using _warnings = warningScope()
   if (!isDataset(table))
     throw new ConfigError(
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,
@@ -118,16 +120,15 @@ async function fitTable(
     throw new ConfigError(
       `autofit: ${ofSearch} needs a search, but estimator fits one model — expected estimators: ['${options.estimator}']`,
     )
-  const onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
   if (options.estimator === undefined && (options.system ?? options.systemOptions) !== undefined)
-    onNote('autofit: system and systemOptions have no effect, because a search chooses its own systems (name one estimator)')
+    warn('autofit: system and systemOptions have no effect, because a search chooses its own systems (name one estimator)')
   throwIfAborted(options.signal)
   // The workflow and its report are imported late, so that importing the package stays fast.
   const { runWorkflow } = await import('../workflow/run-workflow.ts')
-  const fit = await runWorkflow(table, options, { onNote })
+  const fit = await runWorkflow(table, options, { onNote: warn })
   if (fit.failure !== undefined) throw fit.failure
   // Throwing this would make the caller lose the model.
-  if (fit.files?.model.error) onNote(fit.files.model.error.message)
+  if (fit.files?.model.error) warn(fit.files.model.error.message)
   const { model, warnings, parts, search } = fit
   const testScores = await testScoresOf(fit)
   const result: OneEstimatorResult = {

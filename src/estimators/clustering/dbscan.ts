@@ -1,6 +1,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { metricNames } from '../../systems/clustering/parts/points.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { atMostWorkers } from '../at-most-workers.ts'
 import type { FitOptions, Given, Plan } from '../estimator.ts'
@@ -55,7 +56,7 @@ export class DBSCAN extends LabelledRows<DBSCANOptions> {
     if (!run.state['coreRows']) return run
     const { metric, p, eps } = this.options
     if (run.state['coreRows'].values.length === 0)
-      process.emitWarning(`DBSCAN: all rows are noise with eps ${eps} (raise eps, lower minSamples, or use StandardScaler)`, 'TuttiWarning')
+      warn(`DBSCAN: all rows are noise with eps ${eps} (raise eps, lower minSamples, or use StandardScaler)`)
     const rows = storedRows(data, run.state['coreRows'].values as Int32Array)
     return { ...run, state: { ...run.state, rows, assignment: assignment(metric, p, eps) } }
   }

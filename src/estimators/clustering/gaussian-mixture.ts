@@ -21,6 +21,7 @@ import {
 import { workbench } from '../../data/metrics/workbench.ts'
 import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { rng } from '../../base/rng.ts'
+import { warn } from '../../base/warn.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { mixtureInits, requireNarrow } from '../../systems/clustering/gmm-em.ts'
 import { Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
@@ -140,7 +141,7 @@ export class GaussianMixture extends Estimator<GaussianMixtureOptions, FittedMix
     const { nInit, seed, tol, maxIter } = this.options
     const run = await bestRun(nInit, how, (start, each) => super.learn(data, { ...plan, seed: seed + start }, each))
     if (run.summary.status === 'done' && tol > 0 && run.state['bound']?.values[1] >= tol)
-      process.emitWarning(`GaussianMixture: the fit did not converge within maxIter ${maxIter} (raise maxIter or tol)`, 'TuttiWarning')
+      warn(`GaussianMixture: the fit did not converge within maxIter ${maxIter} (raise maxIter or tol)`)
     return run
   }
 

@@ -3,6 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
 import { integerIn, kinds, type KnownOptions, oneOf, requireOptions } from '../../base/option-checks.ts'
+import { warningScope } from '../../base/warn.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { alignRows, sampleRows, type ShownValue, shownValue } from './aligned-rows.ts'
 import { backgroundSize } from './background.ts'
@@ -101,6 +102,7 @@ const fastRows = 256
  * @throws {DataError} if the model cannot predict the rows or the background
  */
 export async function explain(model: Explainable, rows: RawRows, options: ExplainOptions): Promise<Explanation> {
+  using _warnings = warningScope()
   requireModel('explain', model)
   requireOptions('explain', options ?? {}, known)
   if (options?.background === undefined)

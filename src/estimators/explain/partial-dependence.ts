@@ -6,6 +6,7 @@ import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { integerIn, kinds, type KnownOptions, requireOptions, shown } from '../../base/option-checks.ts'
+import { warningScope } from '../../base/warn.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import type { Work } from '../../systems/explain/parts/explaining.ts'
 import { alignRows, rowRange, sampleRows, type ShownValue, shownValue, withValues } from './aligned-rows.ts'
@@ -67,6 +68,7 @@ export async function partialDependence(
   rows: RawRows,
   options: DependenceOptions = {},
 ): Promise<readonly Dependence[]> {
+  using _warnings = warningScope()
   const who = 'partialDependence'
   requireModel(who, model)
   requireOptions(who, options, known)

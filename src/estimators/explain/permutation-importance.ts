@@ -1,4 +1,4 @@
-import { warn } from '../../base/warn.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 import { checkOptions } from '../../data/metrics/options.ts'
 import { blockRange } from '../../base/block-range.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -64,6 +64,7 @@ export async function importanceOf(
   options: ImportanceOptions,
   chosen?: readonly number[],
 ): Promise<Importance[]> {
+  using _warnings = warningScope()
   const who = 'permutationImportance'
   const { maxSamples = 2000, nRepeats = 3, seed = 1 } = options
   checkOptions(who, options, known)

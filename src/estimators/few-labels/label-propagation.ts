@@ -6,6 +6,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
+import { warn } from '../../base/warn.ts'
 import { asLabels, Classifier } from '../classifier.ts'
 import { afterRows, type FitOptions, type Given, type Plan } from '../estimator.ts'
 import type { Lowered } from '../form.ts'
@@ -104,7 +105,7 @@ abstract class GraphClassifier<Options extends LabelSpreadingOptions> extends Cl
     if (missed === 0) return
     const fix = this.#kernel.kernel === 'rbf' ? 'use MinMaxScaler, a lower gamma, or the kernel knn' : 'raise nNeighbors or maxIter'
     const text = `no label reached ${missed} of the ${open.length} unlabelled rows, so predictions near them are guesses (${fix})`
-    process.emitWarning(`${this.constructor.name}: ${text}`, 'TuttiWarning')
+    warn(`${this.constructor.name}: ${text}`)
   }
 
   /** The probability of every class, float64 `[rows, classes]`. Where no label has arrived, it is the class's share of the labels. */

@@ -5,6 +5,7 @@ import { classNumbers, rowsThatAre, unlabelled } from '../../data/rows/unlabelle
 import { highestClass } from '../../systems/shared/highest-class.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
+import { warningScope } from '../../base/warn.ts'
 import type { Doubles } from '../doubles.ts'
 import { type Answer, ClassEnsemble } from '../ensemble/ensemble.ts'
 import { ask, lastStep, lowerMember } from '../ensemble/members.ts'
@@ -87,6 +88,7 @@ export class SelfTrainingClassifier<Inner extends Member = LogisticRegression> e
   override fit(x: RawRows, how?: FitOptions): Promise<this>
   override fit(x: RawRows, y: PartialTarget | undefined, how?: FitOptions): Promise<this>
   override async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {
+    using _warnings = warningScope()
     const { y, how } = afterRows(second as Target | FitOptions | undefined, third)
     const labelled = partlyLabelled(this.constructor.name, numericRows(x), y)
     return this.keep(await this.fitParts(labelled, how), seenOf(labelled, this.task))

@@ -11,6 +11,7 @@ import { multiplyRows } from '../../data/metrics/multiply-rows.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import type { State } from '../../engine/roles/role.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
+import { warn } from '../../base/warn.ts'
 import { type ClassWeight, weightsOfLabels, withClassWeight } from '../class-weight.ts'
 import { bothClasses, Classifier, requireTwoClasses } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
@@ -93,7 +94,7 @@ function warnAtMaxIter(estimator: { readonly options: object }, run: FitRun, how
   const hasTolerance = tol > 0 && Number.isFinite(tol) && !isFederated(how)
   if (hasTolerance && run.summary.status === 'done' && run.summary.steps === maxIter) {
     const text = `the fit stopped at maxIter ${maxIter}, and may not have converged (raise maxIter, or use StandardScaler)`
-    process.emitWarning(`${estimator.constructor.name}: ${text}`, 'TuttiWarning')
+    warn(`${estimator.constructor.name}: ${text}`)
   }
   return run
 }

@@ -1,5 +1,5 @@
 import { type Kind, kinds, requireKind } from '../../base/option-checks.ts'
-import { warn } from '../../base/warn.ts'
+import { warn, warningScope } from '../../base/warn.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { unseenClasses } from './fold-classes.ts'
 import { checkGroups, splitLike, splittersIn } from './groups.ts'
@@ -58,6 +58,7 @@ type How = CrossValidateOptions & Omit<FitOptions, 'out' | 'overwrite' | 'resume
 export function crossValidate(model: AnyModel, x: RawRows, how?: How): Promise<CrossValidation>
 export function crossValidate(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<CrossValidation>
 export async function crossValidate(model: AnyModel, x: RawRows, second?: Target | How, third?: How): Promise<CrossValidation> {
+  using _warnings = warningScope()
   const { y, how: given } = afterRows(second, third)
   const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
   const scorers = scorersOf(model, scoring)

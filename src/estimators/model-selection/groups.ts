@@ -1,5 +1,6 @@
 /** Passes the groups and weights of rows on to the models inside other models. */
 import { ConfigError } from '../../base/errors.ts'
+import { warn } from '../../base/warn.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import type { FitOptions } from '../estimator.ts'
 import { isModel } from '../registry.ts'
@@ -51,10 +52,7 @@ export function checkGroups(who: string, groups: GroupedFitOptions['groups'], ro
   if (groups.length !== rows && splitters.some(readsGroups))
     throw new ConfigError(`${who}: invalid groups — expected ${rows} values, one per row, got ${groups.length}`)
   for (const { owner } of splitters.filter((each) => !readsGroups(each)))
-    process.emitWarning(
-      `${owner}: cv ignores groups, so a group can be in both the training and the test rows of a fold (pass cv: new GroupKFold())`,
-      'TuttiWarning',
-    )
+    warn(`${owner}: cv ignores groups, so a group can be in both the training and the test rows of a fold (pass cv: new GroupKFold())`)
 }
 
 /** The options for fitting `model` on some rows (default: all). They have the weights of these rows, and their groups if it needs them. */

@@ -20,6 +20,7 @@ import { rowNamesOf } from './site-rows.ts'
 import { take } from '../../data/rows/take.ts'
 import { KMeans } from '../clustering/k-means.ts'
 import { permutation } from '../../base/rng.ts'
+import { warningScope } from '../../base/warn.ts'
 
 const sampleStream = 6140
 /** Larger tables are clustered on a sample, and more rows than `clusters` are chosen at random. */
@@ -62,6 +63,7 @@ const known = { ...ofWorkers, count: kinds.count, strategy: oneOf(...strategies)
  * @throws {ConfigError} if the model has no probabilities
  */
 export async function rowsToLabel(model: Member, x: RawRows, options: RowsToLabelOptions = {}): Promise<RowToLabel[]> {
+  using _warnings = warningScope()
   requireKind('rowsToLabel', 'model', withProbabilities, model)
   requireOptions('rowsToLabel', options, known)
   const { count = 10, strategy = 'margin', y, ...how } = options

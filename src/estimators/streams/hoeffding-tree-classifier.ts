@@ -22,6 +22,7 @@ import { kindsOfOptions } from './kinds-of-options.ts'
 import { lowerHoeffding } from './lower-hoeffding.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { shownText } from '../../base/text/fault-text.ts'
+import { warn } from '../../base/warn.ts'
 import { RunningPreparation } from '../../systems/streams/parts/running-preparation.ts'
 
 /** Options of {@link HoeffdingTreeClassifier}, with river's names and defaults. */
@@ -183,6 +184,6 @@ class ExtremeWatch {
     const { column, value, row } = extreme
     const found = `column ${this.#names?.[column] ?? column} has the extreme value ${value} in row ${row + 1}`
     const mend = 'replace such values with NaN, or use stream, which clips them'
-    process.emitWarning(`HoeffdingTreeClassifier: ${shownText(found)}, which can prevent splits on it (${mend})`, 'TuttiWarning')
+    warn(`HoeffdingTreeClassifier: ${shownText(found)}, which can prevent splits on it (${mend})`)
   }
 }

@@ -3,6 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { kernelNames } from '../../systems/svm/parts/kernel.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 import { anySteps } from '../../engine/records/record.ts'
 import type { Plan } from '../estimator.ts'
 import { blocksOf } from '../matrix.ts'
@@ -76,9 +77,8 @@ export function withGamma(plan: Plan, data: Dataset, gamma: 'scale' | 'auto' | n
 /** Warns, as scikit-learn does, if the solver stopped before the optimum. @returns the same run */
 export function warnIfUnfinished(who: string, run: FitRun): FitRun {
   if (run.state['unfinished'] && run.summary.status === 'done')
-    process.emitWarning(
+    warn(
       `${who}: the fit stopped before the optimum — expected columns of similar scale (use StandardScaler or a smaller C; raise maxIter if it is set)`,
-      'TuttiWarning',
     )
   return run
 }

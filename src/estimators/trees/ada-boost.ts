@@ -5,6 +5,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { type Committee, committeeFrom, committeeMedians, committeeShares, GrowingCommittee } from '../../systems/trees/parts/committee.ts'
 import { sharesOfSum } from '../../systems/trees/parts/forest.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 import { softmax } from '../../systems/shared/softmax.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { Classifier } from '../classifier.ts'
@@ -62,9 +63,8 @@ const mostAttempts = 300
 function warnOfRemovedRows({ ofRows: { removed }, summary }: FitRun): void {
   const count = removed?.reduce((a, b) => a + b, 0)
   if (removed === undefined || (2 * count <= removed.length && summary.steps < mostAttempts)) return
-  process.emitWarning(
+  warn(
     `AdaBoostClassifier: boost-resilient removed ${count} of ${removed.length} rows, so the model may predict badly (raise the system's option hard to 0.3, or use boost-preweak)`,
-    'TuttiWarning',
   )
 }
 

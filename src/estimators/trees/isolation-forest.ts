@@ -8,6 +8,7 @@ import { defineForm } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { treeNodes } from './tree-nodes.ts'
 import { ofSorted } from '../../base/quantile.ts'
+import { warn } from '../../base/warn.ts'
 
 /** Options of {@link IsolationForest}, with scikit-learn's names and meanings. */
 export interface IsolationForestOptions {
@@ -103,7 +104,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
     await super.fit(x, second as Target | undefined, third)
     const weights = Array.from(afterRows(second, third).how.sampleWeight ?? []).filter((weight) => weight > 0)
     if (weights.some((weight) => weight !== weights[0]))
-      process.emitWarning('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)', 'TuttiWarning')
+      warn('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)')
     const { contamination } = this.options
     if (contamination !== 'auto') this.model.offset = ofSorted(this.scoreSamples(x).sort(), contamination)
     return this

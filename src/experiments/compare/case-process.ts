@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { errorFromJSON, type TuttiError } from '../../base/errors.ts'
+import { warn } from '../../base/warn.ts'
 import { caseVariable, type CaseSpec, type FromCase, type ToCase } from './case-messages.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 
@@ -41,7 +42,7 @@ export async function runInProcess(spec: CaseSpec, { signal, onHost, onStart, on
   }
   child.on('message', (message: FromCase) => {
     if (message.type === 'event') listen(() => onEvent(message.event))
-    else if (message.type === 'warning') process.emitWarning(message.text, 'TuttiWarning')
+    else if (message.type === 'warning') warn(message.text)
     else if (message.type === 'ended') last = message
     else if (message.type === 'failed') last = { type: 'failed', error: errorFromJSON(message.error) }
     else last = { type: 'died', pid: child.pid, how: message.message }

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, rmdirSync } from 'node:fs'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError } from '../../base/errors.ts'
+import { warningScope } from '../../base/warn.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
@@ -16,6 +17,7 @@ import type { Skipped } from './verdict/missing.ts'
 
 /** `compare` for a valid spec. The suite calls it with stricter rules. */
 export async function runComparison(spec: CompareSpec, { signal, onProgress }: CompareListeners, rules: Discipline): Promise<Comparison> {
+  using _warnings = warningScope()
   using _ = spec.out === undefined ? undefined : holdFolder(spec.out)
   const own = ownTaskOf(spec)
   const cases = casesOf(spec, own)

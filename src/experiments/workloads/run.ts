@@ -16,6 +16,7 @@ import { type AnySystem, resolveOptions } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
+import { warningScope } from '../../base/warn.ts'
 import { fit, type FitSpec, planFit, stateArray } from '../../run/fit.ts'
 import { type Described, runConfig } from '../../run/launch/run-config.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
@@ -75,6 +76,7 @@ export async function runWorkload(
   data?: Dataset,
   started = performance.now(),
 ): Promise<RunRecord & Pick<WholeRun, 'best'>> {
+  using _warnings = warningScope()
   const workload = typeof id === 'string' ? findWorkload(id) : id
   const dataset = data ?? (await loadFor(workload, options, run))
   const earlier = typeof options.resume === 'string' ? { ...readConfig(options.resume), ...readSummary(options.resume) } : undefined

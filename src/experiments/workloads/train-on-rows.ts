@@ -1,5 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireKind } from '../../base/option-checks.ts'
+import { warningScope } from '../../base/warn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -24,6 +25,7 @@ const patterns = { expected: "a list of patterns, such as ['body']", fits: Array
  * @returns the run, and its training rows unless it fine-tuned a model
  */
 export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: RunOptions = {}): Promise<[TrainRun, Dataset?]> {
+  using _warnings = warningScope()
   const { model: chosen, adapt, freeze, ...others } = options
   const { system: named = automatic, seed, rows: most = all.rows } = others
   const system = named === automatic ? undefined : findSystem(named)

@@ -7,7 +7,7 @@ import { errorToJSON } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { inRunScope } from '../../base/memory/run-scope.ts'
-import { forgetWarnings } from '../../base/warn.ts'
+import { warningScope } from '../../base/warn.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { deliverAnswer } from './open-questions.ts'
 import { closeUsage } from './usage.ts'
@@ -30,7 +30,7 @@ post({ type: 'loaded' })
 async function handle(message: ToThread): Promise<void> {
   switch (message.type) {
     case 'begin': {
-      forgetWarnings()
+      using _warnings = warningScope()
       forwardWarnings((text) => post({ type: 'warning', text }))
       const run = message.role === 'virtual' ? (await import('./run-virtual.ts')).runVirtual : (await import('./run-rank.ts')).runRank
       await inRunScope(() => run(message, post))

@@ -3,6 +3,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf, shown } from '../../base/option-checks.ts'
 import { objectIn } from '../../base/files/object-in.ts'
+import { warn } from '../../base/warn.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 
 /** The advice for a model that tutti's architectures cannot represent. */
@@ -46,7 +47,7 @@ export class Settings {
   /** Tells the user that the results may differ from those of Python. */
   warn(reason: string): void {
     const printable = reason.slice(0, 1000).replaceAll(/\p{C}/gu, ' ')
-    process.emitWarning(`${this.where}: ${printable} (compare a few predictions with those of Python)`, 'TuttiWarning')
+    warn(`${this.where}: ${printable} (compare a few predictions with those of Python)`)
   }
 
   /** @param otherwise - The value if the file has none, or null. Without it, the value is required */

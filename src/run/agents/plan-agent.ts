@@ -8,6 +8,7 @@ import { Model } from '../../nn/model.ts'
 import { formerDqn } from '../../nn/models/dqn.ts'
 import type { StateBody } from '../../nn/models/state-body.ts'
 import { type Kind, kinds, required, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 import type { AgentInput } from '../../systems/reinforcement/parts/agent.ts'
 import { type AgentForm, acceptsEnvironment, seesImages } from '../../systems/reinforcement/parts/agent-form.ts'
 import { type EnvironmentInfo, type EnvironmentSpec, spacesOf, widthOf } from '../../systems/reinforcement/parts/environment.ts'
@@ -202,9 +203,8 @@ function repairedPlan(plan: AgentPlan, folder: string, checkpoint: string): Agen
     const [before, now] = [saved[name]?.shape, shapes.get(name)].map((shape) => (shape ? `of shape [${shape.join(', ')}]` : 'absent'))
     if (before !== now) throw refusalOf(checkpoint)(name, before, `it ${now}`, 'keep the observations, the actions and the model')
   }
-  process.emitWarning(
+  warn(
     'resume: the file of the environment has changed since the checkpoint, and the run uses the new one (keep the model and the bounds of the actions, because a checkpoint of 0.3.0 records only shapes)',
-    'TuttiWarning',
   )
   return { ...plan, job: { ...job, formerHashes: [manifest.programHash] } }
 }

@@ -1,6 +1,7 @@
 import { withListeners } from '../../base/callbacks.ts'
 import type { ErrorJSON } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
+import { warn } from '../../base/warn.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { type Job, userFilesOf } from '../../engine/job/job.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
@@ -63,5 +64,5 @@ function noteChangedFiles(job: Job): void {
   const saved = (resume && readManifest(resume).state['userFiles']) as Readonly<Record<string, string>> | undefined
   for (const [what, sha256] of Object.entries(userFilesOf(job)))
     if ((saved?.[what] ?? sha256) !== sha256)
-      process.emitWarning(`resume: the file of the ${what} has changed since the checkpoint, and the run uses the new one`, 'TuttiWarning')
+      warn(`resume: the file of the ${what} has changed since the checkpoint, and the run uses the new one`)
 }

@@ -7,6 +7,7 @@ import { formatBytes } from '../../base/text/format.ts'
 import { frameRows } from '../../engine/buffers/buffers.ts'
 import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { warningScope } from '../../base/warn.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { runsOf } from '../../engine/program/frames.ts'
 import { distinctRanks } from '../../engine/program/representatives.ts'
@@ -82,6 +83,7 @@ const simulatedSteps = 100
  * ```
  */
 export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<Plan> {
+  using _warnings = warningScope()
   throwIfAborted(signalOf('plan', options))
   const workers = severalWorkers(spec)
   const { systems: asked = Object.values(systems).filter(trainsNetworks), ...training } = spec

@@ -12,6 +12,7 @@ import type { TrainJob } from '../../engine/job/job.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { warn } from '../../base/warn.ts'
 
 type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision'>
 
@@ -66,6 +67,6 @@ function supportsBfloat16(): boolean {
   const library = findLibrary()
   if (!('problem' in library) && library.instructions.bfloat16) return true
   const reason = 'problem' in library ? 'oneDNN is not available' : 'this processor has no instructions for it'
-  process.emitWarning(`train: the run uses float32 instead of bfloat16, because ${reason} (see tutti doctor)`, 'TuttiWarning')
+  warn(`train: the run uses float32 instead of bfloat16, because ${reason} (see tutti doctor)`)
   return false
 }

@@ -74,7 +74,8 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
   const { signal, onEvent, onDrift, window } = spec
   const { system, tasks } = chooseSystem(spec)
   const systemOptions = resolveOptions(system, { ...spec.systemOptions, ...(onDrift && { onDrift }), ...(window && { window }) })
-  spreadOf(spec, system)
+  // This only checks the options early. The plan warns of unused `mpirunArgs`.
+  spreadOf({ ...spec, mpirunArgs: [] }, system)
   if (spec.source === undefined)
     throw new ConfigError(`stream: the source is missing — expected a file, a URL or rows${saved ? ' (a run remembers only files)' : ''}`)
   checkOutput(spec)

@@ -1,7 +1,6 @@
 /** Opens any saved model for rows that come as JSON. */
 import { setImmediate } from 'node:timers/promises'
 import { ConfigError, DataError } from '../../../base/errors.ts'
-import { forgetWarnings } from '../../../base/warn.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { ImageResize } from '../../../data/image-resize.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
@@ -50,10 +49,7 @@ export async function openServed(from: string, flags: ServeFlags, output: Output
 /** A model has one set of buffers, so its calls wait for each other. */
 function inTurn(): <Result>(work: () => Promise<Result>) => Promise<Result> {
   let last: Promise<unknown> = Promise.resolve()
-  let calls = 0
   return (work) => {
-    // Warnings are remembered, so that each is printed once, and some quote the rows.
-    if (++calls % 10_000 === 0) forgetWarnings()
     const result = last.then(work)
     last = result.catch(() => {})
     return result

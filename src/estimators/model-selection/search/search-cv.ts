@@ -16,6 +16,7 @@ import { drawCandidates } from '../../../systems/search/parts/draw-candidates.ts
 import { byLoss, type Candidate, requireSpace, type Space } from '../../../systems/search/parts/space.ts'
 import type { Weighted } from '../../../data/metrics/weights.ts'
 import { kinds, requireOptions, shown } from '../../../base/option-checks.ts'
+import { warn, warningScope } from '../../../base/warn.ts'
 import { tableOf, type TableRows } from '../../../data/preprocessing/table.ts'
 import { fitOptions } from '../../../run/options/known-options.ts'
 import type { SearchSystem } from '../../../systems/search/parts/define-search.ts'
@@ -145,6 +146,7 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
   override fit(x: RawRows, how?: SearchFitOptions): Promise<this>
   override fit(x: RawRows, y: Target | undefined, how?: SearchFitOptions): Promise<this>
   override async fit(x: RawRows, second?: Target | SearchFitOptions, third?: SearchFitOptions): Promise<this> {
+    using _warnings = warningScope()
     const { y, how } = afterRows(second, third)
     const labelled = this.#labelled(x, y)
     const job = this.#job(x, y, labelled, how)
@@ -297,13 +299,9 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     const who = this.constructor.name
     const results = history.flatMap((evaluation) => evaluation.results)
     const errors = results.filter((result) => 'error' in result)
-    if (errors.length > 0)
-      process.emitWarning(`${who}: ${errors.length} of ${results.length} trials failed — ${errors[0].error}`, 'TuttiWarning')
+    if (errors.length > 0) warn(`${who}: ${errors.length} of ${results.length} trials failed — ${errors[0].error}`)
     else if (history.every(({ loss }) => Number.isNaN(loss)))
-      process.emitWarning(
-        `${who}: every mean score is NaN, so the first candidate is used (use fewer folds or another metric)`,
-        'TuttiWarning',
-      )
+      warn(`${who}: every mean score is NaN, so the first candidate is used (use fewer folds or another metric)`)
   }
 }
 
