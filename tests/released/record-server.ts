@@ -6,7 +6,7 @@ import { main, withoutWording } from './record.ts'
 /** A POST request if it has a body, and otherwise a GET request. */
 export interface Call {
   readonly path: string
-  readonly body?: string | Buffer
+  readonly body?: string | Buffer<ArrayBuffer>
   readonly headers?: Record<string, string>
 }
 
