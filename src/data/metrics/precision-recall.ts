@@ -4,7 +4,7 @@ import { checkOptions, commonOptions } from './options.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { countClasses, placesOf } from './classification.ts'
 import { type ClassOptions, classesOf, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
-import { warn, warningScope } from '../../base/warn.ts'
+import { warn, warnOnce } from '../../base/warn.ts'
 
 /** The classes to score, and the result of a division by zero. */
 interface ScoredClasses extends ClassOptions {
@@ -69,7 +69,6 @@ export function f1Score(truth: Truth, predictions: ArrayLike<Label>, options: Av
 
 /** The precision, recall, F1 score and number of rows of every class. */
 export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLike<Label>, options: ScoredClasses = {}): ClassScores {
-  using _warnings = warningScope()
   checkOptions('precisionRecallFscoreSupport', options, classOptions)
   const pairs = pairsOf('precisionRecallFscoreSupport', truth, predictions, options)
   const counts = countsOf(pairs, options.labels)
@@ -85,7 +84,6 @@ export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLik
 }
 
 function averaged(who: string, score: Score, truth: Truth, predictions: ArrayLike<Label>, options: AverageOptions): number {
-  using _warnings = warningScope()
   checkOptions(who, options, averageOptions)
   const { average = 'binary', classes = classesOf(truth) } = options
   const unused = average === 'binary' ? 'labels' : 'posLabel'
@@ -132,10 +130,10 @@ export function positive(who: string, { labels }: Pick<Pairs, 'labels'>, posLabe
 
 /** Returns a division function. A division by zero gives `zeroDivision`, or 0 with a warning if that is not set. */
 function ratioOf(who: string, zeroDivision: number | undefined): (parts: readonly [part: number, whole: number]) => number {
-  return ([part, whole]) => {
+  return function ratio([part, whole]) {
     if (whole !== 0) return part / whole
     if (typeof zeroDivision === 'number') return zeroDivision
-    warn(`${who}: a class was never predicted, or has no rows, and scores 0 — expected both (zeroDivision sets another score)`)
+    warnOnce(ratio, `${who}: a class was never predicted, or has no rows, and scores 0 — expected both (zeroDivision sets another score)`)
     return 0
   }
 }
