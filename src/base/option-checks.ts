@@ -29,6 +29,7 @@ export const kinds = {
   notNegative: { expected: 'a number of at least 0', fits: (value) => isNumber(value) && value >= 0 },
   share: { expected: 'a number from 0 to 1', fits: (value) => isNumber(value) && value >= 0 && value <= 1 },
   wholeNumber: { expected: 'an integer of at least 0', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
+  callback: { expected: 'a function', fits: (value) => typeof value === 'function' },
   signal: { expected: 'an AbortSignal', fits: (value) => value === null || typeof (value as AbortSignal).aborted === 'boolean' },
   count: { expected: 'a positive integer', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 1 },
 } as const satisfies Readonly<Record<string, Kind>>

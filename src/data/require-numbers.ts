@@ -46,7 +46,7 @@ export function requireFeatures(what: string, rows: Dataset, accepted: Accepted)
   if (found) throw numberFault(what, found, accepted)
 }
 
-function numberFault(what: string, found: { value: unknown; row: number; column: number }, { names }: Accepted): DataError {
+export function numberFault(what: string, found: { value: unknown; row: number; column: number }, { names }: Accepted): DataError {
   const { value, row, column } = found
   const name = names?.[column]
   const got = `${shown(value)} in row ${row}, column ${column}${name === undefined ? '' : ` (${name})`}`

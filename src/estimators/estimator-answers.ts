@@ -1,9 +1,15 @@
-/** The answers of estimators, pipelines and ONNX models, for `predictRows` and `tutti predict`. */
+/** The answers of estimators and ONNX models. */
 import { ConfigError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
-import { type Answers, type Prediction, predictionsOf } from '../nn/inference/prediction.ts'
+import type { Answers } from '../nn/inference/prediction.ts'
 import { after, type Eventually } from './eventually.ts'
+import { type Answerer, type AnswerOptions, type Block, type ColumnInputs, columnInputs, type Inputs } from '../nn/inference/answerer.ts'
+import { datasetOfBlock, isColumnBlock, namedColumns } from '../data/preprocessing/column-block.ts'
+import type { Taken } from '../data/preprocessing/automatic.ts'
+import type { Fitted } from '../data/preprocessing/fitted.ts'
+import { type Matrix, rowsAsDataset, type Task } from './matrix.ts'
+import type { Seen } from './seen.ts'
 
 /** The members that only some models have. */
 interface Able {
@@ -22,17 +28,17 @@ interface Able {
 
 /**
  * Predicts at least one row: the probabilities of the classes if the model has them, and otherwise the result of `predict` or `transform`.
- * @param asValues - Return the result of `predict` even for a classifier
  * @throws {ConfigError} if the model neither predicts nor transforms
  */
-export async function estimatorAnswers(model: object, x: object, asValues = false): Promise<Answers> {
+export async function estimatorAnswers(model: object, x: object, { form }: AnswerOptions): Promise<Answers> {
   const able = model as Able
-  const classes = asValues || !able.classes_?.length ? undefined : able.classes_
+  const classes = form === 'raw' || !able.classes_?.length ? undefined : able.classes_
   const shares = classes && (await probabilitiesIfAny(able, x))
   // The operators of an ONNX file do not always show that its second output has decision values.
   if (shares && (!able.hasProbabilities || areProbabilities(shares)))
     return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
-  return plainAnswers(able, x, classes)
+  const answers = await plainAnswers(able, x, classes)
+  return form === 'detailed' && !classes ? withDetails(answers, able, x) : answers
 }
 
 /** The result of `predict`, or else of `transform`. */
@@ -45,20 +51,38 @@ async function plainAnswers(able: Able, x: object, classes: Answers['classes']):
   return { rows, classes, values: typeof classes[0] === 'number' ? Array.from(values, (label) => classes.indexOf(label)) : values }
 }
 
-/** Like {@link estimatorAnswers}, as objects. They also have the scores of an outlier detector, and the probabilities of clusters. */
-export async function estimatorPredictions(model: object, x: object): Promise<Prediction[]> {
-  const able = model as Able
-  const answers = await estimatorAnswers(model, x)
-  const predictions = predictionsOf(answers)
-  if (answers.classes) return predictions
-  if ('offset_' in able && able.scoreSamples) {
-    const scores = able.scoreSamples(x)
-    return predictions.map((each, row) => ({ ...each, score: -scores[row] }))
-  }
+/** Adds the scores of an outlier detector, or the probabilities of clusters. */
+async function withDetails(answers: Answers, able: Able, x: object): Promise<Answers> {
+  if ('offset_' in able && able.scoreSamples) return { ...answers, anomaly: able.scoreSamples(x).map((score) => -score) }
   const shares = await probabilitiesIfAny(able, x)
-  if (!shares) return predictions
   const { rows } = answers
-  return predictionsOf({ rows, values: shares, classes: upTo(shares.length / rows), scores: 'probabilities' })
+  return shares ? { rows, values: shares, classes: upTo(shares.length / rows), scores: 'probabilities' } : answers
+}
+
+/** The rows of a block in a form that the methods of every estimator take. */
+export function estimatorRows(block: Block, inputs: Inputs): object {
+  if (isColumnBlock(block)) return datasetOfBlock(block, (inputs as ColumnInputs).like)
+  return 'given' in block ? block.given : 'values' in block ? rowsAsDataset(block as Matrix) : block
+}
+
+/** @param seen - Undefined before the fit @param raw - The columns that the members of an ensemble preprocess */
+export function estimatorAnswerer(model: { readonly takes: Taken }, task: Task, seen: Seen | undefined, raw?: Fitted): Answerer {
+  const inputs = raw ? columnInputs(raw, raw.dtype) : inputsOf(seen, model.takes)
+  const classes = seen && (model as Able).classes_
+  return {
+    name: model.constructor.name,
+    inputs,
+    task: task === 'nothing' ? 'other' : task,
+    classes: classes?.length ? classes : undefined,
+    answer: (block, options) => estimatorAnswers(model, estimatorRows(block, inputs), options),
+  }
+}
+
+function inputsOf(seen: Seen | undefined, takes: Taken): Inputs {
+  if (!seen) return { kind: 'other', names: [] }
+  const { width, columns, dtype = 'float32' } = seen
+  const numbers = { kind: 'numbers', name: 'x', width, dtype, acceptsMissing: takes === 'codes and gaps' } as const
+  return columns ? { ...numbers, kind: 'columns', like: namedColumns(columns), takesCodes: true } : numbers
 }
 
 const areProbabilities = (values: Float64Array): boolean => values.every((value) => value > -1e-4 && value < 1 + 1e-4)

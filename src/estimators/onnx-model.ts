@@ -3,21 +3,23 @@ import type { InferenceSession, Tensor } from 'onnxruntime-node'
 import { whileDecoding } from '../base/files/while-decoding.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { isDataset } from '../data/dataset.ts'
-import { checkedRows } from '../data/preprocessing/checked-rows.ts'
+import { checkedRows } from '../data/preprocessing/read-columns.ts'
 import { requireNumbers } from '../data/require-numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { BackendError, DataError, ShapeError } from '../base/errors.ts'
 import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metadata.ts'
-import { matchedTable } from '../data/preprocessing/matched-table.ts'
+import { matchedTable, rawColumns, type TrainedColumns } from '../data/preprocessing/column-block.ts'
 import type { ColumnInfo, TableRows } from '../data/preprocessing/table.ts'
 import type { messages } from '../base/files/onnx-proto.ts'
-import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
-import { classNames, estimatorPredictions } from './estimator-answers.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../nn/inference/prediction.ts'
+import { classNames, estimatorAnswers } from './estimator-answers.ts'
 import { blocksOf, isEmptyList, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
 import { classesOf, givesPositions, handlesMissing, hasDecisionValues } from './onnx-abilities.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
 import { loadOnnxruntime } from '../nn/runtime/ort-package.ts'
+import { type Answerer, answerer, columnInputs, type Inputs } from '../nn/inference/answerer.ts'
+import { predictRowsOf } from '../nn/inference/predict-rows.ts'
 
 type Values = Float32Array | Float64Array | Int32Array | BigInt64Array | readonly string[]
 type Feeds = Record<string, { type: Tensor.Type; values: Values; shape: readonly number[] }>
@@ -69,7 +71,8 @@ export class OnnxModel {
   readonly #outputs: readonly string[]
   readonly #checks: readonly OnnxCheck[]
   /** The columns with the categories that the graph knows. */
-  readonly #known: readonly ColumnInfo[]
+  readonly #known: TrainedColumns
+  #answerer: Answerer | undefined
   #columns: readonly ColumnInfo[] | undefined
   #session: Promise<InferenceSession> | undefined
 
@@ -89,7 +92,10 @@ export class OnnxModel {
       return { ...known, width: Number(width?.dimValue ?? 1) || 1, holdsWords: this.#elements[at] === textKind }
     })
     const categories = model.producerName === 'tutti' ? categoriesOf(graph) : undefined
-    this.#known = this.columns.map((column, at) => (column.words ? { ...column, words: categories?.get(this.#names[at]) ?? [] } : column))
+    const withWords = this.columns.map((column, at) =>
+      column.words ? { ...column, words: categories?.get(this.#names[at]) ?? [] } : column,
+    )
+    this.#known = rawColumns(withWords, true)
     this.takesColumns =
       inputs.length > 1 ||
       inputs.every(({ name: input }) => columns.some((column) => inputOf(column) === input)) ||
@@ -179,7 +185,26 @@ export class OnnxModel {
 
   /** Predicts one object for each row, as every model does. Columns are matched by name, if the model has one input for each. */
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return predictRowsWith(rows, options, (list) => estimatorPredictions(this, list))
+    return predictRowsOf(this, rows, options)
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    this.#answerer ??= {
+      name: this.name,
+      inputs: this.#describeInputs(),
+      task: this.classes_.length > 0 ? 'classes' : 'values',
+      classes: this.classes_.length > 0 ? this.classes_ : undefined,
+      answer: (block, options) => estimatorAnswers(this, 'given' in block ? block.given : block, options),
+    }
+    return this.#answerer
+  }
+
+  #describeInputs(): Inputs {
+    const { inputs, nFeaturesIn_: width, acceptsMissing } = this
+    if (!this.takesColumns) return { kind: 'numbers', name: inputs[0].name, width, dtype: 'float64', acceptsMissing }
+    const partlyListed = this.#known.columns.flatMap(({ words }, at) => (words?.length === 0 ? [at] : []))
+    return { ...columnInputs(this.#known, 'float64'), partlyListed }
   }
 
   /** Does nothing, because ONNX Runtime frees a session that is no longer used. So all models can be closed alike. */
@@ -252,7 +277,7 @@ export class OnnxModel {
       return { [this.#names[0]]: this.#numbers(0, values, [data.rows, only.width]) }
     }
     // The columns of a dataset without names are matched by position.
-    const like = { columns: this.#known, isNamed: true }
+    const like = this.#known
     const rows = isDataset(given) ? changeDataset(given, { test: undefined }) : checkedRows(given as TableRows, like)
     const matched = matchedTable(rows, like)
     const shape = [matched.rows, 1]

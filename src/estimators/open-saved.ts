@@ -14,6 +14,9 @@ import type { StreamSystem } from '../systems/streams/parts/define-stream.ts'
 import type { Forecaster } from './forecast/forecaster.ts'
 import type { Member } from './meta-estimator.ts'
 import type { OnnxModel } from './onnx-model.ts'
+import { answerer } from '../nn/inference/answerer.ts'
+import { DriftCheck } from './trust/drift.ts'
+import { readProfile } from './trust/profile.ts'
 
 /** An open model file. A policy is a network. */
 export type Saved =
@@ -30,7 +33,14 @@ export interface Opening extends Omit<ImportOptions, 'external'> {
 }
 
 /** @param who - The start of error messages @throws {DataError} if the file is incomplete, or contains no model */
-export async function openSaved(who: string, path: string, { kind, system, ...options }: Opening = {}): Promise<Saved> {
+export async function openSaved(who: string, path: string, opening: Opening = {}): Promise<Saved> {
+  const saved = await openFile(who, path, opening)
+  const profile = readProfile(path)
+  if (profile) saved.model[answerer]().checkDrift = () => new DriftCheck(profile)
+  return saved
+}
+
+async function openFile(who: string, path: string, { kind, system, ...options }: Opening): Promise<Saved> {
   const content = contentOf(who, path)
   if (content === 'forecaster')
     throw new DataError(`${who}: ${path} contains a forecaster — expected a model of single rows (use tutti predict or tutti evaluate)`)

@@ -6,7 +6,7 @@ import { changeDataset } from '../data/make-dataset.ts'
 import { CheckpointError, ConfigError, NotFittedError } from '../base/errors.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { type Kind, kinds, requireKind } from '../base/option-checks.ts'
-import { checkedRows } from '../data/preprocessing/checked-rows.ts'
+import { checkedRows } from '../data/preprocessing/read-columns.ts'
 import { transformerFrom } from '../data/preprocessing/column-transformer.ts'
 import type { TargetUse } from '../data/preprocessing/fit-target.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
@@ -17,7 +17,7 @@ import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/
 import { warningScope } from '../base/warn.ts'
 import { atSites } from './at-sites.ts'
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
-import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../nn/inference/prediction.ts'
 import type { AsLateAs } from './eventually.ts'
 import { inputKind, lowerFirstStep, lowerStep } from './lower-steps.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
@@ -28,6 +28,11 @@ import { LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts
 import { preparationFor } from './preparation-for.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 import { foldRuleOf, setFoldRule } from '../data/rows/fold-rule.ts'
+import { type Answerer, answerer, columnInputs } from '../nn/inference/answerer.ts'
+import { predictRowsOf } from '../nn/inference/predict-rows.ts'
+import { type ColumnBlock, isColumnBlock } from '../data/preprocessing/column-block.ts'
+import { remembered } from '../data/preprocessing/remembered.ts'
+import { estimatorRows } from './estimator-answers.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -121,7 +126,12 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
 
   /** Predicts one object for each row, as every model does. The rows are raw, and their columns are matched by name. */
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return predictRowsWith(rows, options, (list) => this.estimator_.predictRows(this.transform(list)))
+    return predictRowsOf(this, rows, options)
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    return answererOf(this.#known)
   }
 
   /** Does nothing, because the model has no native memory. So all models can be closed alike. */
@@ -157,9 +167,9 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   transform(x: RawRows): Dataset {
     const { before, last } = this.#known
     if (isEmptyList(x)) return noRows(last.nFeaturesIn_)
-    const given = tableRows(before[0] instanceof Transformer ? checkedRows(x, before[0].fitted) : x)
-    const rows = before.reduce<Dataset | TableRows>((current, step) => transformed(step, current), given)
-    return isDataset(rows) ? rows : rowsAsDataset(rows as Rows)
+    const [first] = before
+    if (!(first instanceof Transformer)) return throughSteps(before, x)
+    return throughSteps(before, Array.isArray(x) && ArrayBuffer.isView(x[0]) ? x : checkedRows(x, first.fitted))
   }
 
   /** Returns an unfitted pipeline with the same steps. */
@@ -282,6 +292,25 @@ function targetUseOf(last: AnyEstimator): TargetUse | undefined {
   const task = last['task']
   if (takesUnlabelled(last)) return 'some classes'
   return task === 'classes' || task === 'values' ? task : undefined
+}
+
+const answererOf = remembered(({ before, last }: Fitted<AnyEstimator>): Answerer => {
+  const [first] = before
+  if (!first) return last[answerer]()
+  const { name, task, classes } = last[answerer]()
+  const inputs = first instanceof Transformer ? columnInputs(first.fitted, first.fitted.dtype) : first[answerer]().inputs
+  const answer: Answerer['answer'] = (block, options, notes) => {
+    const rows = first instanceof Transformer && isColumnBlock(block) ? block : (estimatorRows(block, inputs) as RawRows)
+    return last[answerer]().answer(throughSteps(before, rows), options, notes)
+  }
+  return { name, inputs, task, classes, answer }
+})
+
+/** @param x - May be a block only if the first step is a transformer */
+function throughSteps(steps: readonly Preparing[], x: RawRows | ColumnBlock): Dataset {
+  if (isColumnBlock(x)) return throughSteps(steps.slice(1), (steps[0] as Transformer).transformBlock(x))
+  const rows = steps.reduce<Dataset | TableRows>((current, step) => transformed(step, current), tableRows(x))
+  return isDataset(rows) ? rows : rowsAsDataset(rows as Rows)
 }
 
 function transformed(step: Preparing, rows: Dataset | TableRows): Dataset {

@@ -8,8 +8,8 @@ import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import type { NumericArray, F64 } from '../base/memory/dtype.ts'
 import { isAlike } from '../data/preprocessing/align-columns.ts'
-import { checkedRows } from '../data/preprocessing/checked-rows.ts'
-import { matchedTable } from '../data/preprocessing/matched-table.ts'
+import { checkedRows } from '../data/preprocessing/read-columns.ts'
+import { matchedTable, namedColumns } from '../data/preprocessing/column-block.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
 
@@ -68,7 +68,7 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
  */
 export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Seen): Dataset {
   if (!columns) throw new ConfigError(`${who}: the training columns had no names — expected rows as lists of numbers, got objects`)
-  const like = { columns, isNamed: true }
+  const like = namedColumns(columns)
   const table = matchedTable(checkedRows(rows, like), like)
   return fromArrays({ features: valuesIn(table), shape: [table.rows, width] })
 }

@@ -82,7 +82,7 @@ describe('the commands', slow, () => {
     [['predict', at('run'), '--top', '2'], '--top does not apply'],
     [['predict', at('run'), file('future.csv', [`${dayOf(200)},007,,3`])], 'future times need no file'],
     [['evaluate', at('run'), sales], `after ${dayOf(199)}`],
-    [['explain', at('run'), sales], 'contains a forecaster'],
+    [['explain', at('run'), sales], 'got a forecaster'],
   ])('refuse case %#', async (args, text) => {
     expect((await tutti(...args)).stderr).toContain(text)
   })

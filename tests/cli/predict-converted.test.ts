@@ -37,7 +37,7 @@ test.for(['onnx', 'safetensors'])('a forest that is saved as %s accepts empty fi
 test('an SVM has no probabilities, and no rule for missing values', async () => {
   const model = await load(modelOf('SVC'))
   expect(model).toMatchObject({ hasProbabilities: false, acceptsMissing: false })
-  await expect(model.predictRows([[Number.NaN, 0, 0]])).rejects.toThrow('fill its missing values')
+  await expect(model.predict([[Number.NaN, 0, 0]])).rejects.toThrow('fill its missing values')
 })
 
 test.each([

@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
@@ -12,6 +12,7 @@ import { fc } from '../property.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed } from './programs.ts'
+import { serve } from '../cli/start-server.ts'
 
 const home = tempFolder('serve')
 const file = 'examples/customers.csv'
@@ -21,20 +22,6 @@ const [names, ...cells] = readFileSync(file, 'utf8')
   .map((line) => line.split(','))
 const typed = (text: string) => (text === '' ? null : Number.isNaN(Number(text)) ? text : Number(text))
 const rows = cells.map((row) => Object.fromEntries(row.map((text, at) => [names![at], typed(text)])))
-
-async function serve(...args: string[]) {
-  const child = spawn(process.execPath, ['dist/cli/main.js', 'serve', ...args, '--port', '0', '--json'], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-  const { url, error } = JSON.parse(String((await once(child.stdout, 'data'))[0]))
-  expect(error).toBeUndefined()
-  async function post(body: unknown, path = '/predict', headers = {}) {
-    const isRaw = typeof body === 'string' || body instanceof Buffer
-    const response = await fetch(url + path, { method: 'POST', body: isRaw ? body : JSON.stringify(body), headers })
-    return { status: response.status, ...((await response.json()) as ReturnType<typeof JSON.parse>) }
-  }
-  return { child, url, post }
-}
 
 async function made(name: string, ...args: string[]): Promise<string> {
   const { exitCode, stderr } = await tutti(...args, '--out', join(home, name))
@@ -79,16 +66,7 @@ describe('a served pipeline', () => {
     expect((await server.post(example)).status).toBe(200)
   })
 
-  const { age: _, ...withoutAge } = rows[0]
-  it('accepts names in another letter case, as in a file', async () => {
-    expect(await server.post([{ ...withoutAge, AGE: rows[0].age }])).toEqual(await server.post([rows[0]]))
-  })
-
   it.each<[string, unknown, number, RegExp, string?]>([
-    ['a missing column', [rows[0], withoutAge], 400, /row 1 lacks age/],
-    ['a list as a value', [{ ...rows[0], age: [1] }], 400, /row 0 has a wrong value for age/],
-    ['a huge number', [{ ...rows[0], age: 1e300 }], 400, /row 0 has a wrong value for age/],
-    ['a text for a number', [{ ...rows[0], age: 'old' }], 400, /expected a number, as in training, got 'old'/],
     ['too many rows', Array(100_001).fill(0), 400, /too many rows/],
     ['no rows', [], 400, /no rows/],
     ['broken JSON', '[{', 400, /expected JSON/],

@@ -51,7 +51,7 @@ describe.each<[string, boolean, () => Promise<Model>]>([
     [{ ...good, age: Infinity }, /^(?!.*train).*expected finite numbers, got Infinity in row \d/],
     [{ ...good, age: [1] }, /column age cannot be used — .*, got \[1\] in row \d/],
     [{ ...good, age: { years: 1 } }, /column age cannot be used/],
-    [{ Age: 23, length: 2 }, /row \d lacks column age .*rename Age to age/],
+    [{ aeg: 23, length: 2 }, /row \d lacks column age .*rename aeg to age/],
     [{ other: 1 }, /row \d has no known column/],
     [{}, /row \d has no known column/],
   ])('rejects %o, alone and beside a good row', async (row, error) => {

@@ -32,7 +32,7 @@ const customersFile = written('customers.csv', [Object.keys(customers[0]!), ...c
 /** Expects that `tutti predict` gives the same answers. */
 async function expectCommand(predictions: readonly tutti.Prediction[], isClassifier: boolean, ...args: string[]): Promise<void> {
   const { stdout, stderr } = await command('predict', ...args, '--json')
-  // Objects are preprocessed as float64, and the rows of a file as float32.
+  // The last digits of a network's answers depend on the size of its batch.
   const near = (probability?: number) => probability !== undefined && { probability: expect.closeTo(probability, 6) }
   const expected = predictions.map(({ prediction, probability, values }) =>
     isClassifier ? { classes: [{ class: prediction, ...near(probability) }] } : { values: values ?? [prediction] },
@@ -104,8 +104,8 @@ describe('estimators', () => {
     const exported = await load(join(folder, 'numbers.onnx'))
     expect(exported).toBeInstanceOf(tutti.OnnxModel)
     expect((await exported.predictRows(rows)).map(({ prediction }) => Number(prediction))).toEqual(labels)
-    await expect(exported.predictRows([[1, 2]])).rejects.toThrow('rows have 2 columns — expected 3')
-    await expect(exported.predictRows({ a: 1 })).rejects.toThrow('has no names of columns')
+    await expect(exported.predictRows([[1, 2]])).rejects.toThrow('expected a list of 3 numbers, got a list of 2')
+    await expect(exported.predictRows({ a: 1 })).rejects.toThrow('expected a list of 3 numbers, got {"a":1}')
   })
 
   it('opens all estimators that a release saved', slow, async () => {
@@ -144,7 +144,7 @@ describe('networks', () => {
     expect(loaded).toBeInstanceOf(tutti.TrainedModel)
     expect(await loaded.predictRows(rows, { batchSize: 256 })).toEqual(predictions)
     await expectCommand(predictions, task === 'classes', out, rowsFile)
-    await expect(loaded.predictRows([[1], [2], [3]])).rejects.toThrow('the rows have the wrong length')
+    await expect(loaded.predictRows([[1], [2], [3]])).rejects.toThrow('expected a list of 3 numbers, got a list of 1')
   })
 
   it('classify a text', async () => {

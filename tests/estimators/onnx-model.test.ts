@@ -104,6 +104,6 @@ describe('answers that a converted model cannot give', () => {
 
   it('a missing value gives an error instead of an arbitrary class', async () => {
     await expect(signOf('Softmax').predictRows([[Number.NaN]])).rejects.toThrow(/fill its missing values|NaN/)
-    await expect(signOf('Softmax', 7).predictRows([[Number.NaN]])).rejects.toThrow(/x of sign — expected integers, got NaN/)
+    await expect(signOf('Softmax', 7).predict([[Number.NaN]])).rejects.toThrow(/x of sign — expected integers, got NaN/)
   })
 })

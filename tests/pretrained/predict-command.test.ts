@@ -159,7 +159,10 @@ describe('tutti predict with a model that reads texts', () => {
     [['predict', bert, lines, '--max-tokens', '999'], '--max-tokens is out of range'],
     [['predict', tinyGpt2, lines, '--values'], '--values does not apply to gpt2'],
     [['predict', tinyGpt2, lines, '--tokens', '99'], '--tokens is too large'],
-    [['predict', tinyGpt2, file('long.txt', `${'a\n'.repeat(17)}${'a'.repeat(40)}`)], 'in row 17 of long.txt (set --max-tokens to 32'],
+    [
+      ['predict', tinyGpt2, file('long.txt', `${'a\n'.repeat(17)}${'a'.repeat(40)}`)],
+      'in row 17 of long.txt, counted from 0 (set --max-tokens to 32',
+    ],
     [['predict', plain, table, '--seed', '1'], '--seed does not apply to plain'],
     [['explain', 'hf:owner/name'], 'tutti import hf:owner/name -o model.onnx'],
     [['play', bert], 'got a pretrained model'],

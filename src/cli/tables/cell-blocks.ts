@@ -10,7 +10,7 @@ import type { SelectingOptions } from '../../data/readers/table-options.ts'
 import { readSheet, type XlsxOptions } from '../../data/readers/xlsx.ts'
 import { blocks } from '../../data/rows/blocks.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
-import { isSeparatedText } from '../commands/predict/row-blocks.ts'
+import { isSeparatedText } from '../../estimators/predict/row-blocks.ts'
 import { commonType, typeOfField, typeOfValue } from './cell-types.ts'
 import type { Column, Row } from './columns.ts'
 

@@ -10,11 +10,12 @@ import * as nn from '../../nn/index.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { OneHotEncoder } from '../../data/preprocessing/one-hot-encoder.ts'
 import { fromRecords } from '../../data/convert/from-records.ts'
-import { selectColumns } from '../commands/predict/select-columns.ts'
-import { UnseenWords } from '../commands/predict/unseen-words.ts'
+import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
 import { cellBlocks } from './cell-blocks.ts'
 import type { Row } from './columns.ts'
 import { xlsxEncoder } from './xlsx-encoder.ts'
+import { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
+import { matchedTable } from '../../data/preprocessing/column-block.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-tables-'))
 afterAll(() => rmSync(home, { recursive: true }))
@@ -27,7 +28,7 @@ function file(name: string, content: string | Uint8Array): string {
 
 const [named, plain, classifier] = [at('named.onnx'), at('plain.onnx'), at('classifier.onnx')]
 const same = { 'd1.weight': Float32Array.of(1), 'd1.bias': Float32Array.of(0) }
-new TrainedModel(nn.mlp([1, 1]), same, { preparation: selectColumns([{ name: 'x' }], true) }).save(named)
+new TrainedModel(nn.mlp([1, 1]), same, { preparation: new ColumnTransformer([], { remainder: 'passthrough' }).fit([{ x: 1 }]) }).save(named)
 new TrainedModel(nn.mlp([1, 1]), same).save(plain)
 new TrainedModel(nn.mlp([1, 2]), { 'd1.weight': Float32Array.of(0, 1), 'd1.bias': new Float32Array(2) }).save(classifier)
 
@@ -133,9 +134,8 @@ it('reports a new category that joins the rare ones', () => {
       names.map((job) => ({ job })),
       { target: 'none' },
     )
-  const unseen = new UnseenWords(
-    new OneHotEncoder({ handleUnknown: 'infrequent_if_exist', minFrequency: 2 }).fit(jobs('a', 'a', 'b')).fitted,
-  )
-  unseen.add(jobs('a', 'b', 'c'))
-  expect(unseen.note).toMatch(/^1 of 3 rows .* rare .* 'c'$/)
+  const { fitted } = new OneHotEncoder({ handleUnknown: 'infrequent_if_exist', minFrequency: 2 }).fit(jobs('a', 'a', 'b'))
+  const unseen = new UnseenWords(fitted)
+  unseen.count(matchedTable(jobs('a', 'b', 'c'), fitted), 0, 3)
+  expect(unseen.notes()[0]!.message).toMatch(/^1 of 3 rows .* rare .* 'c'$/)
 })

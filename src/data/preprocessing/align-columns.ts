@@ -3,7 +3,7 @@ import { faultText, listed } from '../../base/text/fault-text.ts'
 import { changeDataset, ifAny } from '../make-dataset.ts'
 import { DataError } from '../../base/errors.ts'
 import { columnPlaces } from './column-places.ts'
-import { matchedTable } from './matched-table.ts'
+import { matchedTable, type ColumnBlock } from './column-block.ts'
 import { type ColumnInfo, isOtherMoment, type Table, type TableRows, tableOf } from './table.ts'
 
 /**
@@ -33,7 +33,7 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
 }
 
 /** The values that {@link alignColumns} returns, for any table or rows. */
-export function alignedValues(given: Table | TableRows, columns: readonly ColumnInfo[]): Float32Array | Float64Array {
+export function alignedValues(given: Table | TableRows | ColumnBlock, columns: readonly ColumnInfo[]): Float32Array | Float64Array {
   const matched = matchedTable(given, { columns, isNamed: true })
   const { rows } = matched
   const values = matched.dtype === 'float64' ? new Float64Array(rows * columns.length) : new Float32Array(rows * columns.length)
@@ -43,7 +43,9 @@ export function alignedValues(given: Table | TableRows, columns: readonly Column
     if (unknown >= 0) {
       const got = `'${matched.columns[at].words![column[unknown]]}' in row ${unknown}`
       const fix = 'to accept new categories, train with preprocessing: train({ prepare })'
-      throw new DataError(faultText(`data: column ${name} of ${matched.name} has an unknown category`, listed(words!), got, fix))
+      throw new DataError(faultText(`data: column ${name} of ${matched.name} has an unknown category`, listed(words!), got, fix), {
+        row: unknown,
+      })
     }
     for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]
   })
@@ -62,5 +64,5 @@ export function isAlike(a: ColumnInfo, b: ColumnInfo): boolean {
     a.missing?.some((text) => !b.missing?.includes(text))
   )
     return false
-  return a.words?.every((word, code) => word === b.words![code]) ?? true
+  return a.words === b.words || a.words!.every((word, code) => word === b.words![code])
 }

@@ -1,100 +1,154 @@
-/** The rule for the rows of a prediction, which docs/predictions.md states. `requireNumbers` checks their numbers after any preprocessing. */
+/**
+ * The one check of rows that are objects or lists, which docs/predictions.md states. It finds the cell of each training column, and
+ * `read-columns.ts` parses the cells.
+ */
 import { DataError, ShapeError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
-import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
-import { warn } from '../../base/warn.ts'
+import { brief, faultText, listed } from '../../base/text/fault-text.ts'
 import { cellFault } from '../cell-fault.ts'
+import { askedColumns, type TrainedColumns, usedColumns } from './column-block.ts'
+import { columnPlaces } from './column-places.ts'
 import { remembered } from './remembered.ts'
-import type { ColumnInfo, Table, TableRows } from './table.ts'
 
 type Row = Readonly<Record<string | number, unknown>>
 
-/** The training columns. If `parts` is present, the model reads only the columns that they list. */
-interface Like extends Pick<Table, 'columns' | 'isNamed'> {
-  readonly parts?: readonly { readonly columns: readonly number[] }[]
+/** The key or the index of each training column in a row. It is undefined if the row lacks the column. */
+type Keys = readonly (string | number | undefined)[]
+
+/** Receives the guesses that were needed to read rows. */
+export interface ReadingNotes {
+  /** Counts the objects and lists that have been checked. */
+  checked(rows: number): void
+  /** One row lacks a column. @param similar - A key of the row that may have been meant */
+  lacks(column: string, similar: string | undefined): void
+  say(text: string): void
 }
+
+/** Only this many unknown keys of a row are compared with the names that it lacks. */
+const mostCompared = 1000
 
 /**
- * Checks a list of objects or lists against the training columns, and returns rows that `matchedTable` can read. An absent key becomes a
- * missing value, whatever the other rows contain. Datasets and texts are returned unchanged.
- * @throws {ShapeError} if a list has the wrong length, or objects and lists are mixed
+ * Returns the cells of the used columns, `[columns, rows]`. Each row is checked alone, so its neighbours do not matter. A key may have
+ * another letter case, and an absent key gives `undefined`.
+ * @throws {ShapeError} if a list has the wrong length
  * @throws {DataError} for a cell that is not a single value, a misspelled key, or an object without any known column
  */
-export function checkedRows<Rows>(rows: Rows, like: Like): Rows {
-  if (!Array.isArray(rows) || typeof rows[0] !== 'object' || rows[0] === null) return rows
-  const { columns, isNamed, parts } = like
-  const needed = parts ? usedBy(parts) : allOf(columns)
-  const areLists = kinds.array.fits(rows[0])
-  let absent: readonly string[] | undefined
+export function checkedCells(rows: readonly unknown[], like: TrainedColumns, notes?: ReadingNotes): unknown[] {
+  const { columns } = like
+  const used = usedColumns(like)
+  const { names, askedNames } = layoutOf(like)
+  const cells = new Array<unknown>(columns.length * rows.length)
+  let matcher: KeyMatcher | undefined
   for (let row = 0; row < rows.length; row++) {
-    const cells = rows[row] as Row
-    if (typeof cells !== 'object' || cells === null || kinds.array.fits(cells) !== areLists) {
-      const expected = `${areLists ? 'a list' : 'an object'}, like row 0`
-      throw new ShapeError(faultText(`predict: row ${row} cannot be read`, expected, shown(cells), 'give all rows the same form'), { row })
+    const given = (typeof rows[row] === 'string' ? [rows[row]] : rows[row]) as Row
+    if (typeof given !== 'object' || given === null) {
+      const expected = `an object with ${listed(askedNames)}, or a list of their values`
+      throw new ShapeError(faultText(`predict: row ${row} cannot be read`, expected, shown(given), 'correct the row'), { row })
     }
-    if (areLists) requireList(cells, row, columns, needed)
-    else if (isNamed) {
-      const own = absentKeys(cells, row, columns, needed)
-      if (absent?.length !== 0) absent = absent?.filter((name) => own.includes(name)) ?? own
-    } else for (const [name, cell] of Object.entries(cells)) requireCell(cell, row, name)
+    let keys: Keys = names
+    if (kinds.array.fits(given)) keys = indicesIn(given['length'] as number, like, row)
+    else if (!askedNames.every((name) => Object.hasOwn(given, name))) {
+      matcher ??= new KeyMatcher(rows, like, notes)
+      keys = matcher.keysOf(row)
+    }
+    for (const at of used) {
+      const key = keys[at]
+      if (key !== undefined) cells[at * rows.length + row] = checkedCell(given[key], row, names[at])
+    }
   }
-  if (!absent?.length) return rows
-  const unknown = Object.keys(rows[0] as Row).filter((key) => !namesOf(columns).has(key.normalize()))
-  const similar = nearestName(absent[0], unknown)
-  const fix = `${similar === undefined ? '' : `rename ${similar} if it is ${absent[0]}, or `}write null to avoid this warning`
-  warn(shownText(`predict: no row has ${listed(absent)}, which counts as a missing value (${fix})`))
-  // A table has a column if any of its rows has the key.
-  return [{ ...(rows[0] as Row), ...Object.fromEntries(absent.map((name) => [name, null])) }, ...(rows as TableRows[]).slice(1)] as Rows
+  notes?.checked(rows.length)
+  return cells
 }
 
-const usedBy = remembered((parts: NonNullable<Like['parts']>) => [...new Set(parts.flatMap(({ columns }) => columns))])
-const allOf = remembered((columns: readonly ColumnInfo[]) => [...columns.keys()])
-const namesOf = remembered((columns: readonly ColumnInfo[]) => new Set(columns.map(({ name }) => name.normalize())))
+/** A list may have all training columns, or only those that the model uses. */
+const layoutOf = remembered((like: TrainedColumns) => {
+  const names = like.columns.map(({ name }) => name)
+  const asked = askedColumns(like)
+  const ofAsked: number[] = []
+  for (const [index, at] of asked.entries()) ofAsked[at] = index
+  const indicesByLength = new Map<number, Keys>().set(asked.length, ofAsked).set(names.length, [...names.keys()])
+  if (like.fields) indicesByLength.set(like.fields.length, like.fields.places)
+  return { names, askedNames: asked.map((at) => names[at]), indicesByLength }
+})
 
-function requireList(cells: Row, row: number, columns: readonly ColumnInfo[], needed: readonly number[]): void {
-  if (cells['length'] !== columns.length) {
-    const what = `predict: row ${row} has the wrong number of columns`
-    throw new ShapeError(faultText(what, columns.length, shown(cells['length']), 'give the columns in the order of training'), { row })
-  }
-  for (const at of needed) requireCell(cells[at], row, columns[at].name)
+function indicesIn(length: number, like: TrainedColumns, row: number): Keys {
+  const indices = layoutOf(like).indicesByLength.get(length)
+  if (indices) return indices
+  const what = `predict: row ${row} has the wrong number of columns`
+  throw new ShapeError(faultText(what, like.columns.length, length, 'give the columns in the order of training'), { row })
 }
 
-/** Checks the cells of an object, and returns the needed columns that it lacks. */
-function absentKeys(cells: Row, row: number, columns: readonly ColumnInfo[], needed: readonly number[]): readonly string[] {
-  const unmatched: string[] = []
-  for (const at of needed) {
-    const { name } = columns[at]
-    if (Object.hasOwn(cells, name)) requireCell(cells[name], row, name)
-    else unmatched.push(name)
+interface Match {
+  readonly keys: Keys
+  readonly absent: readonly { readonly name: string; readonly similar: string | undefined }[]
+}
+
+/** Matches the objects that lack the exact name of a column. Objects with the same keys are matched once. */
+class KeyMatcher {
+  readonly #rows: readonly unknown[]
+  readonly #like: TrainedColumns
+  readonly #notes: ReadingNotes | undefined
+  readonly #matches = new Map<string, Match>()
+  #allKeys: readonly string[] | undefined
+
+  constructor(rows: readonly unknown[], like: TrainedColumns, notes: ReadingNotes | undefined) {
+    this.#rows = rows
+    this.#like = like
+    this.#notes = notes
   }
-  if (unmatched.length === 0) return unmatched
-  // A name may have two Unicode forms.
-  const [keys, known] = [new Set(Object.keys(cells).map((key) => key.normalize())), namesOf(columns)]
-  const absent = unmatched.filter((name) => !keys.has(name.normalize()))
-  const others = [...keys].filter((key) => !known.has(key))
+
+  keysOf(row: number): Keys {
+    const own = Object.keys(this.#rows[row] as Row)
+    const id = JSON.stringify(own)
+    const match = this.#matches.get(id) ?? matchKeys(own, this.#namesFor(own, row), usedColumns(this.#like), row)
+    this.#matches.set(id, match)
+    for (const { name, similar } of match.absent) this.#notes?.lacks(name, similar)
+    return match.keys
+  }
+
+  /** If the training columns had no names, other keys than `x0`, `x1`, … count in the order of their first appearance. */
+  #namesFor(own: readonly string[], row: number): readonly string[] {
+    const { names } = layoutOf(this.#like)
+    if (this.#like.isNamed || own.every((key) => names.includes(key))) return names
+    this.#allKeys ??= [...new Set(this.#rows.flatMap((each) => Object.keys(each ?? {})))]
+    return indicesIn(this.#allKeys.length, this.#like, row).map((index) => this.#allKeys![index as number])
+  }
+}
+
+function matchKeys(own: readonly string[], names: readonly string[], used: ReadonlySet<number>, row: number): Match {
+  const asColumns = (all: readonly string[]) => all.map((name) => ({ name }))
+  const keys = columnPlaces(asColumns(own), asColumns(names)).map((place): string | undefined => own[place])
+  const matched = new Set(keys)
+  const others = own.filter((key) => !matched.has(key)).slice(0, mostCompared)
   const refuse = (what: string, fix: string): DataError =>
-    new DataError(faultText(`predict: row ${row} ${what}`, listed([...known]), listed([...keys]) || 'no keys', fix), { row })
-  for (const name of others.length === 0 ? [] : absent) {
-    const key = others.find((other) => isMisspelled(other, name))
-    if (key !== undefined) throw refuse(`lacks column ${name}`, `rename ${key} to ${name}, or add ${name}: null`)
+    new DataError(faultText(`predict: row ${row} ${what}`, listed(names), listed(own.map(brief)) || 'no keys', fix), { row })
+  const absent = names.filter((_, at) => used.has(at) && keys[at] === undefined)
+  const plainOthers = others.map(plainName)
+  for (const name of absent) {
+    const plain = plainName(name)
+    const at = plainOthers.findIndex((other) => isMisspelled(other, plain))
+    if (at >= 0) throw refuse(`lacks column ${name}`, `rename ${others[at]} to ${name}, or add ${name}: null`)
   }
-  if (others.length === keys.size) throw refuse('has no known column', 'name the columns as in training')
-  return absent
+  if (keys.every((key) => key === undefined)) throw refuse('has no known column', 'name the columns as in training')
+  return { keys, absent: absent.map((name, at) => ({ name, similar: at === 0 ? nearestName(name, others.map(brief)) : undefined })) }
 }
+
+const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]/g, '')
 
 /** Other digits, other letters or a longer name mean another column: `q2` for `q1`, `weight` for `height`, or `userId` for `user`. */
 function isMisspelled(key: string, name: string): boolean {
-  const [a, b] = [key, name].map((text) => text.toLowerCase().replaceAll(/[\s_-]/g, ''))
-  if (a === b) return true
-  if (a.length === b.length && [...a].sort().join() !== [...b].sort().join()) return false
-  return a.replaceAll(/\D/g, '') === b.replaceAll(/\D/g, '') && Math.abs(a.length - b.length) < 2 && nearestName(a, [b]) !== undefined
+  if (key === name) return true
+  if (Math.abs(key.length - name.length) > 1) return false
+  if (key.length === name.length && [...key].sort().join() !== [...name].sort().join()) return false
+  return key.replaceAll(/\D/g, '') === name.replaceAll(/\D/g, '') && nearestName(key, [name]) !== undefined
 }
 
 /** An object with its own `toString`, such as a date or a decimal of a database, is a single value. */
-function requireCell(cell: unknown, row: number, column: string): void {
-  if (cell === null || (typeof cell !== 'object' && typeof cell !== 'function')) return
-  if (kinds.object.fits(cell) && !ArrayBuffer.isView(cell) && typeof cell.toString === 'function' && cell.toString !== {}.toString) return
+function checkedCell(cell: unknown, row: number, column: string): unknown {
+  if (cell === null || (typeof cell !== 'object' && typeof cell !== 'function')) return cell
+  const hasText = typeof cell.toString === 'function' && cell.toString !== {}.toString
+  if (hasText && kinds.object.fits(cell) && !ArrayBuffer.isView(cell)) return cell
   const what = `predict: column ${column} cannot be used`
   throw cellFault(row, column, what, 'a number, a text, a boolean, a Date or null', shown(cell), 'give one value for each column')
 }

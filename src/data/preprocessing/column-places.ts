@@ -1,6 +1,6 @@
 type Named = readonly { readonly name: string }[]
 
-const loosely = (name: string): string => name.normalize().trim().toLowerCase()
+export const looseName = (name: string): string => name.normalize().trim().toLowerCase()
 
 /** The position of each wanted column among the given ones, or −1. A name may have another letter case, if only one column then fits. */
 export function columnPlaces(given: Named, wanted: Named): number[] {
@@ -11,7 +11,7 @@ export function columnPlaces(given: Named, wanted: Named): number[] {
   if (!places.includes(-1)) return places
   const [ofGiven, ofWanted] = [given, wanted].map((columns) => {
     const found = new Map<string, number>()
-    for (const [at, { name }] of columns.entries()) found.set(loosely(name), found.has(loosely(name)) ? -1 : at)
+    for (const [at, { name }] of columns.entries()) found.set(looseName(name), found.has(looseName(name)) ? -1 : at)
     return found
   })
   for (const [name, at] of ofWanted) if (places[at] === -1) places[at] = ofGiven.get(name) ?? -1

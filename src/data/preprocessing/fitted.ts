@@ -11,7 +11,7 @@ import type { ScaledColumns } from '../../base/kernels/scale-columns.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import { applySteps, areInOrder, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
 import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
-import { matchedTable } from './matched-table.ts'
+import { matchedTable, type ColumnBlock } from './column-block.ts'
 import { remembered } from './remembered.ts'
 import { featuresOf, type RowBlock } from './row-block.ts'
 import { isRowRule, type Part } from './rule.ts'
@@ -94,7 +94,7 @@ export class Transformation {
   readonly #scratch: Float64Array
 
   /** @throws {DataError} if the columns do not match the training columns */
-  constructor(given: TableRows | Table, fitted: Fitted, training?: Training) {
+  constructor(given: TableRows | Table | ColumnBlock, fitted: Fitted, training?: Training) {
     const { needed, judgedRows, mostRows } = usageOf(fitted)
     const rows = matchedTable(given, fitted, needed)
     this.#table = rows

@@ -11,7 +11,7 @@ import { missingWords } from '../readers/table-columns.ts'
 import { warnOnce } from '../../base/warn.ts'
 import { findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
-import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
+import { faultText, listed, shownText, brief } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
@@ -218,11 +218,8 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   const absent = like.columns.filter((_, at) => places[at] === -1 && needed?.has(at) !== false)
   if (absent.length > 0) {
     const asked = like.columns.filter((_, at) => needed?.has(at) !== false)
-    const [expected, got] = [asked, table.columns].map((columns) => columns.map(({ name }) => name))
-    const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent.map(({ name }) => name))}`
-    const nearest = nearestName(absent[0].name, got)
-    const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
-    throw new DataError(faultText(`data: ${table.name} lacks ${which}`, listed(expected), listed(got), fix))
+    const namesOf = (columns: readonly ColumnInfo[]): string[] => columns.map(({ name }) => name)
+    throw lackingColumns(table.name, namesOf(absent), namesOf(asked), namesOf(table.columns))
   }
   if (!byName && table.columns.length !== like.columns.length) {
     const what = `data: ${table.name} has the wrong number of columns`
@@ -232,9 +229,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   }
   const readers = like.columns.map((column, at) => {
     const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
-    const { translate, ...rest } = column.words
-      ? asWords(own, column.words, missingOf(column))
-      : { translate: asNumbers(table.name, own, column) }
+    const { translate, ...rest } = column.words ? asWords(own, column) : { translate: asNumbers(table.name, own, column) }
     const mayBeRounded = translate && table.dtype === 'float32' && !own.words && (column.words ?? column.date)
     return { ...column, ...rest, translate: mayBeRounded ? warningOfRounding(column, translate) : translate }
   })
@@ -253,6 +248,13 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
       return translate ? values.map((value, i) => (Number.isNaN(value) ? value : translate(value, start + i))) : values
     },
   }
+}
+
+export function lackingColumns(table: string, absent: readonly string[], expected: readonly string[], got: readonly string[]): DataError {
+  const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent)}`
+  const nearest = nearestName(absent[0], got)
+  const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0]}`
+  return new DataError(faultText(`data: ${table} lacks ${which}`, listed(expected), listed(got), fix))
 }
 
 /** Whether both lists have the same columns of plain numbers. This shortcut matters for sparse rows with very many columns. */
@@ -283,32 +285,43 @@ const paddedWords = remembered(
   (words: readonly string[]) => new Map(words.filter((word) => word !== word.trim()).map((word) => [word.trim(), word])),
 )
 
-function asWords(
-  own: ColumnInfo,
-  known: readonly string[],
-  missing: readonly string[],
-): { readonly words: readonly string[]; readonly translate?: Translate } {
+/** Finds the codes of new values in a text column of training. It adds new categories to `words`, after the known ones. */
+export function categoryCoder(column: ColumnInfo) {
+  const known = column.words!
+  const missing = missingOf(column)
   const words = [...known]
   const numbers = numbersOfWords(known)
   const others = new Map(missing.map((text) => [text, Number.NaN]))
   const has = (word: string): boolean => numbers.has(word) || others.has(word)
   // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
-  const isKnown = (word: string): boolean => known.length > 0 && (numbers.has(word) || missing.includes(word))
-  const numberOf = (given: string): number => {
+  const isListed = known.length > 0
+  const isKnown = (word: string): boolean => isListed && (numbers.has(word) || missing.includes(word))
+  const ofText = (given: string): number => {
     const word = withZeros(given, known, isKnown)
     const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim())
     if (spelling !== undefined) return numbers.get(spelling) ?? others.get(spelling)!
+    if (isListed && word !== word.trim()) return ofText(word.trim())
     others.set(word, words.push(word) - 1)
     return words.length - 1
   }
-  if (!own.words) {
-    // A new file may have only numbers in a text column: `01` was read as 1, 0.1 as the nearest float32, and a date as days.
-    const keyOf = (value: number): number => (Number.isInteger(value) ? value : Math.fround(value))
-    const byValue = new Map(known.map((word) => [keyOf(meaningOf(word, own)), word]))
-    const wordOf = (value: number): string => (has(String(value)) ? undefined : byValue.get(keyOf(value))) ?? String(value)
-    return { words, translate: (value) => numberOf(wordOf(value)) }
-  }
-  const translated = own.words.map(numberOf)
+  /** New rows may have numbers in a text column: `01` was read as 1, 0.1 as the nearest float32, and a date as days. */
+  const ofNumber = (value: number, format = plainNumbers): number =>
+    ofText((has(String(value)) ? undefined : wordsByValue(known)(format).get(keyOf(value))) ?? String(value))
+  return { words: words as readonly string[], ofText, ofNumber }
+}
+
+const plainNumbers: ColumnInfo = { name: '' }
+const keyOf = (value: number): number => (Number.isInteger(value) ? value : Math.fround(value))
+const wordsByValue = remembered((known: readonly string[]) =>
+  remembered((format: ColumnInfo) => new Map(known.map((word) => [keyOf(meaningOf(word, format)), word]))),
+)
+
+function asWords(own: ColumnInfo, column: ColumnInfo): { readonly words: readonly string[]; readonly translate?: Translate } {
+  if (own.words === column.words) return { words: column.words! }
+  const { words, ofText, ofNumber } = categoryCoder(column)
+  if (!own.words) return { words, translate: (value) => ofNumber(value, own) }
+  const numbers = numbersOfWords(column.words!)
+  const translated = own.words.map((word) => numbers.get(word) ?? ofText(word))
   return translated.every((number, code) => number === code) ? { words } : { words, translate: (code) => translated[code] }
 }
 
@@ -347,10 +360,15 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   return (code, row) => {
     const value = numbers[code]
     if (!Number.isNaN(value) || isMissing(words[code])) return value
-    const [content, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['text', 'numbers']
-    const what = `data: column ${name} of ${table} contains ${content}`
-    throw cellFault(row, name, what, `${expected}, as in training`, `'${words[code]}'`, 'fix it, or leave the field empty')
+    throw textFault(table, column, words[code], row)
   }
+}
+
+/** The error for a text in a column of numbers or dates. */
+export function textFault(table: string, { name, date }: ColumnInfo, text: string, row: number): DataError {
+  const [content, expected] = date ? ['a text that cannot be read', dateExamples[date]] : ['text', 'numbers']
+  const what = `data: column ${name} of ${table} contains ${content}`
+  return cellFault(row, name, what, `${expected}, as in training`, `'${brief(text)}'`, 'fix it, or leave the field empty')
 }
 
 /** Parses a text in the format of a column. Returns NaN if it is not a number. */
@@ -359,7 +377,9 @@ export function meaningOf(word: string, { date, isAmount = false, decimal }: Pic
   // A decimal point is accepted too, because programs write one even if the training file had a comma.
   const value = decimal ? (isAmount ? amountOf : numberOf)(word, decimal) : Number.NaN
   if (!Number.isNaN(value)) return value
-  return isAmount ? amountOf(word, '.') : (truthOf(word) ?? Number(word))
+  if (isAmount) return amountOf(word, '.')
+  const plain = truthOf(word) ?? Number(word)
+  return Number.isNaN(plain) ? numberOf(word) : plain
 }
 
 /** The values of those texts that are numbers, both exact and rounded to float32. */

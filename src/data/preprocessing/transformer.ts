@@ -15,6 +15,7 @@ import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
 import { warn, warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
+import { type ColumnBlock, datasetOfBlock, isColumnBlock } from './column-block.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -43,7 +44,7 @@ function warnOfFitOptions(who: string, given: readonly unknown[]): void {
 }
 
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
-function withColumns(rows: TransformedRows, columns: Partial<DatasetParts> & Pick<Dataset, 'features'>): Dataset {
+function withColumns(rows: TransformedRows | ColumnBlock, columns: Partial<DatasetParts> & Pick<Dataset, 'features'>): Dataset {
   const made = { normalize: { scale: 1, shift: 0 }, ...columns }
   if (!isDataset(rows)) return setFoldRule(makeDataset({ name: 'rows', ...made }), foldRuleOf(rows))
   const raw = { categories: undefined, dates: undefined, amounts: undefined, missingTexts: undefined, decimal: undefined }
@@ -108,7 +109,14 @@ export abstract class Transformer {
     return this.#transform(rows)
   }
 
-  #transform(rows: TableRows, training?: Training): Dataset {
+  /** {@link transform} for rows that may already have the training columns. @internal */
+  transformBlock(rows: TableRows | ColumnBlock): Dataset {
+    if (!isColumnBlock(rows)) return this.transform(rows)
+    // The method of a user's subclass knows no blocks.
+    return this.transform === Transformer.prototype.transform ? this.#transform(rows) : this.transform(datasetOfBlock(rows, this.fitted))
+  }
+
+  #transform(rows: TableRows | ColumnBlock, training?: Training): Dataset {
     const featureNames = outputNames(this.fitted)
     const features = this.#features(rows, training)
     const test = isDataset(rows) ? rows.test && this.transform(rows.test) : undefined
@@ -127,7 +135,7 @@ export abstract class Transformer {
   }
 
   /** Rows on the disk are transformed when they are read. Their recipe lets each worker do that for its own rows. */
-  #features(rows: TableRows, training?: Training): Dataset['features'] {
+  #features(rows: TableRows | ColumnBlock, training?: Training): Dataset['features'] {
     const transformation = new Transformation(rows, this.fitted, training)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
     if (!raw || costlyColumns(this.fitted.parts) > 0) return transformation.all(this.sparseThreshold)

@@ -21,6 +21,7 @@ import { describeCheck } from '../onnx-checks.ts'
 import type { RawRows } from '../pipeline.ts'
 import { scoreOptions } from '../score-options.ts'
 import { classesOf, fittedSteps, lastStep, type Method, requireTask } from './members.ts'
+import { type Answerer, answerer } from '../../nn/inference/answerer.ts'
 
 /** The result of a method of an ensemble. It is a promise if a member predicts asynchronously. */
 export type Answer<Members extends Member, Value> = AsLateAs<ReturnType<Members['predict']>, Value>
@@ -80,6 +81,11 @@ export abstract class Ensemble<Options extends object, Facts> extends MetaEstima
     const used = new Set(firsts.flatMap((step) => (step instanceof Transformer ? step.fitted.parts.flatMap((part) => part.columns) : all)))
     const parts = [{ name: 'used', columns: all.filter((at) => used.has(at)), steps: [] }]
     return new ColumnTransformer([]).fromJSON({ ...first.toJSON(), columns, parts })
+  }
+
+  /** @internal */
+  override [answerer](): Answerer {
+    return super[answerer](() => this.rawColumns?.fitted)
   }
 
   /** The ensemble as an ONNX file. If a member starts with a transformer, it has one input per used column, as a pipeline has. */

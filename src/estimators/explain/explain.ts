@@ -22,6 +22,7 @@ import {
 import type { Importance } from './permutation-importance.ts'
 import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 import { chooseMethod, headLength, meanSizes, type Method, methodNames, splitRows } from './split-rows.ts'
+import { answerer, notesFor } from '../../nn/inference/answerer.ts'
 
 /** Options of {@link explain}. */
 export interface ExplainOptions extends WorkOptions {
@@ -108,7 +109,7 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
   if (options?.background === undefined)
     throw new ConfigError('explain: background is missing — expected rows to compare with, such as the training rows, got none')
   const { maxBackground = backgroundSize, maxEvaluations = 4000, seed = 1 } = options
-  const given = tableRowsFor('explain', 'rows', model, rows)
+  const given = tableRowsFor('explain', 'rows', model, rows, notesFor(model[answerer]()))
   const sample = sampleRows(tableRowsFor('explain', 'background', model, options.background), maxBackground, seed)
   await using outputs = await openOutputs(model, given)
   const chosen = chosenClass('explain', outputs, options.class)

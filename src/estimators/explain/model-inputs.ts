@@ -3,10 +3,8 @@ import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { wholeRows } from '../../data/rows/whole-rows.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { Ensemble } from '../ensemble/ensemble.ts'
 import { Estimator } from '../estimator.ts'
-import { blocksOf, type Matrix, rowsAsDataset } from '../matrix.ts'
-import { OnnxModel } from '../onnx-model.ts'
+import { blocksOf, type Matrix, rowsAsDataset, isPlainRows } from '../matrix.ts'
 import { Pipeline, type RawRows } from '../pipeline.ts'
 import { rowForm } from '../../nn/inference/model-rows.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -17,7 +15,11 @@ import { isRowRule } from '../../data/preprocessing/rule.ts'
 import { type Column, type ColumnInfo, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import { upTo } from '../../base/up-to.ts'
-import { type Explainable, estimatorOf } from './model-outputs.ts'
+import type { Explainable } from './model-outputs.ts'
+import { answerer } from '../../nn/inference/answerer.ts'
+import { askedColumns, datasetOfBlock } from '../../data/preprocessing/column-block.ts'
+import { readColumns } from '../../data/preprocessing/read-columns.ts'
+import { RowNotes } from '../../data/preprocessing/row-notes.ts'
 
 /** The inputs of the last step of a model. Each has one origin: a column of the table, or the time between two date columns. */
 export interface ModelInputs {
@@ -38,21 +40,20 @@ function stepsBefore(model: Explainable): readonly object[] {
 
 /** The columns that a model uses, if they have names. */
 export function knownColumns(model: Explainable): readonly ColumnInfo[] | undefined {
-  const [first = estimatorOf(model)] = stepsBefore(model)
-  const preparation = first instanceof Ensemble ? first.rawColumns : first
-  if (preparation instanceof Transformer) {
-    const { columns, parts, isNamed } = preparation.fitted
-    const used = new Set(parts.flatMap((part) => part.columns))
-    return isNamed ? columns.filter((_, at) => used.has(at)) : undefined
-  }
-  if (first instanceof Estimator) return first['seen'].columns
-  if (first instanceof OnnxModel) return first.takesColumns ? first.columns : undefined
-  return first instanceof TrainedModel ? first.table.columns : undefined
+  const { inputs } = model[answerer]()
+  return inputs.kind === 'columns' && inputs.like.isNamed ? askedColumns(inputs.like).map((at) => inputs.like.columns[at]) : undefined
 }
 
 /** Converts rows to a form that has columns. @throws {ConfigError} if there are no rows */
-export function tableRowsFor(who: string, name: string, model: Explainable, rows: RawRows): TableRows {
+export function tableRowsFor(who: string, name: string, model: Explainable, rows: RawRows, notes = new RowNotes()): TableRows {
   if (isDataset(rows)) return model instanceof Estimator && model['task'] === 'nothing' ? wholeRows(rows) : rows
+  const { inputs } = model[answerer]()
+  if (inputs.kind === 'columns' && inputs.like.isNamed && isPlainRows(rows)) {
+    const block = readColumns(rows, inputs.like, { dtype: inputs.dtype, notes })
+    notes.add(block)
+    notes.warn(inputs.like)
+    return datasetOfBlock(block, inputs.like)
+  }
   if (Array.isArray(rows) && rows.length > 0)
     return ArrayBuffer.isView(rows[0]) ? rowsAsDataset(rows as Float64Array[]) : (rows as TableRows)
   if (typeof (rows as Matrix | undefined)?.rows === 'number') return rowsAsDataset(rows as Matrix)

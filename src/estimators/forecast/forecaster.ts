@@ -17,6 +17,12 @@ import { endOf, type Frame, isKnown, latestEnd, type Past, pastOf, type Series }
 import { type Continued, forecastImage, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { type Window, windowAt } from './windows.ts'
+import { type Answerer, answerer, type SeriesInputs } from '../../nn/inference/answerer.ts'
+import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
+import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
+import { namedColumns } from '../../data/preprocessing/column-block.ts'
+import { fromRecords } from '../../data/convert/from-records.ts'
+import { present } from '../../base/present.ts'
 
 /** The columns and the settings of a forecaster. */
 export interface Setup extends Frame, Calibration {
@@ -60,6 +66,7 @@ export class Forecaster {
   onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
   readonly #members: readonly Member[]
   readonly #series: readonly Series[]
+  #answerer: Answerer | undefined
 
   /** @internal */
   constructor(setup: Setup, members: readonly Member[], series: readonly Series[]) {
@@ -91,14 +98,14 @@ export class Forecaster {
   }
 
   /** The forecasts of each series. @internal */
-  async continued(options: ContinueOptions = {}): Promise<Continued[]> {
+  async continued(options: ContinueOptions = {}, onNote = this.onNote): Promise<Continued[]> {
     requireOptions('forecast', options, { history: table, horizon: kinds.count, level: share })
     const { history, horizon = this.setup.horizon, level } = options
     if (horizon > this.setup.horizon)
       throw new ConfigError(
         faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'),
       )
-    const all = history ? this.#extended(history) : this.#series
+    const all = history ? this.#extended(history, onNote) : this.#series
     const pasts = all.map((series) => pastOf(series, endOf(series)))
     const bands = (await this.#paths(pasts)).map((path, at) => bandsOf(pasts[at], path.slice(0, horizon), this.setup, level))
     return all.map((series, at) => ({ series, origin: endOf(series), bands: bands[at] }))
@@ -111,7 +118,7 @@ export class Forecaster {
     const ends = new Map(this.#series.map((series) => [idOf(series), endOf(series)]))
     const end = latestEnd(this.#series)
     const windows: Window[] = []
-    for (const series of this.#extended(rows))
+    for (const series of this.#extended(rows, this.onNote))
       for (let origin = ends.get(idOf(series)) ?? end; origin < endOf(series); origin += isKnown(series, origin) ? horizon : 1)
         windows.push(...windowAt(series, origin, horizon))
     if (windows.length === 0)
@@ -121,9 +128,25 @@ export class Forecaster {
     return { ...scores, report: reportOf(this.setup, scores, windows, paths) }
   }
 
-  /** Like {@link forecast} with `history`, in the form in which all models answer. */
-  async predictRows(history: Dataset): Promise<(ForecastRow & { readonly prediction: number })[]> {
-    return (await this.forecast({ history })).map((row) => ({ ...row, prediction: row.forecast }))
+  /** Like {@link forecast} with `history`, in the form in which all models answer. Without rows, it continues the saved series. */
+  predictRows(history: RowsToPredict = [], options: PredictOptions = {}): Promise<(ForecastRow & { readonly prediction: number })[]> {
+    return predictRowsOf(this, history, options) as Promise<(ForecastRow & { readonly prediction: number })[]>
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    this.#answerer ??= {
+      name: 'Forecaster',
+      inputs: seriesInputs(this.setup),
+      task: 'forecast',
+      target: this.setup.target,
+      answer: async (block, options, notes) => {
+        const history = ('given' in block ? block.given : block.rows > 0 ? block : undefined) as Dataset | undefined
+        const forecasts = this.rowsOf(await this.continued({ ...options.forecast, history }, (text) => notes.say(text)))
+        return { rows: forecasts.length, values: forecasts.map(({ forecast }) => forecast), forecasts }
+      },
+    }
+    return this.#answerer
   }
 
   /** Does nothing, because the model has no native memory. */
@@ -160,7 +183,7 @@ export class Forecaster {
     return averaged(await Promise.all(this.#members.map((member) => forecastWith(member, pasts, this.setup))))
   }
 
-  #extended(rows: Dataset): Series[] {
+  #extended(rows: Dataset, onNote: (text: string) => void): Series[] {
     const { target } = this.setup
     if ((rows.targetName ?? target) !== target)
       throw new DataError(faultText('forecast: the rows have another target', target, rows.targetName!, 'set target when you read them'))
@@ -168,11 +191,33 @@ export class Forecaster {
     const all = new Map(this.#series.map((each) => [idOf(each), each]))
     const unseen = series.filter((each) => !all.has(idOf(each))).map(({ key }) => key.join(' '))
     const isLate = series.some((each) => each.start > endOf(all.get(idOf(each)) ?? each) + 1)
-    for (const note of notes) this.onNote(note)
-    if (unseen.length > 0) this.onNote(`these series are new to the model: ${listed(unseen)}`)
-    if (isLate) this.onNote('there is a gap between the saved series and the new rows (pass all rows since the fit)')
+    for (const note of notes) onNote(note)
+    if (unseen.length > 0) onNote(`these series are new to the model: ${listed(unseen)}`)
+    if (isLate) onNote('there is a gap between the saved series and the new rows (pass all rows since the fit)')
     for (const each of series) all.set(idOf(each), joined(all.get(idOf(each)) ?? each, each))
     return [...all.values()]
+  }
+}
+
+function seriesInputs({ by, time, target, textKeys, dates, timeline }: Setup): SeriesInputs {
+  const isText = (name: string): boolean => textKeys.includes(name) || (name === time && timeline.unit !== 'number')
+  const order = (dates === 'day' || dates === 'month') && { dates }
+  return {
+    kind: 'series',
+    like: namedColumns([...by, time, target].map((name) => (isText(name) ? { name, words: [] } : { name }))),
+    datasetOf(records, { decimal, missingValues }) {
+      const given = present({ decimal, missingValues: missingValues && ['', ...missingValues] })
+      return fromRecords(records, {
+        target,
+        task: 'regression',
+        dtype: 'float64',
+        detect: 'full',
+        unlabelled: 'drop',
+        categorical: [...textKeys],
+        ...order,
+        ...given,
+      })
+    },
   }
 }
 

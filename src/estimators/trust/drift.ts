@@ -2,11 +2,14 @@ import { sumOf } from '../../base/sums.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
-import { type ColumnInfo, matchColumns, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
+import { type ColumnInfo, matchColumns, type TableRows, tableOf, type Table } from '../../data/preprocessing/table.ts'
 import { binOf, type ColumnProfile, type Profile } from './profile.ts'
 import { evenSample } from './sample.ts'
 import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
+import type { RowCheck } from '../../data/preprocessing/row-notes.ts'
+import { remembered } from '../../data/preprocessing/remembered.ts'
+import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
 
 /** A number is far outside the training range if it exceeds the range by at least this fraction of its length. */
 const smallestMargin = 0.5
@@ -21,20 +24,23 @@ const rowsPerBlock = 1000
 /** The counts of the new rows in one column. */
 interface Tally {
   readonly column: ColumnProfile
-  readonly bins: Float64Array
+  readonly bins: number[]
   far: number
   farthest: number
 }
 
 /** Compares new rows with the training rows. It takes the rows in blocks, and its memory does not grow with their number. */
-export class DriftCheck {
+export class DriftCheck implements RowCheck {
   readonly #profile: Profile
   readonly #tallies: readonly Tally[]
+  readonly #margin: number
   #sampled = 0
 
   constructor(profile: Profile) {
     this.#profile = profile
-    this.#tallies = profile.columns.map((column) => ({ column, bins: new Float64Array(column.shares.length), far: 0, farthest: 0 }))
+    // With few training rows and many columns, an ordinary row often exceeds some range.
+    this.#margin = Math.max(smallestMargin, 2 * Math.sqrt(profile.columns.length / profile.rows))
+    this.#tallies = profile.columns.map((column) => ({ column, bins: column.shares.map(() => 0), far: 0, farthest: 0 }))
   }
 
   /** Counts a block of raw rows, or a sample of a large block. Columns that the rows lack are skipped. */
@@ -51,11 +57,28 @@ export class DriftCheck {
     const like = Array.from({ length: width }, (_, at): ColumnInfo => ({ name: `x${at}` }))
     for (const { column } of present) like[column.at] = column
     const table = matchColumns(given, { columns: like, isNamed }, new Set(present.map(({ column }) => column.at)))
-    // With few training rows and many columns, an ordinary row often exceeds some range.
-    const margin = Math.max(smallestMargin, 2 * Math.sqrt(columns.length / this.#profile.rows))
-    for (const tally of present) count(tally, table.read(tally.column.at, 0, table.rows), weight, margin)
+    for (const tally of present) count(tally, table.read(tally.column.at, 0, table.rows), weight, this.#margin)
     this.#sampled += given.rows
     return this
+  }
+
+  count(table: Table, start: number, end: number, like: TrainedColumns): void {
+    const used = usedColumns(like)
+    const places = placesByName(like)
+    const scratch = new Float64Array(end - start)
+    for (const tally of this.#tallies) {
+      const { name, words: frequent } = tally.column
+      const at = places.get(name) ?? -1
+      if (!used.has(at) || !table.columns[at].words !== !frequent) continue
+      const values = table.read(at, start, end, scratch)
+      if (frequent) countWords(tally, values, table.columns[at].words!)
+      else count(tally, values, 1, this.#margin)
+    }
+    this.#sampled += end - start
+  }
+
+  notes(): Warning[] {
+    return this.#sampled < fewestRows && !this.#tallies.some(({ far }) => far > 0) ? [] : this.warnings()
   }
 
   /**
@@ -90,6 +113,15 @@ function count(tally: Tally, values: Float64Array, weight: number, margin: numbe
   }
 }
 
+const placesByName = remembered(({ columns }: TrainedColumns) => new Map(columns.map(({ name }, at) => [name, at])))
+const binsOfWords = remembered((column: ColumnProfile) => new Map(column.words!.map((word, code) => [word, binOf(column, code)])))
+
+/** @param words - The texts of the codes */
+function countWords({ column, bins }: Tally, codes: Float64Array, words: readonly string[]): void {
+  const known = binsOfWords(column)
+  for (let row = 0; row < codes.length; row++) bins[Number.isNaN(codes[row]) ? 0 : (known.get(words[codes[row]]) ?? bins.length - 1)]++
+}
+
 /** How much a column differs, and the words for it. */
 type Difference = { readonly label: string; readonly size: number; readonly text: string } | undefined
 
@@ -109,7 +141,7 @@ function farOutside({ column: { label, range }, bins, far, farthest }: Tally, sa
 function shifted({ column, bins }: Tally, sampled: number, trainRows: number): Difference {
   const { label, words, edges = [], shares } = column
   const total = sumOf(bins)
-  const now = Array.from(bins, (rows) => rows / total)
+  const now = bins.map((rows) => rows / total)
   const size = sumOf(now.map((share, bin) => Math.abs(share - shares[bin]))) / 2
   const noise = 0.5 * Math.sqrt(shares.filter(Boolean).length * (1 / sampled + 1 / trainRows))
   if (sampled < fewestRows || !(size > largestDistance + noise)) return undefined

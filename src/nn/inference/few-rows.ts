@@ -8,6 +8,7 @@ import { elementCount } from '../graph/graph.ts'
 import { inputType, type Model } from '../model.ts'
 import { inferenceGraph } from '../training-graph.ts'
 import { remembered } from '../../data/preprocessing/remembered.ts'
+import { isColumnBlock } from '../../data/preprocessing/column-block.ts'
 
 /** The size of the small batch. A batch of one row would use other kernels. */
 export const fewRows = 4
@@ -41,7 +42,7 @@ export function smallBatchFor(rows: unknown, model: Model, isPretrained: boolean
 
 function areFew(rows: unknown, { inputs }: Model): boolean {
   if (typeof rows !== 'object' || rows === null) return false
-  if (isDataset(rows)) return rows.rows <= fewRows
+  if (isDataset(rows) || isColumnBlock(rows)) return rows.rows <= fewRows
   const [name = ''] = Object.keys(inputs)
   const input = inputs[name]
   const first = ('length' in rows ? rows : (rows as Readonly<Record<string, unknown>>)[name]) as ArrayLike<unknown> | undefined

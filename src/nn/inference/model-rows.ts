@@ -17,10 +17,12 @@ import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
 import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { alignColumns, alignedValues } from '../../data/preprocessing/align-columns.ts'
-import { checkedRows } from '../../data/preprocessing/checked-rows.ts'
+import { checkedRows } from '../../data/preprocessing/read-columns.ts'
 import { type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { joinedInputs } from '../join-inputs.ts'
+import { type ColumnBlock, isColumnBlock, namedColumns } from '../../data/preprocessing/column-block.ts'
+import { checkedCells } from '../../data/preprocessing/checked-rows.ts'
 
 /** The columns, preprocessing and classes of the training rows, if they had any. */
 export type ModelTable = ExportOptions
@@ -37,16 +39,20 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
   const columnNames = columns?.map(({ name }) => name)
-  const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
+  const like = preparation?.fitted ?? (columns && namedColumns(columns))
   const elementsOf = (given: InputRows | TableRows): InputRows => {
     if (like) refuseOneRow(given)
-    const rows = like ? checkedRows(given, like) : given
+    // Without preprocessing, a list of numbers is the input of the network.
+    const isInput = !preparation && isListOfRows(given)
+    if (like && isInput) checkedCells(given, like)
+    const rows = like && !isInput ? checkedRows(given, like) : given
     if (preparation) return preparedRows(rows, preparation)
+    if (isColumnBlock(rows)) return featuresFor(model, asScaled(datasetOf(rows, columns!), scaled))
     if (isDataset(rows)) return featuresFor(model, asScaled(columns ? alignColumns(rows, columns) : rows, scaled))
     if (!isList(rows)) return joinRows(model, rows as InputRows)
     if (isListOfRows(rows) && rows[0]!.length === 0) throw new ShapeError('predict: row 0 is empty — expected numbers, got none')
     if (isListOfRows(rows)) return flatten(rows, 'the rows')
-    return columns ? featuresFor(model, asScaled(datasetOf(rows, columns), scaled)) : (rows as unknown as InputRows)
+    return rows as unknown as InputRows
   }
   return {
     isPretrained: origin !== undefined,
@@ -91,8 +97,8 @@ function isList(rows: InputRows | TableRows): rows is Exclude<TableRows, Dataset
   return Array.isArray(rows) && typeof rows[0] === 'object' && rows[0] !== null
 }
 
-function preparedRows(rows: InputRows | TableRows, preparation: Transformer): InputRows {
-  if (isDataset(rows) || isList(rows)) return preparation.transform(rows).features.values
+function preparedRows(rows: InputRows | TableRows | ColumnBlock, preparation: Transformer): InputRows {
+  if (isDataset(rows) || isColumnBlock(rows)) return preparation.transformBlock(rows).features.values
   const { columns } = preparation.fitted
   const words = columns.find((column) => column.words)
   if (typeof (rows as ArrayLike<number>)?.length !== 'number' || typeof (rows as ArrayLike<number>)[0] !== 'number')
@@ -108,7 +114,7 @@ function preparedRows(rows: InputRows | TableRows, preparation: Transformer): In
   return preparation.transform(fromArrays({ features, shape: [values.length / columns.length, columns.length] })).features.values
 }
 
-function datasetOf(rows: TableRows, columns: NonNullable<ModelTable['columns']>): Dataset {
+function datasetOf(rows: ColumnBlock, columns: NonNullable<ModelTable['columns']>): Dataset {
   const values = alignedValues(rows, columns)
   return fromArrays({ features: values, shape: [values.length / columns.length, columns.length] })
 }

@@ -1,10 +1,13 @@
 import { upTo } from '../../base/up-to.ts'
-import { elementsPerSample, outputNamed } from '../graph/graph.ts'
-import type { Model } from '../model.ts'
+import { elementsPerSample, outputNamed, elementCount } from '../graph/graph.ts'
+import { type Model, inputType } from '../model.ts'
 import type { Predictions } from '../predictor.ts'
 import { scoresOf } from '../scores.ts'
 import type { ModelTable } from './model-rows.ts'
 import type { Answers } from './prediction.ts'
+import { type Answerer, type AnswerOptions, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
+import { generates } from './generation/generates.ts'
+import { namedColumns } from '../../data/preprocessing/column-block.ts'
 
 interface Network {
   readonly model: Model
@@ -21,8 +24,42 @@ export function networkClasses({ model, table: { classes, origin } }: Network): 
   return dims === 1 && width > 1 ? upTo(width).map((at) => classes?.[at] ?? at) : undefined
 }
 
-/** Interprets the output of a network. Without the names of classes, it may also be a regression, so its values are kept. */
-export function networkAnswers(network: Network, { shape: [rows = 0], values }: Predictions): Answers {
+/** @param predict - The method `predict` of the network */
+export function networkAnswerer(
+  network: Network,
+  predict: (rows: never, options: AnswerOptions['network']) => Promise<Predictions>,
+): Answerer {
+  const { model, table } = network
   const classes = networkClasses(network)
-  return { rows, values, ...(classes && { classes, scores: scoresOf(network.model), isVector: !network.table.classes }) }
+  // Without the names of classes, the network may also be a regression, so its values are kept.
+  const ofClasses = classes && { classes, scores: scoresOf(model), isVector: !table.classes }
+  return {
+    name: model.name,
+    inputs: networkInputs(network),
+    task: generates(network) ? 'texts' : table.policy ? 'other' : classes ? 'classes' : 'values',
+    classes,
+    async answer(block, options) {
+      const given = 'given' in block ? block.given : 'values' in block ? block.values : block
+      const { shape, values, texts } = await predict(given as never, options.network)
+      return { rows: shape[0] ?? 0, values, ...(texts ? { texts } : options.form !== 'raw' && ofClasses) }
+    },
+  }
+}
+
+function networkInputs({ model, table }: Network): Inputs {
+  if (table.text) return { kind: 'texts', column: table.text.column }
+  if (table.image) return { kind: 'images', resize: table.image }
+  const names = Object.keys(model.inputs)
+  if (names.length !== 1) return { kind: 'other', names }
+  if (table.preparation) return columnInputs(table.preparation.fitted, table.preparation.fitted.dtype)
+  const { shape, dtype } = inputType(model.inputs[names[0]!]!)
+  const numbers: NumberInputs = {
+    kind: 'numbers',
+    name: names[0]!,
+    width: elementCount(shape),
+    // float32 would round large ids.
+    dtype: dtype === 'int32' ? 'float64' : 'float32',
+    isScaled: table.scaled !== undefined,
+  }
+  return table.columns ? { ...numbers, kind: 'columns', like: namedColumns(table.columns) } : numbers
 }

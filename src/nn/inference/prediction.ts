@@ -1,8 +1,4 @@
 /** The form in which every model answers: the rows, options and results of `predictRows`. */
-import { throwIfAborted } from '../../base/abort.ts'
-import { ConfigError, ShapeError } from '../../base/errors.ts'
-import { type KnownOptions, kinds, requireOptions, shown } from '../../base/option-checks.ts'
-import { isDataset } from '../../data/dataset.ts'
 import type { PlainRow, TableRows } from '../../data/preprocessing/table.ts'
 import type { PredictorOptions } from '../predictor.ts'
 import { probabilitiesOf, type Scores } from '../scores.ts'
@@ -28,8 +24,12 @@ export interface Prediction {
 /** A dataset, a list of rows, texts or image files, or a single one of these rows. */
 export type RowsToPredict = TableRows | PlainRow | string
 
-/** Options of `predictRows`. All models accept `signal`. The others are for networks, and a model rejects those that do not apply to it. */
-export type PredictOptions = PredictorOptions & GenerationOptions
+/** Options of `predictRows`. All models accept `signal` and `onNote`. The others are for networks, and other models reject them. */
+export type PredictOptions = PredictorOptions &
+  GenerationOptions & {
+    /** Receives each note about the rows, such as a new category (default: a warning, which a model does not repeat). */
+    readonly onNote?: (text: string) => unknown
+  }
 
 /** The answers for a block of rows, before they become objects or lines of a file. */
 export interface Answers {
@@ -42,63 +42,52 @@ export interface Answers {
   readonly scores?: Scores
   /** Set if a row is a vector, even if it has one element. */
   readonly isVector?: boolean
-}
-
-/**
- * Does the part of `predictRows` that is the same for all models. `predict` gets at least one row, and never a single row without its list.
- * @param known - The options that the model accepts in addition to `signal`
- */
-export async function predictRowsWith(
-  rows: RowsToPredict,
-  options: PredictOptions,
-  predict: (rows: TableRows) => Prediction[] | Promise<Prediction[]>,
-  known: KnownOptions = {},
-): Promise<Prediction[]> {
-  requireOptions('predictRows', options, { ...known, signal: kinds.signal })
-  if (typeof rows !== 'string' && (typeof rows !== 'object' || rows === null || rows instanceof Promise))
-    throw new ConfigError(`predictRows: the rows cannot be read — expected a list of rows or a dataset, got ${shown(rows)}`)
-  throwIfAborted(options.signal)
-  const list = (isOneRow(rows) ? [rows] : rows) as TableRows
-  const count = isDataset(list) ? list.rows : list.length
-  if (count === 0) return []
-  const predictions = await predict(list)
-  throwIfAborted(options.signal)
-  // A network joins its rows into one array, so it would divide rows of a wrong length differently.
-  if (predictions.length !== count && (isDataset(list) || kinds.array.fits(list[0])))
-    throw new ShapeError(`predictRows: the rows have the wrong length — expected values for ${count} rows, got ${predictions.length}`)
-  return predictions
-}
-
-/** A row is a text or an object with cells, whereas named inputs contain only arrays. */
-function isOneRow(rows: RowsToPredict): boolean {
-  if (typeof rows === 'string') return true
-  const isCell = (cell: unknown): boolean => typeof cell !== 'object' || cell === null || cell instanceof Date
-  if (kinds.array.fits(rows) || isDataset(rows) || ('rows' in rows && 'values' in rows && !isCell(rows.values))) return false
-  const cells = Object.values(rows)
-  return cells.length === 0 || cells.some(isCell)
+  /** Without `scores`: the probability of the predicted class of each row, or NaN. */
+  readonly probability?: ArrayLike<number>
+  /** The anomaly score of each row. */
+  readonly anomaly?: ArrayLike<number>
+  /** Set if NaN means that the model cannot predict yet. */
+  readonly mayAbstain?: boolean
+  /** The generated text of each row. */
+  readonly texts?: readonly string[]
+  /** For a forecast: the series, the time and the interval of each value. */
+  readonly forecasts?: readonly object[]
 }
 
 /** Converts a block to one object for each row. If several classes are the most likely, the first one is the prediction. */
 export function predictionsOf(answers: Answers): Prediction[] {
-  const { classes, scores, isVector } = answers
+  const { classes, scores, isVector, anomaly, texts, forecasts } = answers
+  if (texts) return texts.map((prediction) => ({ prediction }))
+  if (forecasts) return forecasts.map((forecast, row) => ({ ...forecast, prediction: answers.values[row]! }))
   return Array.from({ length: answers.rows }, (_, row): Prediction => {
     if (classes && scores) {
       const shares = probabilitiesAt(answers, row)
-      const best = shares.reduce((most, share, at) => (share > shares[most]! ? at : most), 0)
+      const best = mostLikely(shares)
       // `fromEntries` defines its keys, so a class may be called `__proto__`.
       const probabilities = Object.fromEntries(shares.map((share, at) => [classes[at], share]))
       return { prediction: classes[best]!, probability: shares[best]!, probabilities, ...(isVector && { values: valuesAt(answers, row) }) }
     }
-    if (classes) return { prediction: classes[answers.values[row]!]! }
+    if (answers.mayAbstain && Number.isNaN(answers.values[row])) return { prediction: null }
+    if (classes) return { prediction: classes[answers.values[row]!] ?? null, ...bestProbabilityAt(answers, row) }
     const values = valuesAt(answers, row)
     if (values.length > 1) return { prediction: null, values }
-    return { prediction: values[0]!, ...(isVector && { values }) }
+    return { prediction: values[0]!, ...(isVector && { values }), ...(anomaly && { score: anomaly[row]! }) }
   })
 }
 
-/** The probability of each class in one row. */
+export const mostLikely = (shares: readonly number[]): number => shares.reduce((most, share, at) => (share > shares[most]! ? at : most), 0)
+
+/** The probability of the predicted class, for a model that has no others. */
+export function bestProbabilityAt({ probability }: Answers, row: number): { readonly probability?: number } {
+  return probability && !Number.isNaN(probability[row]) ? { probability: probability[row]! } : {}
+}
+
+/** The probability of each class in one row. It is NaN where the model gives none. */
 export function probabilitiesAt(answers: Answers, row: number): number[] {
-  return probabilitiesOf(rowAt(answers, row), answers.scores!)
+  const { classes = [], scores, values, probability } = answers
+  if (scores) return probabilitiesOf(rowAt(answers, row), scores)
+  const best = probability?.[row] ?? Number.NaN
+  return classes.map((_, at) => (at === values[row] ? best : classes.length === 2 ? 1 - best : Number.NaN))
 }
 
 /** The values of one row. A float32 becomes the shortest decimal, of 6 to 9 digits, that converts back to it. */

@@ -24,8 +24,10 @@ import { type GenerationOptions, generationOptions } from './generation/generati
 import { containsEstimator } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
-import { networkAnswers } from './network-answers.ts'
-import { type Prediction, type PredictOptions, predictionsOf, predictRowsWith, type RowsToPredict } from './prediction.ts'
+import { networkAnswerer } from './network-answers.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from './prediction.ts'
+import { type Answerer, answerer } from './answerer.ts'
+import { predictRowsOf } from './predict-rows.ts'
 
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
@@ -43,6 +45,7 @@ export class TrainedModel implements AsyncDisposable {
   readonly table: ModelTable
   readonly #kept = new KeptPredictor()
   readonly #keptForFew = new KeptPredictor()
+  #answerer: Answerer | undefined
 
   constructor(model: Model, values: Readonly<Record<string, Float32Array>>, table: ModelTable = {}) {
     this.model = model
@@ -91,12 +94,14 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Predicts one object for each row, as every model does. It accepts the rows and options of {@link predict}. */
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    const predict = async (list: TableRows): Promise<Prediction[]> => {
-      const output = await this.predict(list, options)
-      return output.texts?.map((prediction) => ({ prediction })) ?? predictionsOf(networkAnswers(this, output))
-    }
     const known = { batchSize: kinds.count, intraOpThreads: kinds.count, ...(generates(this) && generationOptions) }
-    return predictRowsWith(rows, options, predict, known)
+    return predictRowsOf(this, rows, options, known)
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    this.#answerer ??= networkAnswerer(this, (rows, options) => this.predict(rows, options))
+    return this.#answerer
   }
 
   async #generate(rows: unknown, options: PredictorOptions & GenerationOptions): Promise<Predictions> {

@@ -1,12 +1,13 @@
 /** Finds the texts in rows of any form, and turns them into rows of tokens. */
 import { type Dataset, isDataset } from '../../data/dataset.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { cached } from '../cached.ts'
 import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tokenizerOf } from './tokenizer.ts'
+import { chosenColumn, sampleRows, textColumnOf } from '../../data/text-column.ts'
 
 /** The texts of some rows. A missing text is empty. */
 export interface Texts {
@@ -39,9 +40,7 @@ export function textsOf(rows: unknown, column: string | undefined): Texts {
   if (!rows.some((row) => typeof row === 'object' && row !== null)) return { texts: rows.map(cellText) }
   // The cells are read directly, because a table would turn a text such as `None` or `1984` into something else.
   const cell = (row: unknown, name: string): unknown => (row as Readonly<Record<string, unknown>> | undefined)?.[name]
-  const first = rows.slice(0, sampleRows)
-  const names = [...new Set(first.flatMap((row) => (typeof row === 'object' && row ? Object.keys(row as object) : [])))]
-  const name = chosenColumn('the list', names, column, (each) => first.map((row) => cell(row, each)).filter(isText))
+  const name = textColumnOf(rows, column)
   return { texts: rows.map((row) => cellText(cell(row, name))), column: name }
 }
 
@@ -51,9 +50,6 @@ function cellText(cell: unknown, row?: number): string {
   const where = row === undefined ? '' : ` in row ${row}`
   throw new DataError(faultText('predict: the texts cannot be read', 'a text', `${shown(cell)}${where}`, 'give only texts, or only rows'))
 }
-
-/** The column is chosen from this many rows. */
-const sampleRows = 1000
 
 function textsOfTable(rows: Dataset, column: string | undefined): Texts {
   const table = tableOf(rows)
@@ -66,22 +62,6 @@ function textsOfTable(rows: Dataset, column: string | undefined): Texts {
 function textColumn({ columns, rows, read }: Table, at: number): string[] {
   const { words } = columns[at]!
   return Array.from(read(at, 0, rows), (code) => (Number.isNaN(code) ? '' : (words?.[code] ?? String(code))))
-}
-
-/** A table with one column of texts needs no particular name, so that a file of new texts may have any header. */
-function chosenColumn(
-  where: string,
-  names: readonly string[],
-  asked: string | undefined,
-  sample: (name: string) => readonly string[],
-): string {
-  if (asked !== undefined && names.includes(asked)) return asked
-  const lengths = names.map(sample).map((texts) => texts.reduce((sum, text) => sum + text.length, 0) / Math.max(1, texts.length))
-  const longest = lengths.reduce((best, length, at) => (length > lengths[best]! ? at : best), 0)
-  if (lengths[longest]! > 0 && (asked === undefined || names.length === 1)) return names[longest]!
-  const [expected, fix] =
-    asked === undefined ? ['a column of text', 'this model reads texts'] : [`the column ${asked}`, 'rename the column, or choose another']
-  throw new DataError(faultText(`text: ${where} has no texts for the model`, expected, listed(names) || 'no columns', fix))
 }
 
 /** The tokens of each text. Equal texts share their array. */

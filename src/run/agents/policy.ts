@@ -2,7 +2,7 @@ import { type Stoppable, throwIfAborted } from '../../base/abort.ts'
 import { DataError, ShapeError } from '../../base/errors.ts'
 import type { PolicyJSON } from '../../nn/onnx/metadata.ts'
 import { isDataset } from '../../data/dataset.ts'
-import { type Prediction, type PredictOptions, predictionsOf, predictRowsWith, type RowsToPredict } from '../../nn/inference/prediction.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
 import type { Predictor } from '../../nn/predictor.ts'
 import { kinds, requireOptions, shown } from '../../base/option-checks.ts'
 import { bestAction } from '../../systems/reinforcement/parts/acting/choose.ts'
@@ -20,6 +20,10 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { picturesOf } from '../../systems/reinforcement/parts/pictures.ts'
 import { rng } from '../../base/rng.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { type Answerer, answerer, type Block, type ValueBlock } from '../../nn/inference/answerer.ts'
+import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
+import { policyAnswerer } from './policy-answerer.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
 
 /** The random stream of the episodes that a trained policy plays. Neither training nor its evaluations use it. */
 const playStream = 901
@@ -60,33 +64,40 @@ export class Policy<Action = number> implements AsyncDisposable {
    */
   async act(observation: ArrayLike<number>): Promise<Action> {
     const { actions, bounds } = this.environment
-    const state = stateOf(this.environment, observation)
+    const output = await this.#output(stateOf(this.environment, observation))
+    if (bounds === undefined) return bestAction(output, 0, actions) as Action
+    return output.slice(0, actions).map((value, i) => Math.min(bounds.high[i]!, Math.max(bounds.low[i]!, value))) as Action
+  }
+
+  #output(state: Float32Array): Promise<Float32Array> {
     const memory = this.#memory
-    const answer = this.#last.then(async () => {
+    const output = this.#last.then(async () => {
       this.#predictor ??= this.model.predictor({ batchSize: 1 })
       const { values } = await (await this.#predictor).predict(memory.length === 0 ? state : { state, memory })
       memory.set(values.subarray(values.length - memory.length))
       return values
     })
-    this.#last = answer.catch(() => undefined)
-    const output = await answer
-    if (bounds === undefined) return bestAction(output, 0, actions) as Action
-    return output.slice(0, actions).map((value, i) => Math.min(bounds.high[i]!, Math.max(bounds.low[i]!, value))) as Action
+    this.#last = output.catch(() => undefined)
+    return output
   }
 
-  /** Predicts one object for each row, as every model does. It calls {@link act} for each observation, in order. */
-  predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return predictRowsWith(rows, options, async (list) => {
-      const predictions: Prediction[] = []
+  /** Predicts one object for each row, as every model does. Like {@link act}, it reads the observations in order. */
+  async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
+    const predictions = await predictRowsOf(this, rows, options)
+    return this.environment.bounds ? predictions : predictions.map(({ prediction }) => ({ prediction }))
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    const answer: Answerer['answer'] = async (block) => {
       // A rejected call must not change the memory, so all rows are checked first.
-      for (const observation of observationsOf(list).map((each, row) => stateOf(this.environment, each, row))) {
-        const action = (await this.act(observation)) as number | Float32Array
-        predictions.push(
-          typeof action === 'number' ? { prediction: action } : predictionsOf({ rows: 1, values: action, isVector: true })[0]!,
-        )
-      }
-      return predictions
-    })
+      const states = observationsOf(block).map((each, row) => stateOf(this.environment, each, row))
+      const outputs: Float32Array[] = []
+      for (const state of states) outputs.push(await this.#output(state))
+      return { rows: states.length, values: concatenate(Float32Array, outputs) }
+    }
+    const inputs = { kind: 'numbers', name: 'state', width: widthOf(this.environment), dtype: 'float32' } as const
+    return policyAnswerer({ name: this.model.model.name, inputs, task: 'other', answer }, this.environment)
   }
 
   /** Clears the memory of a recurrent policy. Call it at the start of each episode. */
@@ -169,12 +180,13 @@ function stateOf(environment: EnvironmentInfo, observation: ArrayLike<unknown>, 
   })
 }
 
-/** Anything other than a dataset or a list of rows counts as one observation, which `act` then checks. */
-function observationsOf(given: object): readonly ArrayLike<number>[] {
-  if (!isDataset(given))
-    return Array.isArray(given) && (given.length === 0 || given.some((row) => Object(row) === row)) ? given : [given as ArrayLike<number>]
-  const { rows, features, normalize } = given
-  const all = Float32Array.from(features.values, (value) => value * normalize.scale + normalize.shift)
+/** Anything other than a dataset or a list of rows counts as one observation. */
+function observationsOf(block: Block): readonly ArrayLike<number>[] {
+  if ('given' in block) return [block.given as ArrayLike<number>]
+  const { rows } = block
+  const all = isDataset(block)
+    ? Float32Array.from(block.features.values, (value) => value * block.normalize.scale + block.normalize.shift)
+    : (block as ValueBlock<Float32Array>).values
   const width = all.length / rows
   return Array.from({ length: rows }, (_, row) => all.subarray(row * width, (row + 1) * width))
 }

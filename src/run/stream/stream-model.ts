@@ -1,12 +1,11 @@
-import { isDataset } from '../../data/dataset.ts'
-import { checkedRows } from '../../data/preprocessing/checked-rows.ts'
+import { checkedRows } from '../../data/preprocessing/read-columns.ts'
 import { requireNumbers } from '../../data/require-numbers.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { streamModelKind } from '../../nn/inference/is-estimator.ts'
-import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../../nn/inference/prediction.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
 import { kinds, requireKind } from '../../base/option-checks.ts'
-import { matchColumns, type Table, type TableRows, tableOf } from '../../data/preprocessing/table.ts'
+import type { TableRows } from '../../data/preprocessing/table.ts'
 import { readSaved } from '../../base/files/read-saved.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { systems } from '../../systems/index.ts'
@@ -14,9 +13,13 @@ import { isStreamSystem, type StreamSystem } from '../../systems/streams/parts/d
 import { PreparedBlock } from '../../systems/streams/parts/prepared-block.ts'
 import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
 import type { State } from '../../engine/roles/role.ts'
-import { predictionAt, type RowPrediction } from './predictions.ts'
+import { predictionAt, type RowPrediction, type Predicted } from './predictions.ts'
 import { derive } from './rows/derived-features.ts'
 import { categoriesOf, type StreamTable, valueColumns } from './rows/stream-table.ts'
+import { type Answerer, answerer, columnInputs } from '../../nn/inference/answerer.ts'
+import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
+import { type ColumnBlock, matchedTable, rawColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
+import { remembered } from '../../data/preprocessing/remembered.ts'
 
 /** The name of the model in a run folder. */
 export const modelFile = 'model.safetensors'
@@ -31,6 +34,7 @@ export class StreamModel {
   /** @internal */
   readonly table: StreamTable
   readonly #options: Readonly<Record<string, unknown>>
+  #answerer: Answerer | undefined
 
   /** @internal */
   constructor(system: StreamSystem, options: Readonly<Record<string, unknown>>, table: StreamTable, state: State) {
@@ -70,10 +74,15 @@ export class StreamModel {
 
   /** Predicts a dataset or a list of rows. Columns are matched by name, or else by position. @throws {DataError} for a bad row */
   predict(rows: TableRows): RowPrediction[] {
+    if (Array.isArray(rows) && rows.length === 0) return []
+    const predicted = this.#predicted(checkedRows(rows, columnsOf(this.table)))
+    return Array.from(predicted.predictions, (_, row) => predictionAt(this.table, predicted, row))
+  }
+
+  #predicted(rows: TableRows | ColumnBlock): Predicted {
     const { table, state } = this
     const { stream } = this.system
-    if (Array.isArray(rows) && rows.length === 0) return []
-    const given = this.#matched(rows)
+    const given = matchedTable(rows, columnsOf(table))
     const width = categoriesOf(table).length
     const blockRows = Math.max(1, Math.min(mostBlockRows, given.rows))
     const names = valueColumns(table).map(({ name }) => name)
@@ -81,7 +90,7 @@ export class StreamModel {
     block.preparation.state.set(state['stream:preparation']!.values as Float64Array)
     block.classes = state['stream:classes']!.values[0]!
     const raw = { rows: blockRows, features: new Float64Array(blockRows * width), targets: new Float64Array(blockRows) }
-    const found: RowPrediction[] = []
+    const found = { predictions: new Float64Array(given.rows), details: new Float64Array(given.rows) }
     for (const { start, end } of cutRange({ start: 0, end: given.rows }, blockRows)) {
       const columns = table.features.map((_, j) => given.read(j, start, end))
       for (const [j, { words }] of table.features.entries())
@@ -96,14 +105,36 @@ export class StreamModel {
       requireNumbers('predict: the rows cannot be used', checked, width, { missing: true, names }, { row: start })
       stream.predict(state, block, block.shape)
       block.restoreUnits()
-      for (let row = 0; row < block.rows; row++) found.push(predictionAt(table, block, row))
+      found.predictions.set(block.predictions.subarray(0, block.rows), start)
+      found.details.set(block.details.subarray(0, block.rows), start)
     }
     return found
   }
 
   /** Predicts one object for each row, as every model does. For anomalies, the prediction is the score. */
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return predictRowsWith(rows, options, (list) => this.predict(list).map(predictionOf))
+    return predictRowsOf(this, rows, options)
+  }
+
+  /** @internal */
+  [answerer](): Answerer {
+    const { features, task, target, isNamed, maxCategories } = this.table
+    const classes = task === 'classification' ? this.classes : undefined
+    const partlyListed = features.flatMap(({ words }, at) => (words?.length === maxCategories - 1 ? [at] : []))
+    this.#answerer ??= {
+      name: this.system.id,
+      inputs: { ...columnInputs(columnsOf(this.table), 'float64'), partlyListed },
+      task: classes ? 'classes' : task === 'regression' ? 'values' : 'other',
+      classes,
+      givesOnlyBest: true,
+      target: isNamed ? target?.name : undefined,
+      answer: async (block) => {
+        const { predictions: values, details } = this.#predicted(('given' in block ? block.given : block) as TableRows | ColumnBlock)
+        const answers = { rows: values.length, values, mayAbstain: true }
+        return classes ? { ...answers, classes, probability: details } : task === 'anomalies' ? { ...answers, anomaly: values } : answers
+      },
+    }
+    return this.#answerer
   }
 
   /** Does nothing, because the model has no native memory. So all models can be closed alike. */
@@ -126,19 +157,12 @@ export class StreamModel {
     }
     replaceFile(path, encodeSafetensors(this.state, notes))
   }
-
-  /** A list of values may have all fields of a row of the stream. An object may lack keys, as in the stream. */
-  #matched(rows: TableRows): Table {
-    const { features: columns, names, isNamed } = this.table
-    const picked = (row: unknown): unknown =>
-      Array.isArray(row) && row.length === names.length ? columns.map(({ field }) => row[field] as unknown) : row
-    const like = { columns, isNamed }
-    const own = isDataset(rows) || !Array.isArray(rows) ? rows : (rows.map(picked) as TableRows)
-    return matchColumns(tableOf(checkedRows(own, like)), like)
-  }
 }
 
-function predictionOf({ class: name, probability, value, cluster, anomaly }: RowPrediction): Prediction {
-  const prediction = name ?? value ?? cluster ?? anomaly ?? null
-  return { prediction, ...(typeof probability === 'number' && { probability }), ...(typeof anomaly === 'number' && { score: anomaly }) }
-}
+/** A list of values may have all fields of a row of the stream. */
+const columnsOf = remembered(
+  ({ features, names, isNamed }: StreamTable): TrainedColumns => ({
+    ...rawColumns(features, isNamed),
+    fields: { length: names.length, places: features.map(({ field }) => field) },
+  }),
+)

@@ -2,7 +2,7 @@
 import { csvOptions, type CsvOptions } from '../../data/readers/csv-options.ts'
 import type { StreamTask } from '../../systems/streams/parts/block.ts'
 import { mostCategories } from '../../systems/streams/parts/running-preparation.ts'
-import { integerIn, type Kind, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
+import { integerIn, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import type { RunEvent } from '../options/events.ts'
 import { spreadOptions } from '../options/known-options.ts'
@@ -126,7 +126,6 @@ export interface StreamRun extends RunRecord, StreamProgress {
   readonly dir?: string
 }
 
-const callback: Kind = { expected: 'a function', fits: (value) => typeof value === 'function' }
 const hasMember = (value: unknown, ...names: readonly PropertyKey[]): boolean =>
   typeof value === 'object' && value !== null && names.some((name) => name in value)
 const { memory: _, passes: __, ...spread } = spreadOptions
@@ -151,8 +150,8 @@ export const streamChecks: KnownOptions = {
   format: oneOf('csv', 'jsonl'),
   exact: kinds.flag,
   checkpointEverySeconds: kinds.notNegative,
-  onPrediction: callback,
-  onEvent: callback,
+  onPrediction: kinds.callback,
+  onEvent: kinds.callback,
   signal: kinds.signal,
   ...Object.fromEntries(readingNames.map((name) => [name, csvOptions[name]!])),
   ...spread,

@@ -1,10 +1,11 @@
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
-import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
+import { addReadingFlags } from '../predict/reading-flags.ts'
+import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 
 /** The flags of `tutti evaluate`. */
-export interface EvaluateFlags extends ReadingFlags {
+export interface EvaluateFlags extends FileReading {
   readonly weight?: string
   readonly out?: string
 }

@@ -3,7 +3,7 @@ import { DataError } from '../../../base/errors.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { listed } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
-import { type Dataset, isDataset } from '../../../data/dataset.ts'
+import type { Dataset } from '../../../data/dataset.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { take } from '../../../data/rows/take.ts'
 import { alignRows, joinAligned } from '../../../estimators/explain/aligned-rows.ts'
@@ -21,17 +21,20 @@ import { rankingOf, verdictOf } from '../../../estimators/trust/verdict.ts'
 import { type Warning, warningText } from '../../../estimators/trust/warning.ts'
 import type { Output } from '../../terminal/output.ts'
 import { lateProgress, showLongWork } from '../../terminal/progress.ts'
-import type { Answer } from '../predict/answers.ts'
-import { fileRows, inFile } from '../predict/file-rows.ts'
-import { RowWarnings } from '../predict/row-warnings.ts'
 import type { EvaluateFlags } from './evaluate.ts'
-import type { Evaluated } from './open-evaluated.ts'
 import type { Truth } from './read-truth.ts'
+import type { Opened } from '../../../estimators/predict/open-answerer.ts'
+import { notesFor } from '../../../nn/inference/answerer.ts'
+import { answerFile } from '../../../estimators/predict/file-blocks.ts'
+import { type PrintedNotes, printNotes } from '../predict/print-notes.ts'
+import { withTableFlags } from '../../options/table-flags.ts'
+import { estimatorRows } from '../../../estimators/estimator-answers.ts'
+import { type Answers, mostLikely, probabilitiesAt, valuesAt } from '../../../nn/inference/prediction.ts'
 
 interface Evaluating {
   /** The file of the model. */
   readonly source: string
-  readonly opened: Evaluated
+  readonly opened: Opened
   readonly flags: EvaluateFlags
   readonly output: Output
 }
@@ -44,27 +47,29 @@ export async function judgeFile(
   file: string,
   truth: Truth,
   { source, opened, flags, output }: Evaluating,
-): Promise<Findings & { scores: Scores }> {
-  const { model, classNames } = opened
-  const checks = new RowWarnings(source, opened, output)
+): Promise<Findings & Pick<PrintedNotes, 'notes'> & { scores: Scores }> {
+  const { answerer } = opened
+  const { inputs } = answerer
+  const model = opened.kind === 'stream' || opened.kind === 'forecaster' ? undefined : opened.model
+  const classNames = answerer.classes?.map(String) ?? []
+  const notes = notesFor(answerer)
+  const options = inputs.kind === 'texts' ? {} : { network: { batchSize: 256 } }
   const sampled = evenValues(scoredRows(truth), mostRows)
   const pieces: Dataset[] = []
-  async function* predictions(): AsyncGenerator<readonly Answer[]> {
+  async function* predictions(): AsyncGenerator<Answers> {
     using progress = lateProgress(output, { title: 'evaluate', unit: 'rows' })
     const { target: _, ...reading } = flags
-    const blocks =
-      opened.readRows?.(file, reading, {}, (line) => progress.note(line)) ??
-      fileRows(file, opened, { ...reading, ...(truth.columns.length > 0 && { target: 'none', keep: truth.columns }), batchSize: 4096 }, {})
+    const others = inputs.kind !== 'texts' && truth.columns.length > 0 && { target: 'none', keep: truth.columns }
+    const context = { notes, onGuess: (line: string) => progress.note(withTableFlags(line)) }
     let done = 0
-    for await (const { count, values } of blocks) {
-      const first = done
-      yield await opened.answer(values, count).catch((error: unknown) => Promise.reject(inFile(error, file, first)))
-      done += count
+    for await (const { block, answers } of answerFile(file, answerer, { ...reading, ...others, ...options }, context)) {
+      yield answers
+      const places = Int32Array.from(sampled, (row) => row - done).filter((row) => row >= 0 && row < block.rows)
+      done += block.rows
       progress.update(done, undefined, truth.targets.length)
-      if (!isDataset(values)) continue
-      checks.add(values, first === 0 ? file : undefined)
-      const places = Int32Array.from(sampled, (row) => row - first).filter((row) => row >= 0 && row < count)
-      if (places.length > 0 && isTable(values) && opened.input.width <= mostColumns) pieces.push(take(values, places))
+      if (places.length === 0 || 'values' in block || !('width' in inputs) || inputs.width > mostColumns) continue
+      const rows = estimatorRows(block, inputs) as Dataset
+      if (isTable(rows)) pieces.push(take(rows, places))
     }
   }
   const { scores, sample } = await scoreAnswers(predictions(), truth, classNames)
@@ -73,20 +78,22 @@ export async function judgeFile(
     ...newClassWarnings(truth, classNames),
     ...fewRowsWarnings(scores, 'add rows'),
   ]
-  const warnings = [...own, ...(checks.report() ?? [])]
+  const said = printNotes(notes, answerer, output)
+  const warnings = [...own, ...(said.warnings ?? [])]
   for (const warning of own) output.note(warningText(warning))
   const verdict = verdictOf(scores, sample, warnings)
-  if (pieces.length === 0 || verdict.code === 'untested') return { scores, sample, warnings, verdict, importances: [], drivers: [] }
+  if (pieces.length === 0 || verdict.code === 'untested')
+    return { scores, sample, notes: said.notes, warnings, verdict, importances: [], drivers: [] }
 
   const rows = joinAligned(alignRows('evaluate', pieces, model && knownColumns(model)))
   const score = async (x: Dataset): Promise<number> => {
-    const found = await scoreAnswers([await opened.answer(x, x.rows)], truthAt(truth, sampled), classNames)
+    const found = await scoreAnswers([await answerer.answer(x, options, notes)], truthAt(truth, sampled), classNames)
     return scores.task === 'classes' && verdict.code === 'ranks-better' ? rankingOf(scores, found.sample).area : mainScore(found.scores)
   }
   const importances = await showLongWork(output, { title: 'feature importances', unit: 'columns' }, (onProgress) =>
     permutationImportance({ score }, rows, { onProgress }),
   )
-  return { scores, sample, warnings, verdict, importances, drivers: await driversOf(model, rows, importances, verdict) }
+  return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers: await driversOf(model, rows, importances, verdict) }
 }
 
 function trainingFileWarnings(source: string, file: string, { rows }: Scores): Warning[] {
@@ -115,7 +122,7 @@ function truthAt(truth: Truth, rows: Float64Array): Truth {
 
 /** Scores blocks of predictions. The baseline is the best constant for these rows. @param known - The classes of the model */
 async function scoreAnswers(
-  blocks: AsyncIterable<readonly Answer[]> | Iterable<readonly Answer[]>,
+  blocks: AsyncIterable<Answers> | Iterable<Answers>,
   truth: Truth,
   known: readonly string[],
 ): Promise<{ scores: Scores; sample: PredictedSample }> {
@@ -126,24 +133,18 @@ async function scoreAnswers(
     weights,
   )
   const tally = known.length > 0 ? classTally(classes, usual) : valueTally(usual, usual)
-  const codes = new Map(known.map((name, at) => [name, at]))
   const sampled = evenValues(rows, sampleSize(known.length))
   const values = new Float64Array(sampled.length * Math.max(1, known.length)).fill(Number.NaN)
   let [row, next] = [-1, 0]
   for await (const answers of blocks)
-    for (const answer of answers) {
+    for (let at = 0; at < answers.rows; at++) {
       if (Number.isNaN(truth.targets[++row] ?? Number.NaN)) continue
-      const ranked = 'classes' in answer ? answer.classes : []
-      const predicted = 'values' in answer && answer.values.length === 1 ? answer.values[0] : codes.get(String(ranked[0]?.class))
+      const all = answers.classes ? probabilitiesAt(answers, at) : valuesAt(answers, at)
+      const predicted = answers.scores ? mostLikely(all) : answers.classes ? answers.values[at] : all.length === 1 ? all[0] : undefined
       if (predicted === undefined || !Number.isFinite(predicted))
         throw new DataError(`evaluate: the prediction for row ${row + 1} cannot be scored — expected one class or one finite number`)
       tally.add(predicted, truth.targets[row]!, truth.weights?.[row] ?? 1)
-      if (row !== sampled[next]) continue
-      if (known.length === 0) values[next] = predicted
-      // The model of a stream gives only the probability of its best class.
-      if (known.length === 2) values[2 * next + 1 - predicted] = 1 - (ranked[0]!.probability ?? Number.NaN)
-      for (const each of ranked) values[next * known.length + codes.get(String(each.class))!] = each.probability ?? Number.NaN
-      next++
+      if (row === sampled[next]) values.set(all, next++ * all.length)
     }
   if (row + 1 !== truth.targets.length)
     throw new DataError(`evaluate: the targets do not match the rows — expected ${row + 1} targets, got ${truth.targets.length}`)

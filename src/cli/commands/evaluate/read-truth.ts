@@ -9,11 +9,11 @@ import { findReader } from '../../../data/readers/find-reader.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex, missingLabels } from '../../../data/readers/table-columns.ts'
 import { findCategory, truthOf } from '../../../data/spellings.ts'
-import { rowOptions } from '../predict/file-rows.ts'
-import { columnNames, keptRows } from '../predict/kept-columns.ts'
-import { isSeparatedText } from '../predict/row-blocks.ts'
+import { columnNames, keptRows } from '../../../estimators/predict/kept-columns.ts'
+import { isSeparatedText } from '../../../estimators/predict/row-blocks.ts'
 import type { EvaluateFlags } from './evaluate.ts'
-import type { Evaluated } from './open-evaluated.ts'
+import { rowOptions } from '../../../estimators/predict/file-reading.ts'
+import type { Answerer } from '../../../nn/inference/answerer.ts'
 
 /** The right predictions for the rows of a file. */
 export interface Truth {
@@ -28,13 +28,14 @@ export interface Truth {
 }
 
 /** @throws {DataError} if the file has no usable targets, or an invalid value or weight */
-export async function readTruth(file: string, model: Evaluated, flags: EvaluateFlags, note: (text: string) => void): Promise<Truth> {
+export async function readTruth(file: string, model: Answerer, flags: EvaluateFlags, note: (text: string) => void): Promise<Truth> {
   const fault = (what: string, expected: string, got: string, fix = 'name the target column with --target'): DataError =>
     new DataError(faultText(`evaluate: ${basename(file)} has ${what}`, expected, got, fix))
-  const features = model.table.preparation?.fitted.columns ?? model.table.columns ?? []
+  const features = model.inputs.kind === 'columns' ? model.inputs.like.columns : []
+  const classNames = model.classes?.map(String) ?? []
   const { name, columns, texts } = await readTexts(file, flags, (names) => {
     const isCalled = (wanted?: string) => (each: string) => each.toLowerCase() === wanted?.toLowerCase()
-    const { targetName } = model
+    const targetName = model.target
     const spare = names.filter((each) => each !== flags.weight && !features.some((column) => isCalled(column.name)(each)))
     const found =
       spare.length === 1 && targetName === undefined
@@ -45,7 +46,7 @@ export async function readTruth(file: string, model: Evaluated, flags: EvaluateF
     return found
   })
   const missing = new Set([...missingLabels, ...missingTexts(features), ...(flags.missingValues ?? [])])
-  const isMissing = (row: number): boolean => missing.has(texts[0]![row]!) && !model.classNames.includes(texts[0]![row]!)
+  const isMissing = (row: number): boolean => missing.has(texts[0]![row]!) && !classNames.includes(texts[0]![row]!)
   const numbersOf = (cells: readonly string[], kind: string, least: number): Float64Array => {
     const point =
       flags.decimal ??
@@ -65,17 +66,17 @@ export async function readTruth(file: string, model: Evaluated, flags: EvaluateF
       )
     })
   }
-  const classes = [...model.classNames]
+  const classes = [...classNames]
   const codes = new Map<string, number>()
   const classOf = (text: string, row: number): number => {
-    if (!codes.has(text)) codes.set(text, isMissing(row) ? Number.NaN : (findClass(text, model.classNames) ?? classes.push(text) - 1))
+    if (!codes.has(text)) codes.set(text, isMissing(row) ? Number.NaN : (findClass(text, classNames) ?? classes.push(text) - 1))
     return codes.get(text)!
   }
   const targets = classes.length > 0 ? Float64Array.from(texts[0]!, classOf) : numbersOf(texts[0]!, 'target', Number.NEGATIVE_INFINITY)
   const weights = texts[1] && numbersOf(texts[1], 'weight', 0)
   if (targets.every(Number.isNaN)) throw fault('no targets', `a row with a value of ${name}`, 'none', 'for such rows, use tutti predict')
-  if (classes.length > 0 && !targets.some((code) => code < model.classNames.length))
-    throw fault(`no class of the model in ${name}`, listed(model.classNames), listed(classes.slice(model.classNames.length)))
+  if (classes.length > 0 && !targets.some((code) => code < classNames.length))
+    throw fault(`no class of the model in ${name}`, listed(classNames), listed(classes.slice(classNames.length)))
   if (weights && !weights.some(Boolean)) throw fault('no weights', 'a weight above 0', '0 in all rows', 'check --weight')
   return { name, columns, classes, targets, weights }
 }

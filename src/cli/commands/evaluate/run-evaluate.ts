@@ -7,7 +7,6 @@ import { replaceFile, requireWritable } from '../../../base/files/replace-file.t
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
-import { openForecaster } from '../../../estimators/open-saved.ts'
 import { readProfile } from '../../../estimators/trust/profile.ts'
 import { findingsPage } from '../../../estimators/trust/report/findings.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
@@ -17,19 +16,22 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { scoreSection, verdictText } from '../fit/fit-report.ts'
 import type { EvaluateFlags } from './evaluate.ts'
 import { judgeFile } from './judge-file.ts'
-import { openEvaluated } from './open-evaluated.ts'
 import { readTruth } from './read-truth.ts'
+import { openAnswerer } from '../../../estimators/predict/open-answerer.ts'
 
 export async function runEvaluate(from: string, file: string, command: Command, { output }: CommandContext): Promise<void> {
   const flags = command.opts<EvaluateFlags>()
   const source = findModelToUse('evaluate', from)
   const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))
-  const forecaster = await openForecaster('evaluate', source)
-  if (forecaster) return (await import('../forecast/use-forecaster.ts')).evaluateForecast(forecaster, file, report, command, output)
-  await using opened = await openEvaluated(source)
+  await using opened = await openAnswerer('evaluate', source)
+  if (opened.kind === 'forecaster')
+    return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)
+  const model = opened.answerer
+  if (!['classes', 'values'].includes(model.task) || model.inputs.kind === 'images')
+    throw new ConfigError(`evaluate: ${source} predicts no column of a table — expected a classifier or a regressor (use tutti predict)`)
   const profile = readProfile(source)
-  const targetName = opened.targetName ?? profile?.table?.target
-  const truth = await readTruth(file, { ...opened, targetName }, flags, (text) => output.note(shownText(text)))
+  const targetName = model.target ?? profile?.table?.target
+  const truth = await readTruth(file, { ...model, target: targetName }, flags, (text) => output.note(shownText(text)))
   noteRowsRead(file, truth.targets.length, output)
   if (typeof profile?.weight === 'string' && flags.weight === undefined)
     output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
@@ -44,7 +46,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   const page = findingsPage(findings, { command: 'evaluate', title: `Predicting ${target} in ${basename(file)}`, target, origin })
   replaceFile(report, new TextEncoder().encode(page))
   const { text, facts } = scoreSection(scores, output.json, findings.sample?.weights !== undefined)
-  output.result({ model: opened.name, task, target, weight, rows, skippedRows, ...facts, ...others, report }, () =>
+  output.result({ model: model.name, task, target, weight, rows, skippedRows, ...facts, ...others, report }, () =>
     [shownText(origin), text, verdictText(findings), `report    ${report}`].join('\n\n'),
   )
 }

@@ -7,14 +7,17 @@ import { formatCount } from '../../../base/text/format.ts'
 import type { Column } from '../../tables/columns.ts'
 import type { TableFile } from '../../tables/table-file.ts'
 import { showLongWork } from '../../terminal/progress.ts'
-import { inFile, rowOptions } from '../predict/file-rows.ts'
-import { type KeptRow, keptRows, nextRows } from '../predict/kept-columns.ts'
-import { RowWarnings } from '../predict/row-warnings.ts'
+import { type KeptRow, keptRows, nextRows } from '../../../estimators/predict/kept-columns.ts'
 import type { Explaining } from './explaining.ts'
 import { rowPictures } from './pictures.ts'
 import { noteRowsRead } from '../../files/local-copies.ts'
 import { readBlocks } from './read-blocks.ts'
 import { methodText, rowText } from './wording.ts'
+import { rowOptions } from '../../../estimators/predict/file-reading.ts'
+import { notesFor } from '../../../nn/inference/answerer.ts'
+import { printNotes } from '../predict/print-notes.ts'
+import { withTableFlags } from '../../options/table-flags.ts'
+import { inWhole } from '../../../nn/inference/read-rows.ts'
 
 /** An explained row of a file. `row` counts from 0, and `kept` has the columns of `--keep`. */
 export type FileRow = RowExplanation & { readonly row: number; readonly kept?: KeptRow }
@@ -23,15 +26,15 @@ export type FileRow = RowExplanation & { readonly row: number; readonly kept?: K
 const firstRows = 5
 
 export async function explainFile(explaining: Explaining, file: string): Promise<void> {
-  const { flags, output, opened, source, background, options, target, table } = explaining
+  const { flags, output, opened, background, options, target, table } = explaining
   const limit = flags.rows ?? (table || (output.json && !target) ? Number.POSITIVE_INFINITY : firstRows)
   // The first pass is much faster than the explanations. It reads the whole file early, and gives the progress bar its end.
-  const checks = new RowWarnings(source, opened, output)
+  const notes = notesFor(opened.answerer)
   let total = 0
   let hasMore = false
-  for await (const block of readBlocks(explaining, file)) {
+  for await (const block of readBlocks(explaining, file, { notes, onGuess: (line) => output.note(withTableFlags(line)) })) {
     hasMore = total + block.rows > limit
-    if (total < limit) checks.add(firstOf(block, limit - total), total === 0 ? file : undefined)
+    if (total < limit) notes.add(firstOf(block, limit - total))
     total = Math.min(limit, total + block.rows)
     if (hasMore) break
   }
@@ -50,7 +53,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
         report({ done: first + Math.round((block.rows * step.done) / step.total), total })
       const how = { ...options, background: background.sample, onProgress, ...(flags.method && { method: flags.method }) }
       found = await explain(opened.model, block, how).catch((error: unknown) => {
-        throw inFile(error, file, first)
+        throw inWhole(error, first, file)
       })
       const numbered = found.rows.map((row, i): FileRow => ({ row: first + i, ...(ids && { kept: ids[i]! }), ...row }))
       if (table) await writeRows(table, numbered, found.unit)
@@ -62,8 +65,8 @@ export async function explainFile(explaining: Explaining, file: string): Promise
   })
   await kept?.return(undefined)
 
-  const warnings = checks.report()
-  const facts = { model: opened.name, method, unit, backgroundRows, rows: total, warnings }
+  const said = printNotes(notes, opened.answerer, output)
+  const facts = { model: opened.answerer.name, method, unit, backgroundRows, rows: total, ...said }
   if (table ?? target) {
     await target?.sink.write(rowPictures(rows, unit, explaining, target.format))
     await (table ?? target?.sink)?.finish()

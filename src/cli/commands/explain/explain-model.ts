@@ -28,7 +28,15 @@ export async function explainModel(explaining: Explaining): Promise<void> {
           backgroundDependence(opened.model, background, { ...options, columns, onProgress }),
         )
   const shown = columns.flatMap((column) => strongestCurve(curves, column) ?? [])
-  const facts = { model: opened.name, method, unit, backgroundRows, rows: background.sample.rows, importances, partialDependence: curves }
+  const facts = {
+    model: opened.answerer.name,
+    method,
+    unit,
+    backgroundRows,
+    rows: background.sample.rows,
+    importances,
+    partialDependence: curves,
+  }
   if (table ?? target) {
     const cells = importances.map(({ column, importance }) => [column, importance])
     await table?.write(

@@ -7,11 +7,12 @@ import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
-import { addReadingFlags, type ReadingFlags } from '../predict/reading-flags.ts'
+import { addReadingFlags } from '../predict/reading-flags.ts'
 import { addOptions, runOptions } from '../../options/run-options.ts'
+import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 
 /** The flags of `tutti explain`. */
-export interface ExplainFlags extends ReadingFlags {
+export interface ExplainFlags extends FileReading {
   readonly output?: string
   readonly by?: 'worker'
   readonly trainings?: number

@@ -3,14 +3,14 @@ import type { Background } from '../../../estimators/explain/rare-rows.ts'
 import type { ExplainOptions } from '../../../estimators/explain/explain.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { AnswerFile } from '../predict/answer-file.ts'
-import type { Answering } from '../predict/answering.ts'
 import type { ExplainFlags } from './explain.ts'
+import type { Opened } from '../../../estimators/predict/open-answerer.ts'
 
 /** What `tutti explain` needs to read files. */
 export interface Reading {
   /** The file of the model. */
   readonly source: string
-  readonly opened: Answering
+  readonly opened: Exclude<Opened, { kind: 'stream' | 'forecaster' }>
   readonly flags: ExplainFlags
   readonly output: Output
   readonly signal: AbortSignal

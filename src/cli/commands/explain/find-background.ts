@@ -8,11 +8,11 @@ import { ConfigError } from '../../../base/errors.ts'
 import { alignRows, joinAligned } from '../../../estimators/explain/aligned-rows.ts'
 import { backgroundSize, readWithRareRows } from '../../../estimators/explain/background.ts'
 import { knownColumns } from '../../../estimators/explain/model-inputs.ts'
-import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
 import { rng } from '../../../base/rng.ts'
 import type { Reading } from './explaining.ts'
 import { readBlocks } from './read-blocks.ts'
+import { elementCount } from '../../../nn/graph/graph.ts'
 
 /** The explained file is its own background only if it has at least this many rows. */
 const fewestRows = 20
@@ -26,11 +26,11 @@ export async function findBackground(reading: Reading, file: string | undefined)
   if (flags.background !== undefined) return sampleOfFile({ ...reading, flags: { ...flags, keep: undefined } }, flags.background)
   const saved = /^(model|best)\.(onnx|safetensors)$/.test(basename(source)) ? readWithRareRows(dirname(source)) : undefined
   if (saved) return saved
-  const { model, input } = opened
-  const isImage = model instanceof TrainedModel && inputType(Object.values(model.model.inputs)[0]!).shape.length > 1
-  if (file !== undefined && isImage) {
+  const shape = opened.kind === 'network' ? inputType(Object.values(opened.model.model.inputs)[0]!).shape : []
+  if (file !== undefined && shape.length > 1) {
+    const width = elementCount(shape)
     output.note('the rows are compared with an input of zeros (to compare with real rows, use --background)')
-    return { sample: fromArrays({ features: new Float32Array(input.width), shape: [1, input.width] }), rare: [] }
+    return { sample: fromArrays({ features: new Float32Array(width), shape: [1, width] }), rare: [] }
   }
   const own = file === undefined ? undefined : await sampleOfFile(reading, file)
   if (own && own.sample.rows >= fewestRows) {

@@ -1,7 +1,6 @@
 /** Opens the model and the background of `tutti explain`, and explains the rows of a file or the whole model. */
 import { basename, extname, resolve } from 'node:path'
 import { ConfigError } from '../../../base/errors.ts'
-import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
@@ -9,14 +8,14 @@ import { openTableFile } from '../../tables/table-file.ts'
 import { tableEndings, tableFormat } from '../../tables/table-format.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { openAnswerFile } from '../predict/answer-file.ts'
-import type { Answering } from '../predict/answering.ts'
-import { openModel } from '../predict/open-model.ts'
 import type { ExplainFlags } from './explain.ts'
 import { explainFile } from './explain-file.ts'
 import { explainModel } from './explain-model.ts'
 import type { Explaining } from './explaining.ts'
 import { findBackground } from './find-background.ts'
 import { spreadOf } from '../../options/run-options.ts'
+import { type Opened, openAnswerer } from '../../../estimators/predict/open-answerer.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
 
 const formats = ['.svg', '.html'] as const
 
@@ -35,7 +34,12 @@ export async function runExplain(from: string, file: string | undefined, flags: 
   const target = sink && format && { sink, format }
   if (flags.by) return await (await import('./explain-workers.ts')).explainWorkers(from, { flags, output, signal, target, table })
   const source = findModelToUse('explain', from)
-  await using opened = await openModel(source, { batchSize: 256, top: 1 })
+  await using opened = await openAnswerer('explain', source)
+  if (opened.kind === 'stream' || opened.kind === 'forecaster' || opened.answerer.inputs.kind === 'texts') {
+    const got = opened.kind === 'stream' ? 'the model of a stream' : opened.kind === 'forecaster' ? 'a forecaster' : 'one that reads texts'
+    const what = `explain: ${opened.answerer.name} is not supported`
+    throw new ConfigError(faultText(what, 'a model of columns or images', got, 'use it with tutti predict'))
+  }
   const background = await findBackground({ source, opened, flags, output, signal }, file)
   const image = imageShape(opened)
   const explaining: Explaining = {
@@ -56,8 +60,8 @@ export async function runExplain(from: string, file: string | undefined, flags: 
 }
 
 /** The channels, height and width of the input, if the model is a network for images. */
-function imageShape({ model, table }: Answering): Explaining['image'] {
-  if (!(model instanceof TrainedModel) || table.columns || table.preparation) return undefined
+function imageShape({ kind, model, answerer }: Opened): Explaining['image'] {
+  if (kind !== 'network' || answerer.inputs.kind === 'columns') return undefined
   const { shape } = inputType(Object.values(model.model.inputs)[0]!)
   return shape.length === 3 ? (shape as [number, number, number]) : undefined
 }

@@ -1,11 +1,7 @@
 /** The flags for time series. The work is in other modules, so that `--help` is fast. */
-import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { pathOption } from '../../files/declared-paths.ts'
-import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
-import type { CommandContext } from '../../terminal/context.ts'
 import { argument, numberIn, parseCells, parseCount, parseOneOf } from '../../terminal/parse.ts'
-import { refuseTyped } from './refuse-typed.ts'
 
 /** Adds the flags of `tutti fit`. */
 export function addSeriesFlags(command: Command): Command {
@@ -31,19 +27,4 @@ export function addForecastFlags(command: Command, writesFiles = true): Command 
     .option('--horizon <steps>', 'for a forecast: number of steps (default: that of the fit)', argument(parseCount))
     .option('--level <share>', 'for a forecast: share of the true values within the intervals (default: 0.8)', level)
   return writesFiles ? command.addOption(pathOption('report', '--chart <file>', 'for a forecast: draw it in this .svg file')) : command
-}
-
-/** Runs `tutti predict` if its model is a forecaster. @returns whether it is one */
-export async function predictsForecast(
-  from: string,
-  files: readonly string[],
-  command: Command,
-  context: CommandContext,
-): Promise<boolean> {
-  const { openForecaster } = await import('../../../estimators/open-saved.ts')
-  const model = existsSync(from) && !isPretrained(from) && (await openForecaster('predict', findModelToUse('predict', from)))
-  if (model) await (await import('./use-forecaster.ts')).printForecast(model, files, command, context)
-  else
-    refuseTyped(command, (name) => ['horizon', 'level', 'chart'].includes(name), `needs a model of tutti fit --time, which ${from} is not`)
-  return Boolean(model)
 }

@@ -1,10 +1,12 @@
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { findCategory } from '../../../data/spellings.ts'
 import { ConfigError } from '../../../base/errors.ts'
-import { type Answers, probabilitiesAt, valuesAt } from '../../../nn/inference/prediction.ts'
+import { type Answers, probabilitiesAt, valuesAt, bestProbabilityAt } from '../../../nn/inference/prediction.ts'
 import { type Column, distinctColumns, type Row } from '../../tables/columns.ts'
-import type { Asked, Predicting } from './answering.ts'
-import type { KeptRow } from './kept-columns.ts'
+import type { KeptRow } from '../../../estimators/predict/kept-columns.ts'
+import { type ModelFlags, refuseFlags } from './model-flags.ts'
+import type { Opened } from '../../../estimators/predict/open-answerer.ts'
+import type { Answerer } from '../../../nn/inference/answerer.ts'
 
 /**
  * The prediction for one row: the most likely classes with their probabilities, the output values, or generated text. `kept` has the
@@ -17,12 +19,22 @@ export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number 
 )
 
 /** Converts a block to its `top` most likely classes or its values, row by row. Ties go to the first class. */
-export function answersOf(answers: Answers, { top, probabilityOf }: Asked): Answer[] {
-  const { classes, scores } = answers
+export function answersOf(answers: Answers, opened: Opened, flags: ModelFlags): Answer[] {
+  const { top, probabilityOf } = flags
+  const { scores, texts, probability } = answers
+  // The classes of a network that are named 0, 1, 2, … are printed as numbers.
+  const isNumbered = opened.kind === 'network' && answers.classes?.every((name, at) => name === String(at))
+  const classes = isNumbered ? [...answers.classes!.keys()] : answers.classes
+  if (!scores && !(classes?.length === 2 && probability && !Number.isNaN(probability[0])))
+    refuseFlags(flags, ['probabilityOf'], opened.answerer.name, 'a classifier with a probability for each class')
   const wanted = classes && probabilityOf !== undefined ? classNumber(probabilityOf, classes) : undefined
   return Array.from({ length: answers.rows }, (_, row): Answer => {
+    if (texts) return { text: texts[row]! }
     if (!classes) return { values: valuesAt(answers, row) }
-    if (!scores) return { classes: [{ class: classes[answers.values[row]!]! }] }
+    if (!scores) {
+      const only = [{ class: classes[answers.values[row]!] ?? '', ...bestProbabilityAt(answers, row) }]
+      return wanted === undefined ? { classes: only } : { classes: only, probabilityOf: probabilitiesAt(answers, row)[wanted]! }
+    }
     const shares = probabilitiesAt(answers, row)
     const order = shares.map((_, k) => k).sort((a, b) => shares[b]! - shares[a]! || a - b)
     const best = order.slice(0, top).map((k) => ({ class: classes[k]!, probability: shares[k]! }))
@@ -30,14 +42,8 @@ export function answersOf(answers: Answers, { top, probabilityOf }: Asked): Answ
   })
 }
 
-/** @throws {ConfigError} if a classifier has fewer classes than `--top` asks for */
-export function requireTop(top: number, classes: Answers['classes'] = []): void {
-  if (classes.length > 0 && top > classes.length)
-    throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${classes.length}, got ${top}`)
-}
-
 /** Finds the class of `--probability-of`. @throws {ConfigError} if the model has no such class */
-export function classNumber(name: string, classes: NonNullable<Answers['classes']>): number {
+function classNumber(name: string, classes: NonNullable<Answers['classes']>): number {
   const names = Array.from(classes, String)
   const at = names.indexOf(findCategory(name, (each) => names.includes(each)) ?? name)
   if (at >= 0) return at
@@ -57,7 +63,7 @@ export function answerCells(answer: Answer, kept: Row = Object.values(answer.kep
 }
 
 /** The columns of {@link answerCells}. If one of `inputs` has the name of a prediction, the prediction gets `predicted_` in front. */
-export function answerColumns(answer: Answer, model: Predicting, { probabilityOf }: Asked, inputs?: readonly Column[]): Column[] {
+export function answerColumns(answer: Answer, model: Answerer, { probabilityOf }: ModelFlags, inputs?: readonly Column[]): Column[] {
   const own = columnsOf(answer, model)
   if (probabilityOf !== undefined) own.push({ name: `probability_${probabilityOf}`, type: 'number' })
   if (!inputs) return [...Object.keys(answer.kept ?? {}).map((name): Column => ({ name, type: 'text' })), ...own]
@@ -67,9 +73,10 @@ export function answerColumns(answer: Answer, model: Predicting, { probabilityOf
   return [...inputs, ...distinctColumns([...inputs, ...renamed]).slice(inputs.length)]
 }
 
-function columnsOf(answer: Answer, { hasFractionalClass }: Predicting): Column[] {
+function columnsOf(answer: Answer, { classes }: Answerer): Column[] {
   if ('values' in answer) return answer.values.map((_, k) => ({ name: answer.values.length === 1 ? 'value' : `value${k}`, type: 'number' }))
   if ('text' in answer) return [{ name: 'continuation', type: 'text', predicted: 'continuation' }]
+  const hasFractionalClass = classes?.some((name) => typeof name === 'number' && !Number.isSafeInteger(name))
   return answer.classes.flatMap(({ class: name, probability }, k): Column[] => {
     const place = k === 0 ? '' : k + 1
     const type = typeof name === 'string' ? 'text' : hasFractionalClass ? 'number' : 'integer'

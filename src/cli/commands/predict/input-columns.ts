@@ -1,11 +1,10 @@
 import { DataError } from '../../../base/errors.ts'
-import { isTextFile } from '../../files/text-file.ts'
+import { isTextFile } from '../../../data/files/text-file.ts'
 import { type CellBlock, cellBlocks } from '../../tables/cell-blocks.ts'
 import type { Column, Row } from '../../tables/columns.ts'
 import { copiedTable } from '../../tables/copied-table.ts'
-import type { Predicting } from './answering.ts'
-import { rowOptions } from './file-rows.ts'
-import { openTable, type TextReading, textBlocks } from './text-blocks.ts'
+import { openTable, type TextReading, textBlocks } from '../../../estimators/predict/text-blocks.ts'
+import { rowOptions } from '../../../estimators/predict/file-reading.ts'
 
 /** The input columns that go in front of the predictions. */
 export interface InputColumns extends AsyncDisposable {
@@ -17,16 +16,16 @@ export interface InputColumns extends AsyncDisposable {
 /** Opens all columns of the files, or those of `--keep`. They are read separately from the features, so their values stay unchanged. */
 export async function openInputColumns(
   files: readonly string[],
-  { table }: Predicting,
+  readsTexts: boolean,
   flags: Omit<TextReading, 'trainedOn' | 'blockRows' | 'note'> & { readonly keepAll?: boolean },
   how: { readonly isTyped: boolean; readonly signal: AbortSignal },
 ): Promise<InputColumns> {
   const reading = { ...flags, trainedOn: undefined, blockRows: 4096, note: () => undefined }
   async function* read(file: string): AsyncGenerator<CellBlock> {
-    if (!table.text || !isTextFile(file) || flags.delimiter !== undefined)
-      return yield* cellBlocks(file, table.text ? (await openTable(file, reading)).options : rowOptions(flags))
-    for await (const { values } of textBlocks(file, reading, {}))
-      yield { names: ['text'], rows: values.map((text) => [text]), typeAt: () => ({ type: 'text' }) }
+    if (!readsTexts || !isTextFile(file) || flags.delimiter !== undefined)
+      return yield* cellBlocks(file, readsTexts ? (await openTable(file, reading)).options : rowOptions(flags))
+    for await (const { block } of textBlocks(file, reading, {}))
+      yield { names: ['text'], rows: block.values.map((text) => [text]), typeAt: () => ({ type: 'text' }) }
   }
   const copied = await copiedTable(files, read, { ...how, keep: flags.keepAll ? undefined : flags.keep })
   const blocks = (async function* () {

@@ -140,7 +140,7 @@ describe('tutti predict', () => {
       const { exitCode, stderr } = await tutti('predict', path, await csv('bad.csv', rows), '--batch-size', '1')
       expect(exitCode).toBe(2)
       expect(stderr).toBe(
-        `tutti: predict: tokens cannot be used — expected integers from 0 to 4 (rows of words.weight), ${got} of bad.csv (rows and columns count from 0)\n`,
+        `tutti: predict: tokens cannot be used — expected integers from 0 to 4 (rows of words.weight), ${got} of bad.csv, counted from 0\n`,
       )
     }
   })
@@ -197,8 +197,8 @@ describe('tutti predict', () => {
       expect(stderr).toMatch(
         /line 3: column 0 \(day\) cannot be read — expected a date such as 2024-12-31, got '45292' \(fix the line\)\n$/,
       )
-      expect((await tutti('predict', table, await csv('new.json', '[{"day":1704067200000}]'))).stderr).toBe(
-        'tutti: predict: column day of new.json does not fit — expected a date such as 2024-12-31, as in training, got numbers (save the column as dates)\n',
+      expect((await tutti('predict', table, await csv('new.json', '[{"day":1704067200000}]'))).stderr).toContain(
+        'expected a date such as 2024-12-31, as in training, got 1704067200000 in row 0 of new.json',
       )
     })
 
@@ -210,7 +210,7 @@ describe('tutti predict', () => {
       const { stdout, stderr } = await tutti('predict', table, await csv('people.json', JSON.stringify(people)))
       expect([stdout, stderr]).toEqual([`'=1+1,0.982014\n"a, ""b""",0.999665\n`, ''])
       const wrong = await csv('wrong.json', '[{"job":["cook"],"age":40}]')
-      expect((await tutti('predict', table, wrong)).stderr).toMatch(/column 0 \(job\) contains lists or objects/)
+      expect((await tutti('predict', table, wrong)).stderr).toMatch(/column job cannot be used .* in row 0 of wrong.json/)
     })
 
     it('reports how it reads an ambiguous number, and obeys --decimal', async () => {

@@ -5,13 +5,14 @@ import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { tableEndings } from '../../tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
-import { addForecastFlags, predictsForecast } from '../forecast/flags.ts'
-import type { Asked } from './answering.ts'
-import { addReadingFlags, type ReadingFlags } from './reading-flags.ts'
+import { addForecastFlags } from '../forecast/flags.ts'
+import { addReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
+import type { FileReading } from '../../../estimators/predict/file-reading.ts'
+import type { ModelFlags } from './model-flags.ts'
 
 /** The flags of `tutti predict`. */
-export interface PredictOptions extends ReadingFlags, Asked {
+export interface PredictOptions extends Omit<FileReading, 'text' | 'batchSize'>, ModelFlags {
   readonly keepAll?: boolean
   readonly output?: string
   readonly exact?: boolean
@@ -77,13 +78,11 @@ export const addPredict: AddCommand = (program, context) => {
         '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',
     )
     .action(async (from: string, files: string[], options: PredictOptions) => {
-      if (await predictsForecast(from, files, command, context)) return
-      if (files.length === 0 && !options.input) command.error("missing required argument 'files'", { code: 'commander.missingArgument' })
       if (options.input && (files.length > 0 || (options.keep ?? options.text) !== undefined))
         throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
       const typed = Object.keys(options).filter((name) => command.getOptionValueSource(name) === 'cli')
       // This module is imported late, so that `--help` is fast.
       const { runPredict } = await import('./run-predict.ts')
-      await runPredict(from, files, { ...options, typed }, context)
+      await runPredict(from, files, { ...options, typed }, command, context)
     })
 }

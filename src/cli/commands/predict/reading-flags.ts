@@ -1,24 +1,10 @@
 import { type Command, Option } from 'commander'
 import { withTargetAs } from '../../../data/readers/table-options.ts'
-import { addOptions, readingOptions, type ReadingSettings } from '../../options/run-options.ts'
+import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { argument, parseCells, parseNumber, parseOneOf } from '../../terminal/parse.ts'
+import { type FileReading, layoutFlags } from '../../../estimators/predict/file-reading.ts'
 
-/** The flags for reading that training has, too. */
-export const layoutFlags = ['sheet', 'headerRow', 'encoding', 'dates']
-
-/** The flags that control how the rows for a trained model are read. */
-export interface ReadingFlags extends Pick<ReadingSettings, 'sheet' | 'headerRow' | 'encoding' | 'dates' | 'decimal'> {
-  readonly keep?: readonly string[] | undefined
-  readonly target?: string
-  readonly header?: boolean
-  readonly delimiter?: string
-  readonly missingValues?: readonly string[]
-  readonly indexBase?: '0' | '1'
-  readonly scale?: number
-  readonly shift?: number
-}
-
-/** Adds all {@link ReadingFlags} except `--keep`, which each command describes in its own way. */
+/** Adds the flags for reading files, except `--keep`, which each command describes in its own way. */
 export function addReadingFlags(command: Command): Command {
   const shared = readingOptions
     .filter(({ name }) => [...layoutFlags, 'query'].includes(name))
@@ -27,7 +13,7 @@ export function addReadingFlags(command: Command): Command {
     .option('--target <column>', 'target column of CSV files, which is ignored: first, last, a name, or a number from 0')
     .addOption(new Option('--label <column>', 'the older name of --target').hideHelp())
     .hook('preAction', () => {
-      const { target } = withTargetAs('target', command.name(), command.opts<ReadingFlags>())
+      const { target } = withTargetAs('target', command.name(), command.opts<FileReading>())
       if (target !== undefined) command.setOptionValueWithSource('target', target, 'cli')
     })
     .option('--no-header', 'CSV files have no header (default: detected)')

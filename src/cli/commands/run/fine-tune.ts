@@ -67,7 +67,7 @@ export async function openTrained({ model: name = '', maxTokens, imageSize }: Ru
 /** Without `--target`, a language model needs no target, and reads a .txt file line by line. */
 async function readRows({ model, table: { text, image } }: TrainedModel, settings: RunSettings, output: Output): Promise<Dataset> {
   const { predictsTokens } = await import('../../../nn/shorten.ts')
-  const { isTextFile, linesOf } = await import('../../files/text-file.ts')
+  const { isTextFile, linesOf } = await import('../../../data/files/text-file.ts')
   const { data: source = '', rows: most = Number.POSITIVE_INFINITY } = settings
   const path = await pathOfTable(source, settings, output)
   const continuesTexts = text && predictsTokens(model) && settings.target === undefined

@@ -7,22 +7,27 @@ import { packageVersion } from '../../../base/files/versions.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Routes } from './http-server.ts'
 import { isObject, parseBody, requireFewRows } from './request-rows.ts'
-import type { Served } from './served-model.ts'
+import type { RequestForm } from './request-form.ts'
+
+/** Answers the rows of one request. */
+export type AnswerRows = (
+  rows: readonly unknown[],
+) => Promise<{ readonly predictions: readonly object[]; readonly notes: readonly string[] }>
 
 /** @param sample - A prediction, which shows the outputs of the model */
-export function inferenceRoutes(model: Served, name: string, sample: object | undefined): Routes {
+export function inferenceRoutes(form: RequestForm, answer: AnswerRows, name: string, sample: object | undefined): Routes {
   const metadata = {
     name,
     versions: ['1'],
     platform: 'tutti',
-    inputs: model.inputs.map((input) => ({ name: input.name, datatype: input.isText ? 'BYTES' : 'FP64', shape: [-1, input.width] })),
+    inputs: form.inputs.map((input) => ({ name: input.name, datatype: input.isText ? 'BYTES' : 'FP64', shape: [-1, input.width] })),
     outputs: (sample ? outputsOf([sample]) : []).map(({ data: _, shape, ...output }) => ({ ...output, shape: [-1, shape[1]] })),
   }
   const infer: Routes[string] = async (body, { headers }) => {
     const end = Number(headers['inference-header-content-length'] ?? body.length)
     const request = parseBody(body.subarray(0, end))
     if (!isObject(request) || !Array.isArray(request['inputs'])) throw fault('the request cannot be read', 'an object with inputs', 'none')
-    const { predictions, notes } = await model.answer(rowsOf(request['inputs'], body.subarray(end), model))
+    const { predictions, notes } = await answer(rowsOf(request['inputs'], body.subarray(end), form))
     const id = typeof request['id'] === 'string' ? request['id'] : undefined
     const parameters = notes.length > 0 ? { notes: notes.join('; ') } : undefined
     return { model_name: name, model_version: '1', id, parameters, outputs: chosen(outputsOf(predictions), request['outputs']) }
@@ -47,9 +52,9 @@ const fault = (what: string, expected: string | number, got: string | number): D
 const spareInputs = 1000
 
 /** One input with several values in a row may stand for all columns, in their order. */
-function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unknown[] {
-  const isImage = model.inputs.length === 1 && model.inputs[0]!.name === 'image'
-  const most = model.inputs.length + spareInputs
+function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): unknown[] {
+  const isImage = form.inputs.length === 1 && form.inputs[0]!.name === 'image'
+  const most = form.inputs.length + spareInputs
   if (inputs.length > most) throw fault('there are too many inputs', `at most ${most}`, inputs.length)
   let rest = binary
   const columns = inputs.map((input) => {
@@ -72,10 +77,10 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, model: Served): unkn
   const [first, ...others] = columns
   const other = others.find(({ rows }) => rows !== first!.rows)
   if (other) throw fault(`the input ${brief(other.name)} has another number of rows`, first!.rows, other.rows)
-  const isWhole = others.length === 0 && (model.inputs.length === 1 || Array.isArray(first?.at(0)))
+  const isWhole = others.length === 0 && (form.inputs.length === 1 || Array.isArray(first?.at(0)))
   const rowAt = (row: number): unknown => {
     if (!isWhole) return Object.fromEntries(columns.map(({ name, at }) => [name, at(row)]))
-    return isImage ? first!.at(row) : model.inputs.length === 1 ? { [model.inputs[0]!.name]: first!.at(row) } : first!.at(row)
+    return isImage ? first!.at(row) : form.inputs.length === 1 ? { [form.inputs[0]!.name]: first!.at(row) } : first!.at(row)
   }
   return Array.from({ length: first?.rows ?? 0 }, (_, row) => rowAt(row))
 }

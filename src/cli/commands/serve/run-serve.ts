@@ -2,28 +2,36 @@ import { once } from 'node:events'
 import { packageVersion } from '../../../base/files/versions.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
-import { refuseFlags } from '../predict/answering.ts'
 import { type Routes, startServer } from './http-server.ts'
-import { inferenceRoutes } from './inference-protocol.ts'
-import { parseBody, rowsIn } from './request-rows.ts'
+import { inferenceRoutes, type AnswerRows } from './inference-protocol.ts'
+import { parseBody, rowsIn, requireFewRows } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
-import { openServed } from './served-model.ts'
+import { ConfigError, DataError } from '../../../base/errors.ts'
+import { answerOptionsOf, openWithFlags, withFlags } from '../predict/model-flags.ts'
+import type { Opened } from '../../../estimators/predict/open-answerer.ts'
+import { type Answerer, notesFor } from '../../../nn/inference/answerer.ts'
+import { answerList } from '../../../estimators/predict/answer-list.ts'
+import { answersOf } from '../predict/answers.ts'
+import { requestForm } from './request-form.ts'
 
 /** Runs `tutti serve` until an interrupt. */
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
-  await using model = await openServed(from, flags, output)
+  await using opened = await openWithFlags(from, flags, output).catch((error: unknown) => Promise.reject(withFlags(error)))
+  const model = opened.answerer
+  const form = requestForm(model.inputs)
+  const answer = answering(opened, flags)
   // This compiles the model before the server is ready. The model may reject made-up values, and its outputs are then unknown.
-  const [first] = (await model.answer(model.example).catch(() => undefined))?.predictions ?? []
-  if (first && !('probabilityOf' in first))
-    refuseFlags(flags, ['probabilityOf'], from, 'a classifier with a probability for each class', 'another model')
+  const sample = await answer(form.example).catch((error: unknown) =>
+    error instanceof ConfigError ? Promise.reject(withFlags(error)) : undefined,
+  )
   const routes: Routes = {
-    'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: model.example }),
+    'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
       const given = headers['content-type']?.startsWith('image/') ? [body] : parseBody(body)
-      const { predictions, notes } = await model.answer(rowsIn(given, model.inputs))
+      const { predictions, notes } = await answer(rowsIn(given, form.inputs))
       return { model: model.name, rows: predictions.length, predictions, notes }
     },
-    ...inferenceRoutes(model, flags.name, first),
+    ...inferenceRoutes(form, answer, flags.name, sample?.predictions[0]),
   }
   using stop = interrupts().listen('the open requests', 'finishing')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))
@@ -31,4 +39,38 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   output.result({ model: model.name, url: server.url }, () => `serving ${model.name} at ${server.url}/predict`)
   output.note(`${server.url} shows an example of a request; Ctrl-C stops the server`)
   if (!stop.signal.aborted) await once(stop.signal, 'abort')
+}
+
+/** The answer to one request has at most this many numbers or classes. */
+const mostAnswers = 2 ** 23
+
+function answering(opened: Opened, flags: ServeFlags): AnswerRows {
+  const model = inTurn(opened.answerer)
+  const options = answerOptionsOf(opened, flags)
+  return async (rows) => {
+    if (rows.length === 0 && model.task !== 'forecast')
+      throw new DataError('serve: there are no rows — expected at least one (GET / shows an example)')
+    requireFewRows(rows.length)
+    const notes = notesFor(model)
+    const predictions: object[] = []
+    await answerList(model, rows, { options, notes }, (answers) => {
+      if (rows.length * (answers.classes ? flags.top : answers.values.length / answers.rows) > mostAnswers)
+        throw new ConfigError(`serve: the answer is too large — expected at most ${mostAnswers} values (send fewer rows)`)
+      for (const each of answers.forecasts ?? answersOf(answers, opened, flags)) predictions.push(each)
+    })
+    return { predictions, notes: notes.lines() }
+  }
+}
+
+/** A model has one set of buffers, so its calls wait for each other. */
+function inTurn(model: Answerer): Answerer {
+  let last: Promise<unknown> = Promise.resolve()
+  return {
+    ...model,
+    answer(...given) {
+      const result = last.then(() => model.answer(...given))
+      last = result.catch(() => {})
+      return result
+    },
+  }
 }

@@ -3,16 +3,14 @@ import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, integerIn, parseCount } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
-import type { Asked } from '../predict/answering.ts'
 import { addTextFlags } from '../predict/text-flags.ts'
+import type { ModelFlags } from '../predict/model-flags.ts'
 
 /** The flags of `tutti serve`. */
-export interface ServeFlags extends Asked {
+export interface ServeFlags extends ModelFlags {
   readonly host: string
   readonly port: number
   readonly name: string
-  readonly horizon?: number
-  readonly level?: number
 }
 
 const examples = `

@@ -1,7 +1,6 @@
 import { mostWorkers } from '../../../run/launch/auto-workers.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { type Dataset, isDataset } from '../../../data/dataset.ts'
-import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/inference/prediction.ts'
 import { wholeRows } from '../../../data/rows/whole-rows.ts'
 import { ConfigError, NotFittedError } from '../../../base/errors.ts'
 import { lastStep } from '../../ensemble/members.ts'
@@ -32,6 +31,7 @@ import { searchOnWorkers, setupOf, withSearchWorkers } from './search-on-workers
 import { makeDataset } from '../../../data/make-dataset.ts'
 import type { FitRun } from '../../../run/fit.ts'
 import type { FoldRun } from '../score-folds.ts'
+import { type Answerer, answerer } from '../../../nn/inference/answerer.ts'
 
 /** The options that all searches have. */
 export interface SearchOptions<Model extends AnyModel = AnyModel> {
@@ -205,8 +205,9 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     return this.bestEstimator_.predict(x as Rows) as ReturnType<Model['predict']>
   }
 
-  override async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return this.bestEstimator_.predictRows(rows, options)
+  /** @internal */
+  override [answerer](): Answerer {
+    return this.bestEstimator_[answerer]()
   }
 
   /** Its probability of every class, float64 `[rows, classes]`. @throws {ConfigError} if it has no probabilities */

@@ -26,5 +26,5 @@ export const generationOptions = {
   seed: kinds.wholeNumber,
   maxTokens: kinds.count,
   signal: kinds.signal,
-  onText: { expected: 'a function', fits: (value: unknown) => typeof value === 'function' },
+  onText: kinds.callback,
 } as const

@@ -1,15 +1,15 @@
 import { basename } from 'node:path'
-import { throwIfAborted } from '../../../base/abort.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
-import type { Dataset } from '../../../data/dataset.ts'
-import { imageFile, isFolder, partFiles } from '../../../data/files/part-files.ts'
-import type { ImageResize } from '../../../data/image-resize.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import { BrokenImages } from '../../../data/readers/image-file.ts'
-import { foldersFrom, imagesBelow, noteOfOtherImages } from '../../../data/readers/images.ts'
-import { readFile } from '../../../data/readers/read-file.ts'
-import { imageBatches } from '../../../nn/pretrained/image-rows.ts'
-import type { Rows } from './row-blocks.ts'
+import { throwIfAborted } from '../../base/abort.ts'
+import { shownText } from '../../base/text/fault-text.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { imageFile, isFolder, partFiles } from '../../data/files/part-files.ts'
+import type { ImageResize } from '../../data/image-resize.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import { BrokenImages } from '../../data/readers/image-file.ts'
+import { foldersFrom, imagesBelow, noteOfOtherImages } from '../../data/readers/images.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import { imageBatches } from '../../nn/pretrained/image-rows.ts'
+import type { FileBlock } from './file-reading.ts'
 
 /** Blocks are short, because images are large, and the progress moves only between blocks. */
 export const imageBlockRows = 16
@@ -24,7 +24,7 @@ export async function* imageBlocks(
   blockRows: number,
   context: ReadContext,
   note?: (line: string) => void,
-): AsyncGenerator<Rows> {
+): AsyncGenerator<FileBlock> {
   const leftOut = isFolder(path) ? noteOfOtherImages(foldersFrom(path)) : undefined
   if (leftOut !== undefined) note?.(leftOut)
   const { onProgress, ...silent } = context
@@ -36,16 +36,16 @@ export async function* imageBlocks(
     throwIfAborted(context.signal, 'data: reading images')
     onProgress?.({ phase: 'read', name: basename(path), done, total, unit: 'rows' })
     yield rows
-    done += rows.count
+    done += rows.block.rows
   }
 }
 
 const widthOf = ({ size }: ImageResize): number => 3 * size[0] * size[1]
 
-async function* datasetBlocks(dataset: Dataset, path: string, resize: ImageResize, blockRows: number): AsyncGenerator<Rows> {
+async function* datasetBlocks(dataset: Dataset, path: string, resize: ImageResize, blockRows: number): AsyncGenerator<FileBlock> {
   for await (const values of imageBatches(dataset, resize, blockRows)!) {
     const count = values.length / widthOf(resize)
-    yield { count, values, kept: Array.from({ length: count }, () => ({ file: shownText(path) })) }
+    yield { block: { rows: count, values }, kept: Array.from({ length: count }, () => ({ file: shownText(path) })) }
   }
 }
 
@@ -55,7 +55,7 @@ async function* fileBlocks(
   resize: ImageResize,
   blockRows: number,
   note?: (line: string) => void,
-): AsyncGenerator<Rows> {
+): AsyncGenerator<FileBlock> {
   const broken = new BrokenImages()
   const width = widthOf(resize)
   const values = new Float32Array(Math.min(blockRows, files.length) * width)
@@ -67,10 +67,10 @@ async function* fileBlocks(
   for (const file of files) {
     await broken.skip(file, add(file))
     if (kept.length < blockRows) continue
-    yield { count: blockRows, values, kept }
+    yield { block: { rows: blockRows, values }, kept }
     kept = []
   }
-  if (kept.length > 0) yield { count: kept.length, values: values.subarray(0, kept.length * width), kept }
+  if (kept.length > 0) yield { block: { rows: kept.length, values: values.subarray(0, kept.length * width) }, kept }
   if (broken.files.length === files.length) throw broken.error
   if (broken.note !== undefined) note?.(broken.note)
 }

@@ -1,6 +1,6 @@
-import { type FileFault, fileFault } from '../../../data/files/file-fault.ts'
-import { isDate } from '../../../data/dates/date-text.ts'
-import { DataError } from '../../../base/errors.ts'
+import { type FileFault, fileFault } from '../../data/files/file-fault.ts'
+import { isDate } from '../../data/dates/date-text.ts'
+import { DataError } from '../../base/errors.ts'
 
 /** Rewrites the advice in an error about a line of a file, because the readers suggest library options instead of flags. */
 export function commandFault(error: unknown): unknown {

@@ -1,9 +1,9 @@
 /** A .txt file has one text in each line. */
-import { openByteStream } from '../../data/files/byte-stream.ts'
-import { partFiles } from '../../data/files/part-files.ts'
-import { textBytes } from '../../data/files/text-bytes.ts'
-import type { ReadContext } from '../../data/read-context.ts'
-import { textLines } from '../../data/readers/text-lines.ts'
+import { openByteStream } from './byte-stream.ts'
+import { partFiles } from './part-files.ts'
+import { textBytes } from './text-bytes.ts'
+import type { ReadContext } from '../read-context.ts'
+import { textLines } from '../readers/text-lines.ts'
 
 /** Whether a file, or all its parts, end in .txt. */
 export function isTextFile(path: string): boolean {

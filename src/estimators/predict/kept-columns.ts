@@ -1,15 +1,17 @@
-import type { FileFault } from '../../../data/files/file-fault.ts'
-import { csvColumns } from '../../../data/readers/csv-blocks.ts'
-import { csvRecords } from '../../../data/readers/csv-records.ts'
-import type { CsvOptions } from '../../../data/readers/csv-options.ts'
-import { findReader } from '../../../data/readers/find-reader.ts'
-import { readFile } from '../../../data/readers/read-file.ts'
-import { columnIndex } from '../../../data/readers/table-columns.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import { ConfigError, DataError } from '../../../base/errors.ts'
-import { present } from '../../../base/present.ts'
-import type { Fitted } from '../../../data/preprocessing/fitted.ts'
+import type { FileFault } from '../../data/files/file-fault.ts'
+import { csvColumns } from '../../data/readers/csv-blocks.ts'
+import { csvRecords } from '../../data/readers/csv-records.ts'
+import type { CsvOptions } from '../../data/readers/csv-options.ts'
+import { findReader } from '../../data/readers/find-reader.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import { columnIndex } from '../../data/readers/table-columns.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
+import { hasRecords, mapRecords } from './record-blocks.ts'
+import { sampledRows } from '../../data/readers/column-table.ts'
 
 /** The number of rows whose texts are in memory at once. */
 const usualWindow = 2 ** 19
@@ -51,10 +53,10 @@ export async function nextRows(rows: AsyncGenerator<KeptRow>, count: number): Pr
 }
 
 /** Finds a likely ID column: the first column of the file that was present in training, but that the model does not use. */
-export async function idColumn(path: string, { columns, parts }: Fitted, { target, ...options }: RowOptions): Promise<string | undefined> {
+export async function idColumn(path: string, like: TrainedColumns, { target, ...options }: RowOptions): Promise<string | undefined> {
   if (!(await isSeparatedText(path))) return undefined
-  const used = new Set(parts.flatMap((part) => part.columns))
-  const unused = new Set(columns.flatMap(({ name }, at) => (used.has(at) ? [] : [name])))
+  const used = usedColumns(like)
+  const unused = new Set(like.columns.flatMap(({ name }, at) => (used.has(at) ? [] : [name])))
   return (await csvColumns(path, { ...options, target: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
 }
 
@@ -70,10 +72,22 @@ export async function columnNames(path: string, given: RowOptions, ignore: reado
   try {
     return [...((await readFile(path, { ...(await allColumns(path, given)), rows: 1, ignore })).featureNames ?? []), ...ignore]
   } catch (error) {
-    const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable?.map(String) : undefined
-    if (!unreadable?.some((name) => !ignore.includes(name))) throw error
-    return columnNames(path, given, [...ignore, ...unreadable])
+    if (!(error instanceof DataError)) throw error
+    const unreadable = (error.details as Partial<FileFault>).unreadable?.map(String)
+    if (unreadable?.some((name) => !ignore.includes(name))) return columnNames(path, given, [...ignore, ...unreadable])
+    // A model reads each record by the rules of training, so it may accept records that do not form a table of their own.
+    if (await hasRecords(path)) for await (const keys of mapRecords(path, sampledRows, {}, keysOf)) return keys
+    throw error
   }
+}
+
+const keysOf = (records: readonly unknown[]): string[] => [...new Set(records.flatMap((record) => Object.keys(record ?? {})))]
+
+/** The columns that a file of any format names. */
+export async function headerOf(path: string, given: RowOptions): Promise<readonly { readonly name: string }[]> {
+  if (await isSeparatedText(path))
+    return (await csvColumns(path, { ...given, target: 'none' })).flatMap(({ name }) => (name === undefined ? [] : [{ name }]))
+  return 'dates' in (await findReader(path)).options ? (await columnNames(path, given)).map((name) => ({ name })) : []
 }
 
 async function* keptOfFile(

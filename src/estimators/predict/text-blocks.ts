@@ -1,29 +1,32 @@
 /** Reads the texts of a file: the lines of a .txt file, or one column of a table. */
 import { basename } from 'node:path'
-import { faultText, listed } from '../../../base/text/fault-text.ts'
-import { readHead } from '../../../data/files/byte-stream.ts'
-import { partFiles } from '../../../data/files/part-files.ts'
-import { markedEncoding } from '../../../data/files/text-bytes.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import { csvColumns } from '../../../data/readers/csv-blocks.ts'
-import { findReader } from '../../../data/readers/find-reader.ts'
-import { columnIndex } from '../../../data/readers/table-columns.ts'
-import { ConfigError, DataError } from '../../../base/errors.ts'
-import { isTextFile, linesOf } from '../../files/text-file.ts'
-import { rowOptions } from './file-rows.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
+import { readHead } from '../../data/files/byte-stream.ts'
+import { partFiles } from '../../data/files/part-files.ts'
+import { markedEncoding } from '../../data/files/text-bytes.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import { csvColumns } from '../../data/readers/csv-blocks.ts'
+import { findReader } from '../../data/readers/find-reader.ts'
+import { columnIndex } from '../../data/readers/table-columns.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { isTextFile, linesOf } from '../../data/files/text-file.ts'
 import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
-import type { ReadingFlags } from './reading-flags.ts'
-import { isSeparatedText, optionsFor, type RowOptions, type Rows } from './row-blocks.ts'
+import { isSeparatedText, optionsFor, type RowOptions } from './row-blocks.ts'
+import { type FileBlock, type FileReading, rowOptions } from './file-reading.ts'
+import type { ValueBlock } from '../../nn/inference/answerer.ts'
+import { readTexts } from '../../nn/inference/read-rows.ts'
+import { hasRecords, mapRecords } from './record-blocks.ts'
+import { RowNotes } from '../../data/preprocessing/row-notes.ts'
+import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 
 /** How the texts of a file are found and grouped. */
-export interface TextReading extends ReadingFlags {
-  /** The column that the user chose. */
-  readonly text?: string | undefined
+export interface TextReading extends FileReading {
   /** The column that the model was trained on. */
   readonly trainedOn: string | undefined
   readonly blockRows: number
   /** Tells the user about a guess. */
   note(line: string): void
+  readonly notes?: RowNotes
 }
 
 interface TextRow {
@@ -35,7 +38,11 @@ interface TextRow {
  * Reads a file twice. The first pass counts the rows for the progress, and finds a damaged line before the model has worked for hours.
  * @throws {DataError} if the file has no texts {@link ConfigError} if it is not clear which column has them
  */
-export async function* textBlocks(path: string, reading: TextReading, context: ReadContext): AsyncGenerator<Rows<readonly string[]>> {
+export async function* textBlocks(
+  path: string,
+  reading: TextReading,
+  context: ReadContext,
+): AsyncGenerator<FileBlock<ValueBlock<readonly string[]>>> {
   const { onProgress, ...silent } = context
   await optionsFor(path, rowOptions(reading))
   const rowsOf = await openTexts(path, reading)
@@ -43,17 +50,20 @@ export async function* textBlocks(path: string, reading: TextReading, context: R
   for await (const _ of rowsOf(silent)) total++
   const report = (): void => onProgress?.({ phase: 'read', name: basename(path), done, total, unit: 'rows' })
   const block: TextRow[] = []
-  for await (const row of rowsOf(silent)) {
+  for await (const row of rowsOf(silent, reading.notes)) {
     if (block.length === 0) report()
     block.push(row)
     if (++done < total && block.length < reading.blockRows) continue
     const rows = block.splice(0)
-    yield { count: rows.length, values: rows.map(({ text }) => text), ...(reading.keep && { kept: rows.map(({ kept }) => kept!) }) }
+    yield {
+      block: { rows: rows.length, values: rows.map(({ text }) => text) },
+      ...(reading.keep && row.kept && { kept: rows.map(({ kept }) => kept!) }),
+    }
   }
   report()
 }
 
-async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext) => AsyncGenerator<TextRow>> {
+async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext, notes?: RowNotes) => AsyncGenerator<TextRow>> {
   const { text, keep, delimiter } = reading
   if (isTextFile(path) && delimiter === undefined) {
     if ((text ?? keep) === undefined) {
@@ -71,6 +81,11 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
   const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
   const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
   const name = text === undefined ? usualColumn(path, names, reading.trainedOn) : nameOf('--text', text)
+  if (await hasRecords(path))
+    return async function* (context, notes = new RowNotes()) {
+      for await (const { values } of mapRecords(path, windowRows, context, (records) => readTexts(name, records, notes, true)))
+        for (const each of values) yield { text: each }
+    }
   const read = [...new Set([name, ...keptNames])].map((each) => (options.header === false ? String(names.indexOf(each)) : each))
   return async function* (context) {
     for await (const row of keptRows(path, read, options, context, windowRows))
@@ -112,7 +127,9 @@ export async function openTable(path: string, reading: TextReading): Promise<{ n
 }
 
 function usualColumn(path: string, names: readonly string[], trainedOn: string | undefined): string {
-  const found = [trainedOn, names.length === 1 ? names[0] : undefined, 'text'].find((name) => name !== undefined && names.includes(name))
+  const columns = names.map((name) => ({ name }))
+  const called = (name: string): string | undefined => names[columnPlaces(columns, [{ name }])[0]]
+  const found = names.length === 1 ? names[0] : (called(trainedOn ?? 'text') ?? called('text'))
   if (found !== undefined) return found
   const expected = trainedOn === undefined ? 'one column' : `the column ${trainedOn}, as in training`
   throw new ConfigError(

@@ -1,36 +1,29 @@
 import { basename } from 'node:path'
-import type { ModelTable } from '../../../nn/inference/model-rows.ts'
-import { blocks } from '../../../data/rows/blocks.ts'
-import type { Dataset } from '../../../data/dataset.ts'
-import { dateExamples, type DateOrder, daysOf, daysOfNumber, orderIn } from '../../../data/dates/date-text.ts'
-import { cutRange } from '../../../data/disk/lazy-tensor.ts'
-import { firstBlurred } from '../../../data/needs-float64.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import { faultText } from '../../../base/text/fault-text.ts'
-import type { FileFault } from '../../../data/files/file-fault.ts'
-import { sourceBytes } from '../../../data/files/part-files.ts'
-import { csvBlocks, csvColumns } from '../../../data/readers/csv-blocks.ts'
-import type { CsvOptions } from '../../../data/readers/csv-options.ts'
-import { findReader } from '../../../data/readers/find-reader.ts'
-import { readFile } from '../../../data/readers/read-file.ts'
-import { widthOf } from '../../../data/sparse.ts'
-import { DataError, ShapeError } from '../../../base/errors.ts'
-import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf, uniqueNames } from '../../../data/preprocessing/table.ts'
-import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
-import type { SelectingOptions } from '../../../data/readers/table-options.ts'
+import { blocks } from '../../data/rows/blocks.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { dateExamples, type DateOrder, daysOfNumber } from '../../data/dates/date-text.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { firstBlurred } from '../../data/needs-float64.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import type { FileFault } from '../../data/files/file-fault.ts'
+import { sourceBytes } from '../../data/files/part-files.ts'
+import { csvBlocks, csvColumns } from '../../data/readers/csv-blocks.ts'
+import type { CsvOptions } from '../../data/readers/csv-options.ts'
+import { findReader } from '../../data/readers/find-reader.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import { widthOf } from '../../data/sparse.ts'
+import { DataError, ShapeError } from '../../base/errors.ts'
+import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf, uniqueNames } from '../../data/preprocessing/table.ts'
+import { columnPlaces } from '../../data/preprocessing/column-places.ts'
+import type { SelectingOptions } from '../../data/readers/table-options.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
-import { type InputWidth, isSeparatedText, type RowOptions } from './row-blocks.ts'
-
-/** The number of rows that are preprocessed at once. */
-const blockRows = 4096
-/** Wide rows come in shorter blocks, because preprocessing may make them dense. */
-const blockValues = 2 ** 22
-
-/** Whether to read files as the model's table. `--scale` and `--shift` turn this off, unless the model has preprocessing. */
-export function knowsTables({ preparation, columns, scaled }: ModelTable, { scale, shift }: RowOptions): boolean {
-  return preparation !== undefined || ((columns ?? scaled) !== undefined && scale === undefined && shift === undefined)
-}
+import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+import { blockRowsFor } from './file-reading.ts'
+import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
+import { isDated, orderOfNew } from '../../data/preprocessing/cell-formats.ts'
+import { usedColumns } from '../../data/preprocessing/column-block.ts'
 
 /**
  * Reads a file in blocks, with each column parsed as in training.
@@ -39,22 +32,22 @@ export function knowsTables({ preparation, columns, scaled }: ModelTable, { scal
  */
 export async function* tableBlocks(
   path: string,
-  { preparation, columns }: ModelTable,
-  input: InputWidth,
+  inputs: ColumnInputs | NumberInputs,
   { scale: _, shift: __, indexBase, missingValues = [], ignore: kept = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
   context: ReadContext,
-): AsyncGenerator<{ readonly count: number; readonly values: Dataset }> {
-  const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
+): AsyncGenerator<Dataset> {
+  const like = inputs.kind === 'columns' ? inputs.like : undefined
   const isText = await isSeparatedText(path)
   const options: CsvOptions = {
     ...given,
     target: given.target ?? 'none',
-    ...(preparation ? { dtype: preparation.fitted.dtype } : { missing: 'error' }),
+    dtype: inputs.dtype,
+    ...(!inputs.acceptsMissing && { missing: 'error' }),
     ...(like ? { missingValues: [...missingTexts(like.columns), ...missingValues] } : {}),
     ...(isText && like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
   }
-  const used = preparation && new Set(preparation.fitted.parts.flatMap((part) => part.columns))
-  const libsvm = { dims: like?.columns.length ?? input.width, ...(indexBase !== undefined && { indexBase }) }
+  const used = inputs.kind === 'columns' && (inputs.like.parts ?? inputs.takesCodes) ? usedColumns(inputs.like) : undefined
+  const libsvm = { dims: inputs.width, ...(indexBase !== undefined && { indexBase }) }
   const datasets = isText
     ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used, kept)) }, context)
     : [
@@ -64,8 +57,8 @@ export async function* tableBlocks(
       ]
   try {
     for await (const dataset of datasets) {
-      const rows = Math.min(blockRows, Math.ceil(blockValues / widthOf(dataset)))
-      for (const values of dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })) yield { count: values.rows, values }
+      const rows = blockRowsFor(widthOf(dataset))
+      yield* dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })
     }
   } catch (error) {
     throw commandFault(error)
@@ -104,7 +97,7 @@ async function readWhole(
     const own = table.columns[at]
     if (!own || own.date || own.words) continue
     const hasLostZeros = dataset.assumed?.some(({ text }) => text.includes(`(${own.name}) has numbers with leading zeros`))
-    const ranges = [...cutRange({ start: 0, end: table.rows }, blockRows)]
+    const ranges = [...cutRange({ start: 0, end: table.rows }, blockRowsFor(1))]
     const has = (fits: (value: number) => boolean): boolean => ranges.some(({ start, end }) => table.read(at, start, end).some(fits))
     const areCodes = words && (hasLostZeros || has((value) => Math.abs(value) >= firstBlurred))
     const areDigitDates = date && has((value) => !Object.is(daysOfNumber(value), value))
@@ -130,8 +123,6 @@ async function unusedTexts(
   return names.filter((name, at) => categories[at] && !asked.has(name))
 }
 
-const isDated = (column: ColumnInfo | undefined): boolean => column?.date !== undefined && column.date !== 'time'
-
 /** The order of day and month in some columns: that of `--dates`, or else that of the first rows that decide it. */
 async function dateOrders(
   path: string,
@@ -143,12 +134,7 @@ async function dateOrders(
   if (!orders.includes(undefined)) return orders
   const selecting: SelectingOptions = { ...options, missing: 'nan', select: () => columns }
   for await (const { categories = [] } of csvBlocks(path, selecting)) {
-    for (const [at, words] of categories.entries()) {
-      const texts = words!.filter((word) => /\d/.test(word))
-      const [order, usual] = [orders[at] ?? orderIn(texts), trained[at]!.date!]
-      // The order of training stays, unless it is impossible.
-      if (order) orders[at] ??= texts.some((text) => Number.isNaN(daysOf(text, usual))) ? order : usual
-    }
+    for (const [at, words] of categories.entries()) orders[at] ??= orderOfNew(words!, trained[at]!.date!)
     if (!orders.includes(undefined)) break
   }
   return orders
@@ -193,7 +179,7 @@ async function columnOptions(
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
     numeric: columnsOf((column) => column?.isAmount === true),
     dates: features.map((column) => orders[dated.indexOf(column)] ?? column?.date ?? null),
-    // Without preprocessing, the model sees only the code of a category, so the codes must be those of training.
-    ...(used || words.every((each) => each === null) ? {} : { categories: words }),
+    // Without names and preprocessing, the model sees only the code of a category, so the codes must be those of training.
+    ...(used || isNamed || words.every((each) => each === null) ? {} : { categories: words }),
   }
 }

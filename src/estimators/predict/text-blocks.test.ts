@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { tempFolder } from '../../../../tests/temp-folder.ts'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { textBlocks } from './text-blocks.ts'
 
 const folder = tempFolder('text-blocks')
@@ -11,7 +11,7 @@ async function read(name: string, content: string, blockRows: number) {
   const found = { texts: [] as string[], progress: [] as string[], notes: [] as string[] }
   const reading = { trainedOn: undefined, blockRows, note: (line: string) => found.notes.push(line) }
   const blocks = textBlocks(join(folder, name), reading, { onProgress: ({ done, total }) => found.progress.push(`${done}/${total}`) })
-  for await (const { values } of blocks) found.texts.push(...values)
+  for await (const { block } of blocks) found.texts.push(...block.values)
   return found
 }
 

@@ -1,10 +1,10 @@
-import type { Dataset } from '../../../data/dataset.ts'
-import { type FileFault, fileFault } from '../../../data/files/file-fault.ts'
-import { changeDataset } from '../../../data/make-dataset.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import type { LibsvmOptions } from '../../../data/readers/libsvm.ts'
-import { readLibsvm } from '../../../data/readers/read-file.ts'
-import { DataError } from '../../../base/errors.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { type FileFault, fileFault } from '../../data/files/file-fault.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import type { LibsvmOptions } from '../../data/readers/libsvm.ts'
+import { readLibsvm } from '../../data/readers/read-file.ts'
+import { DataError } from '../../base/errors.ts'
 
 /**
  * Reads LIBSVM rows with as many columns as the model has. The model does not record whether its columns were numbered from 0 or 1, so a

@@ -1,34 +1,22 @@
 import { basename } from 'node:path'
-import { present } from '../../../base/present.ts'
-import { warn } from '../../../base/warn.ts'
-import { blocks } from '../../../data/rows/blocks.ts'
-import type { Dataset } from '../../../data/dataset.ts'
-import { partFiles } from '../../../data/files/part-files.ts'
-import { csvBlocks } from '../../../data/readers/csv-blocks.ts'
-import { type CsvRowOptions, csvRows } from '../../../data/readers/csv-rows.ts'
-import { findReader } from '../../../data/readers/find-reader.ts'
-import { readFile } from '../../../data/readers/read-file.ts'
-import type { ReadContext } from '../../../data/read-context.ts'
-import { warnOfUnused } from '../../../data/readers/unused-options.ts'
-import type { XlsxOptions } from '../../../data/readers/xlsx.ts'
-import { isSparse, widthOf } from '../../../data/sparse.ts'
-import { ShapeError } from '../../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import { warn } from '../../base/warn.ts'
+import { blocks } from '../../data/rows/blocks.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { partFiles } from '../../data/files/part-files.ts'
+import { csvBlocks } from '../../data/readers/csv-blocks.ts'
+import { type CsvRowOptions, csvRows } from '../../data/readers/csv-rows.ts'
+import { findReader } from '../../data/readers/find-reader.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import { warnOfUnused } from '../../data/readers/unused-options.ts'
+import type { XlsxOptions } from '../../data/readers/xlsx.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
+import { ShapeError } from '../../base/errors.ts'
 import { commandFault } from './command-fault.ts'
-import type { KeptRow } from './kept-columns.ts'
-import { layoutFlags } from './reading-flags.ts'
 import { readForModel } from './read-libsvm.ts'
-
-/** One block of input rows for the model. */
-export interface Rows<Values = ArrayLike<number> | Dataset> {
-  readonly count: number
-  /** Elements in row-major order, in an array that the next block reuses. Or a dataset, whose rows may be sparse, or texts. */
-  readonly values: Values
-  /** The columns of `--keep`, if they were read together with the rows. For images, the name of the file. */
-  readonly kept?: readonly KeptRow[]
-}
-
-/** A block of any model, including one that reads texts. */
-export type AnyRows = Rows | Rows<readonly string[]>
+import { layoutFlags } from './file-reading.ts'
+import type { NumberInputs, ValueBlock } from '../../nn/inference/answerer.ts'
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
@@ -39,15 +27,7 @@ export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | '
   readonly indexBase?: 0 | 1
 }
 
-/** The input of the model that gets the rows. */
-export interface InputWidth {
-  readonly name: string
-  readonly width: number
-  /** The element type for reading rows (default: `float32`). */
-  readonly dtype?: 'float32' | 'float64'
-  /** Whether an empty field is passed on as NaN (default: false). */
-  readonly acceptsMissing?: boolean
-}
+type InputWidth = Omit<NumberInputs, 'kind'>
 
 const textFile = /\.(csv|tsv|tab|data|txt|dat)(\.(gz|zst|zip))?$/i
 
@@ -77,23 +57,22 @@ export async function* rowBlocks(
   blockRows: number,
   { scale, shift, indexBase, ...options }: RowOptions,
   context: ReadContext,
-): AsyncGenerator<Rows> {
-  const { dtype = 'float32' } = input
+): AsyncGenerator<ValueBlock | Dataset> {
+  const { dtype } = input
   const given = { scale: scale ?? 1, shift: shift ?? 0 }
   if (await isSeparatedText(path)) {
     const delimiter = options.delimiter ?? (/\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? '\t' : 'auto')
     if (dtype === 'float64' || input.acceptsMissing) return yield* exactBlocks(path, input, { ...options, delimiter, ...given }, context)
     for await (const { rows, values } of csvRows(path, input.width, blockRows, { ...options, delimiter }, context)) {
       const block = values.subarray(0, rows * input.width)
-      yield { count: rows, values: scaled(block, dtype, given.scale, given.shift) }
+      yield { rows, values: scaled(block, dtype, given.scale, given.shift) }
     }
     return
   }
   const reader = await findReader(path)
   if (reader.id === 'libsvm') {
     const dataset = await readForModel(path, { dims: input.width, dtype, normalize: given, ...present({ indexBase }) }, context)
-    for (const values of blocks(dataset, { rows: blockRows })) yield { count: values.rows, values }
-    return
+    return yield* blocks(dataset, { rows: blockRows })
   }
   const known = Object.fromEntries(Object.entries({ ...options, dtype }).filter(([name]) => name in reader.options))
   const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
@@ -101,8 +80,8 @@ export async function* rowBlocks(
   requireWidth(path, dataset.features, input)
   const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined
   for (const block of blocks(dataset, { rows: blockRows })) {
-    const { rows: count, features, normalize } = block
-    yield { count, values: staysSparse ? block : scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift) }
+    const { rows, features, normalize } = block
+    yield staysSparse ? block : { rows, values: scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift) }
   }
 }
 
@@ -131,13 +110,13 @@ async function* exactBlocks(
   input: InputWidth,
   { scale = 1, shift = 0, target = 'none', ...options }: RowOptions,
   context: ReadContext,
-): AsyncGenerator<Rows> {
-  const { dtype = 'float32', acceptsMissing } = input
+): AsyncGenerator<ValueBlock | Dataset> {
+  const { dtype, acceptsMissing } = input
   const numbers = { ...options, target, categorical: [], dates: [], missing: acceptsMissing ? 'nan' : 'error', dtype } as const
   try {
     for await (const { rows, features } of csvBlocks(path, numbers, context)) {
       requireWidth(path, features, input)
-      yield { count: rows, values: scaled(features.values, dtype, scale, shift) }
+      yield { rows, values: scaled(features.values, dtype, scale, shift) }
     }
   } catch (error) {
     throw commandFault(error)

@@ -1,0 +1,98 @@
+/** The flags of `tutti predict` and `tutti serve` that say how a model answers. */
+import { ConfigError, TuttiError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
+import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
+import { layoutFlags } from '../../../estimators/predict/file-reading.ts'
+import { type Opened, openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
+import type { AnswerOptions } from '../../../nn/inference/answerer.ts'
+import { openPretrained } from '../../files/pretrained-model.ts'
+import { reworded } from '../../terminal/failure.ts'
+import { flagOf, type Output } from '../../terminal/output.ts'
+import { generationFlags, type TextFlags, textFlags } from './text-flags.ts'
+
+export interface ModelFlags extends TextFlags {
+  /** The flags that the user typed, as opposed to those that have their default. */
+  readonly typed: readonly string[]
+  /** The number of rows that are computed at once. */
+  readonly batchSize: number
+  /** The number of most likely classes per row. */
+  readonly top: number
+  /** The class whose probability each row also gets. */
+  readonly probabilityOf?: string
+  /** Return the raw outputs, even for a classifier. */
+  readonly values?: boolean
+  /** Side of the images of a pretrained model, in pixels. */
+  readonly imageSize?: number
+  readonly horizon?: number
+  readonly level?: number
+}
+
+/** @throws {ConfigError} for a flag that does not apply to the model */
+export async function openWithFlags(from: string, flags: ModelFlags, output: Output): Promise<Opened> {
+  const { maxTokens, imageSize, values } = flags
+  const options = { maxTokens, onNote: values ? undefined : (text: string) => output.note(text) }
+  const opened = isPretrained(from)
+    ? await openNetwork(await openPretrained(from, present({ maxTokens, imageSize }), output), options)
+    : await openAnswerer('predict', findModelToUse('predict', from), options)
+  requireFit(opened, flags)
+  return opened
+}
+
+export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: AbortSignal): AnswerOptions {
+  const { tokens, temperature, topK, seed, maxTokens, horizon, level } = flags
+  // A pretrained model is too large for the usual batch.
+  const batchSize = isPretrainedNetwork(opened) && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
+  const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, maxTokens, signal }
+  return { network: present({ batchSize, ...generation }), forecast: { horizon, level }, form: flags.values ? 'raw' : undefined }
+}
+
+const isPretrainedNetwork = ({ kind, model }: Opened): boolean => kind === 'network' && model.origin !== undefined
+
+const numberFlags = ['scale', 'shift', 'decimal', 'missingValues', 'indexBase', 'dates']
+const tableFlags = ['keep', 'target', 'header', 'delimiter', ...numberFlags, ...layoutFlags]
+
+function requireFit(opened: Opened, flags: ModelFlags): void {
+  const { name, inputs, task, classes, givesOnlyBest } = opened.answerer
+  const refuse = (names: readonly string[], expected: string, got?: string): void => refuseFlags(flags, names, name, expected, got)
+  if (task === 'forecast') refuse(['top', 'values', 'probabilityOf', 'batchSize'], 'a model of single rows', 'a forecast')
+  else refuse(['horizon', 'level', 'chart'], 'a model of tutti fit --time')
+  if (inputs.kind === 'texts') {
+    const got = task === 'texts' ? 'one that generates text' : 'one that classifies or embeds texts'
+    refuse(numberFlags, 'a model that reads numbers', got)
+    refuse(['target'], 'a model that reads all other columns', 'one that reads only the column of --text')
+    if (task === 'texts') refuse(['top', 'values'], 'a classifier', got)
+    else refuse(generationFlags, 'a model that generates text', got)
+  } else refuse(textFlags, 'a pretrained text model')
+  if (inputs.kind === 'images') {
+    const [side] = inputs.resize.size
+    refuse(tableFlags, 'a model that reads numbers', 'one that reads images')
+    if ((flags.imageSize ?? side) !== side)
+      throw new ConfigError(`predict: the input of ${name} is already fixed — expected --image-size ${side}, or none`)
+  } else refuse(['imageSize'], 'a pretrained image model')
+  if (!classes && isPretrainedNetwork(opened)) refuse(['top'], 'a classifier', 'a model without classes')
+  if (!classes && opened.kind === 'network' && opened.model.table.policy) refuse(['top'], 'discrete actions', 'continuous ones')
+  const { top } = flags
+  if (givesOnlyBest && top > 1)
+    throw new ConfigError(`predict: the model of a stream gives only its best class — expected --top 1, got ${top}`)
+  if (classes?.length && top > classes.length && !flags.values)
+    throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${classes.length}, got ${top}`)
+}
+
+/** @throws {ConfigError} if the user typed one of the flags `names`, which need the `expected` kind of model */
+export function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: string, expected: string, got = 'another model'): void {
+  const name = names.find((each) => typed.includes(each))
+  if (name === undefined) return
+  const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'
+  throw new ConfigError(faultText(`predict: ${flagOf(name)} does not apply to ${model}`, expected, got, fix))
+}
+
+/** Replaces the names of options in an error of the library with their flags. */
+export function withFlags(error: unknown): unknown {
+  if (!(error instanceof TuttiError)) return error
+  const message = error.message
+    .replace(/\bmaxTokens\b/, '--max-tokens')
+    .replace(/\bimageSize\b/, '--image-size')
+    .replace(/^predict: tokens (?!cannot be used)/, 'predict: --tokens ')
+  return message === error.message ? error : reworded(error, message)
+}

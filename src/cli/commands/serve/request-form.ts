@@ -1,0 +1,32 @@
+/** Describes the inputs of a model for clients. */
+import { askedColumns } from '../../../data/preprocessing/column-block.ts'
+import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
+import type { Inputs } from '../../../nn/inference/answerer.ts'
+
+export interface RequestForm {
+  /** Each input is a column, or all numbers of a row. */
+  readonly inputs: readonly { readonly name: string; readonly isText: boolean; readonly width: number }[]
+  /** A valid request, with made-up values. */
+  readonly example: readonly unknown[]
+}
+
+/** A white pixel as PNG. */
+const exampleImage = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg=='
+
+export function requestForm(inputs: Inputs): RequestForm {
+  if (inputs.kind === 'other') return { inputs: [], example: [] }
+  if (inputs.kind === 'texts') return { inputs: [{ name: inputs.column ?? 'text', isText: true, width: 1 }], example: ['a short text'] }
+  if (inputs.kind === 'images') return { inputs: [{ name: 'image', isText: true, width: 1 }], example: [exampleImage] }
+  if (inputs.kind === 'numbers' || (inputs.kind === 'columns' && inputs.takesCodes))
+    return { inputs: [{ name: inputs.name, isText: false, width: inputs.width }], example: [Array(inputs.width).fill(0)] }
+  const columns = askedColumns(inputs.like).map((at) => inputs.like.columns[at]!)
+  return {
+    inputs: columns.map(({ name, words, date }) => ({ name, isText: (words ?? date) !== undefined, width: 1 })),
+    example: inputs.kind === 'series' ? [] : [Object.fromEntries(columns.map((column) => [column.name, exampleCell(column)]))],
+  }
+}
+
+function exampleCell({ words, date }: ColumnInfo): string | number {
+  if (date) return date === 'time' ? '12:00' : '2026-01-31'
+  return words ? (words[0] ?? '') : 0
+}

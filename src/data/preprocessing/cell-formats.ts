@@ -1,0 +1,58 @@
+/** New rows write dates and numbers as the training rows did, unless their texts are impossible in that format. */
+import { type DateOrder, daysOf, orderIn } from '../dates/date-text.ts'
+import { type DecimalPoint, findPoint } from '../readers/number-text.ts'
+import { type ColumnInfo, meaningOf } from './table.ts'
+
+/** The formats that the user has set. */
+export interface GivenFormats {
+  readonly dates?: DateOrder | undefined
+  readonly decimal?: DecimalPoint | undefined
+  /** Texts that mark a missing value, in addition to those of training. */
+  readonly missingValues?: readonly string[] | undefined
+}
+
+export const isDated = (column: ColumnInfo | undefined): boolean => column?.date !== undefined && column.date !== 'time'
+
+/** The order of day and month in some texts, or undefined if they do not decide it. @param usual - The order in training */
+export function orderOfNew(words: readonly string[], usual: DateOrder): DateOrder | undefined {
+  const texts = words.filter((word) => /\d/.test(word))
+  const order = orderIn(texts)
+  return order && (texts.some((text) => Number.isNaN(daysOf(text, usual))) ? order : usual)
+}
+
+/** The formats of one call, request or file. For each column, the first rows that decide its format count for all rows. */
+export class CellFormats {
+  readonly given: GivenFormats
+  readonly #decided: (ColumnInfo | undefined)[] = []
+
+  constructor(given: GivenFormats = {}) {
+    this.given = given
+  }
+
+  isDecided(at: number): boolean {
+    return this.#decided[at] !== undefined
+  }
+
+  /** The format of the column at the position `at`, which has numbers or dates. @param cells - Some of its new cells */
+  of(at: number, column: ColumnInfo, cells: readonly unknown[]): ColumnInfo {
+    if (!this.isDecided(at)) {
+      const texts = [...new Set(cells)].filter((cell) => typeof cell === 'string').map((text) => text.trim())
+      this.#decided[at] = column.date ? this.#ofDates(column, texts) : this.#ofNumbers(column, texts)
+    }
+    return this.#decided[at] ?? column
+  }
+
+  #ofDates(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {
+    if (!isDated(column)) return column
+    const date = this.given.dates ?? orderOfNew(texts, column.date!)
+    return date && { ...column, date }
+  }
+
+  #ofNumbers(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {
+    const { decimal: usual, ...withPoint } = column
+    const isOther = texts.some((text) => (usual ? text.includes('.') : text.includes(',') && Number.isNaN(meaningOf(text, column))))
+    const found = isOther ? findPoint(texts, usual === ',') : undefined
+    const point = this.given.decimal ?? (found?.example === undefined ? found?.point : undefined)
+    return point && (point === ',' ? { ...column, decimal: point } : withPoint)
+  }
+}

@@ -1,0 +1,90 @@
+import { listed, shownText } from '../../base/text/fault-text.ts'
+import { formatCount } from '../../base/text/format.ts'
+import { warnOnce } from '../../base/warn.ts'
+import { isDataset } from '../dataset.ts'
+import { cutRange } from '../disk/lazy-tensor.ts'
+import type { ReadingNotes } from './checked-rows.ts'
+import { isColumnBlock, matchedTable, type TrainedColumns, usedColumns } from './column-block.ts'
+import type { Table } from './table.ts'
+
+/** A remark about new rows. It may contain names from the data, so escape it for pages. */
+export interface Note {
+  readonly code?: string
+  readonly column?: string
+  readonly message: string
+}
+
+/** Compares new rows with the training rows. */
+export interface RowCheck {
+  /** Counts the rows `[start, end)` of a table in the training columns. Only the used columns can be read. */
+  count(table: Table, start: number, end: number, like: TrainedColumns): void
+  notes(): readonly Note[]
+}
+
+const blockRows = 4096
+
+/** Collects the notes about the rows of one call, request or command, block by block. */
+export class RowNotes implements ReadingNotes {
+  readonly #like: TrainedColumns | undefined
+  readonly #checks: readonly RowCheck[]
+  readonly #said: string[] = []
+  #absent: Map<string, { rows: number; readonly similar: string | undefined }> | undefined
+  #rows = 0
+
+  constructor(like?: TrainedColumns, checks: readonly RowCheck[] = []) {
+    this.#like = like
+    this.#checks = checks
+  }
+
+  checked(rows: number): void {
+    this.#rows += rows
+  }
+
+  lacks(column: string, similar: string | undefined): void {
+    this.#absent ??= new Map()
+    const tally = this.#absent.get(column)
+    if (tally) tally.rows++
+    else this.#absent.set(column, { rows: 1, similar })
+  }
+
+  say(text: string): void {
+    if (!this.#said.includes(text)) this.#said.push(text)
+  }
+
+  /** Compares a block with the training rows. It skips features that a caller has encoded or scaled. */
+  add(block: object): void {
+    const like = this.#like
+    if (!like || !(isColumnBlock(block) || (isDataset(block) && !block.scaled && (like.parts ?? block.featureNames)))) return
+    const table = matchedTable(block, like, usedColumns(like))
+    for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows ?? blockRows))
+      for (const check of this.#checks) check.count(table, start, end, like)
+  }
+
+  all(): Note[] {
+    const notes: Note[] = this.#said.map((message) => ({ message }))
+    if (this.#absent) notes.push({ message: this.#absentText() })
+    for (const check of this.#checks) notes.push(...check.notes())
+    return notes
+  }
+
+  /** Each note as one line. */
+  lines(): string[] {
+    return this.all().map(({ message }) => shownText(message))
+  }
+
+  /** Gives each note as a warning, unless the model has already given it. */
+  warn(model: object): void {
+    for (const line of this.lines()) warnOnce(model, `predict: ${line}`)
+  }
+
+  #absentText(): string {
+    const absent = [...this.#absent!]
+    const names = listed(absent.map(([name]) => name))
+    const most = absent.reduce((rows, [, tally]) => Math.max(rows, tally.rows), 0)
+    const isEven = absent.every(([, { rows }]) => rows === most)
+    const some = `${isEven ? '' : 'up to '}${formatCount(most)} of ${formatCount(this.#rows)} rows ${most === 1 ? 'lacks' : 'lack'}`
+    const [[first, { similar }]] = absent
+    const fix = `${similar === undefined ? '' : `rename ${similar} if it is ${first}, or `}write null to avoid this note`
+    return `${isEven && most === this.#rows ? 'no row has' : some} ${names}, which counts as a missing value (${fix})`
+  }
+}

@@ -1,0 +1,86 @@
+import { excerpt } from '../files/file-fault.ts'
+import { applySteps, readColumn } from './apply-steps.ts'
+import type { ColumnInfo, Table } from './table.ts'
+import { formatCount } from '../../base/text/format.ts'
+import { type TrainedColumns, rawColumns } from './column-block.ts'
+import { remembered } from './remembered.ts'
+import type { Note, RowCheck } from './row-notes.ts'
+import type { Part } from './rule.ts'
+
+/** The number of new categories that the note names per column. */
+const namedWords = 3
+
+/** Whether a step encodes a new category by its spelling, or like the rare ones. */
+const guessesNew = ({ rule, options }: Part['steps'][number]): boolean =>
+  rule.takesTexts ?? (options as { handleUnknown?: string }).handleUnknown === 'infrequent_if_exist'
+
+/** The parts that have categories. Free text is split into words, so a new text is not a new category. */
+const partsWithCategories = remembered(({ columns: all, parts = rawColumns(all, true).parts! }: TrainedColumns) =>
+  parts
+    .filter(({ steps }) => !steps.some(({ rule }) => rule.takesTexts))
+    .filter(({ columns, steps }) => steps.at(-1)?.rule.places ?? columns.some((at) => all[at].words)),
+)
+
+/** Finds categories and missing values that did not occur in training. */
+export class UnseenWords implements RowCheck {
+  readonly #like: TrainedColumns
+  readonly #partlyListed: readonly number[]
+  /** New categories by column. */
+  readonly #words = new Map<string, Set<string>>()
+  /** Columns with missing values that had none in training. */
+  readonly #gaps = new Set<string>()
+  #rows = 0
+  #unseenRows = 0
+
+  constructor(like: TrainedColumns, partlyListed: readonly number[] = []) {
+    this.#like = like
+    this.#partlyListed = partlyListed
+  }
+
+  count(table: Table, start: number, end: number): void {
+    const isUnseen = new Uint8Array(end - start)
+    const note = ({ name, words }: ColumnInfo, value: number, row: number): void => {
+      if (Number.isNaN(value)) this.#gaps.add(name)
+      else this.#words.set(name, (this.#words.get(name) ?? new Set()).add(excerpt(words?.[value] ?? String(value))))
+      isUnseen[row] = 1
+    }
+    for (const { columns, steps } of partsWithCategories(this.#like)) {
+      const last = steps.at(-1)
+      if (last?.rule.places) {
+        const read = columns.map((at) => readColumn(table, at, start, end, []))
+        const options = { ...(last.options as object), handleUnknown: 'ignore' }
+        for (const [at, column] of applySteps(read, steps.slice(0, -1)).entries()) {
+          const { places } = last.rule.places(column, last.facts![at], options)
+          for (let row = places.indexOf(-1); row >= 0; row = places.indexOf(-1, row + 1)) note(column, column.values[row], row)
+        }
+        continue
+      }
+      // New categories get codes after those from training.
+      for (const at of columns) {
+        const known = this.#like.columns[at].words
+        if (!known || known === table.columns[at].words || this.#partlyListed.includes(at)) continue
+        const codes = table.read(at, start, end)
+        for (let row = 0; row < codes.length; row++) if (codes[row] >= known.length) note(table.columns[at], codes[row], row)
+      }
+    }
+    this.#rows += end - start
+    for (const unseen of isUnseen) this.#unseenRows += unseen
+  }
+
+  /** The columns are sorted, so that the note does not depend on the sizes of the blocks. */
+  notes(): Note[] {
+    if (this.#unseenRows === 0) return []
+    const categories = [...this.#words.keys()].sort().map((name) => {
+      const words = this.#words.get(name)!
+      const more = words.size > namedWords ? ` and ${formatCount(words.size - namedWords)} more` : ''
+      return `${name} has the new ${words.size > 1 ? 'categories' : 'category'} ${[...words].slice(0, namedWords).join(', ')}${more}`
+    })
+    const columns = [...categories, ...[...this.#gaps].sort().map((name) => `${name} is empty`)]
+    const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
+    const isEncoded = this.#like.parts?.some(
+      ({ columns, steps }) => steps.some(guessesNew) && columns.some((at) => this.#words.has(this.#like.columns[at].name)),
+    )
+    const how = isEncoded ? 'like similar, rare or unknown categories' : 'as if no known category applied'
+    return [{ message: `${rows} have values that did not occur in training, and are predicted ${how}: ${columns.join('; ')}` }]
+  }
+}

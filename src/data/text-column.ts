@@ -1,0 +1,33 @@
+/** Chooses the column that has the texts for a model. */
+import { DataError } from '../base/errors.ts'
+import { faultText, listed } from '../base/text/fault-text.ts'
+
+/** The column is chosen from this many rows. */
+export const sampleRows = 1000
+
+/** {@link chosenColumn} for a list of objects or lists. */
+export function textColumnOf(rows: readonly unknown[], asked: string | undefined): string {
+  const samples = new Map<string, string[]>()
+  for (const row of rows.slice(0, sampleRows))
+    for (const [name, cell] of typeof row === 'object' ? Object.entries(row ?? {}) : []) {
+      if (!samples.has(name)) samples.set(name, [])
+      if (typeof cell === 'string') samples.get(name)!.push(cell)
+    }
+  return chosenColumn('the list', [...samples.keys()], asked, (name) => samples.get(name)!)
+}
+
+/** A table with one column of texts needs no particular name, so that a file of new texts may have any header. */
+export function chosenColumn(
+  where: string,
+  names: readonly string[],
+  asked: string | undefined,
+  sample: (name: string) => readonly string[],
+): string {
+  if (asked !== undefined && names.includes(asked)) return asked
+  const lengths = names.map(sample).map((texts) => texts.reduce((sum, text) => sum + text.length, 0) / Math.max(1, texts.length))
+  const longest = lengths.reduce((best, length, at) => (length > lengths[best]! ? at : best), 0)
+  if (lengths[longest]! > 0 && (asked === undefined || names.length === 1)) return names[longest]!
+  const [expected, fix] =
+    asked === undefined ? ['a column of text', 'this model reads texts'] : [`the column ${asked}`, 'rename the column, or choose another']
+  throw new DataError(faultText(`text: ${where} has no texts for the model`, expected, listed(names) || 'no columns', fix))
+}

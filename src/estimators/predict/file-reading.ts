@@ -1,0 +1,48 @@
+import { present } from '../../base/present.ts'
+import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
+import type { ReadContext } from '../../data/read-context.ts'
+import type { Block } from '../../nn/inference/answerer.ts'
+import type { KeptRow } from './kept-columns.ts'
+import type { RowOptions } from './row-blocks.ts'
+
+/** The options for reading that training has, too. */
+export const layoutFlags = ['sheet', 'headerRow', 'encoding', 'dates']
+
+/** How the rows for a trained model are read from a file. The commands have a flag for each option. */
+export interface FileReading extends Pick<RowOptions, 'sheet' | 'headerRow' | 'encoding' | 'scale' | 'shift'> {
+  readonly keep?: readonly string[] | undefined
+  readonly target?: string
+  readonly header?: boolean
+  readonly delimiter?: string
+  readonly decimal?: '.' | ','
+  readonly dates?: 'day' | 'month'
+  readonly missingValues?: readonly string[]
+  readonly indexBase?: '0' | '1'
+  /** The column with the texts. */
+  readonly text?: string | undefined
+  /** The number of rows that the model computes at once (default: chosen for the kind of input). */
+  readonly batchSize?: number | undefined
+}
+
+export interface FileContext extends ReadContext {
+  /** Collects the notes about the rows. */
+  readonly notes: RowNotes
+  /** Receives a guess about the file as soon as it is made. */
+  readonly onGuess?: (line: string) => void
+}
+
+export interface FileBlock<Rows = Block> {
+  /** The next block may reuse its array. */
+  readonly block: Rows
+  /** The kept columns, if they were read together with the rows. For images, the name of the file. */
+  readonly kept?: readonly KeptRow[]
+}
+
+export function rowOptions(reading: FileReading): RowOptions {
+  const { target, delimiter, decimal, scale, shift, sheet, headerRow, encoding, dates } = reading
+  const header = reading.header === false ? false : undefined
+  return present({ target, header, delimiter, decimal, scale, shift, sheet, headerRow, encoding, dates })
+}
+
+/** The number of rows in a block. Wide rows come in shorter blocks, because preprocessing may make them dense. */
+export const blockRowsFor = (width: number, most = 4096): number => Math.min(most, Math.ceil(2 ** 22 / width))

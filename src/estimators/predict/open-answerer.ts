@@ -1,0 +1,56 @@
+/** Opens any saved model for rows from a file or a request. Each kind of model loads only the modules that it needs. */
+import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { type Answerer, answerer } from '../../nn/inference/answerer.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { policyAnswerer } from '../../run/agents/policy-answerer.ts'
+import type { Forecaster } from '../forecast/forecaster.ts'
+import { openForecaster, openSaved, type Saved } from '../open-saved.ts'
+
+type Loaded = Saved | { readonly kind: 'forecaster'; readonly model: Forecaster }
+
+/** An open model with its answerer. */
+export type Opened = Loaded & AsyncDisposable & { readonly answerer: Answerer }
+
+export interface AnswererOptions {
+  /** For a model that classifies or embeds texts: the number of tokens that it reads. */
+  readonly maxTokens?: number | undefined
+  readonly onNote?: ((text: string) => void) | undefined
+}
+
+/** @param who - The start of error messages @param file - The file of the model */
+export async function openAnswerer(who: string, file: string, options: AnswererOptions = {}): Promise<Opened> {
+  const forecaster = await openForecaster(who, file)
+  const loaded: Loaded = forecaster ? { kind: 'forecaster', model: forecaster } : await openSaved(who, file)
+  return loaded.kind === 'network' ? openNetwork(loaded.model, options) : opened(loaded)
+}
+
+const opened = (loaded: Loaded, own = loaded.model[answerer]()): Opened => ({
+  ...loaded,
+  answerer: own,
+  [Symbol.asyncDispose]: () => loaded.model.close(),
+})
+
+/** @throws {ConfigError} if the network has several inputs */
+export async function openNetwork(whole: TrainedModel, { maxTokens, onNote }: AnswererOptions): Promise<Opened> {
+  const { name, inputs, task } = whole[answerer]()
+  if (inputs.kind === 'other')
+    throw new ConfigError(`predict: ${name} has several inputs — expected one that gets the rows, got ${inputs.names.join(', ')}`)
+  const model = inputs.kind === 'texts' && task !== 'texts' && maxTokens !== undefined ? await shortened(whole, maxTokens) : whole
+  const { policy } = model.table
+  if (policy?.answersActions || policy?.environment.bounds)
+    return opened({ kind: 'network', model }, policyAnswerer(model[answerer](), policy.environment))
+  const fix = 'to get only those, load it in code and save it again'
+  if (policy) onNote?.(`only the first ${policy.environment.actions} outputs of this older policy are actions; ${fix}`)
+  return opened({ kind: 'network', model })
+}
+
+/** A model from the hub is already built for `maxTokens`. A saved one can only become shorter. */
+async function shortened(trained: TrainedModel, maxTokens: number): Promise<TrainedModel> {
+  const { shorten, stepsOf } = await import('../../nn/shorten.ts')
+  const { TrainedModel } = await import('../../nn/inference/trained-model.ts')
+  const steps = stepsOf(trained.model)
+  if (maxTokens === steps) return trained
+  if (maxTokens >= 3 && maxTokens < steps) return new TrainedModel(shorten(trained.model, maxTokens), trained.values, trained.table)
+  throw new ConfigError(faultText('predict: maxTokens is out of range', `3 to ${steps}`, maxTokens, 'leave it out for the default'))
+}

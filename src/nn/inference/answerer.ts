@@ -1,0 +1,125 @@
+/**
+ * The one way from a row to an answer. Every model has an answerer, which describes its inputs and predicts a block of rows.
+ *
+ *     objects, lists, texts ── readRows ────┐
+ *                                           ├─▶ block ── answerBlock ─▶ answers and notes
+ *     a file ───────────────── fileBlocks ──┘
+ */
+import type { Dataset } from '../../data/dataset.ts'
+import type { ImageResize } from '../../data/image-resize.ts'
+import type { ColumnBlock, TrainedColumns } from '../../data/preprocessing/column-block.ts'
+import { type RowCheck, RowNotes } from '../../data/preprocessing/row-notes.ts'
+import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
+import type { Answers, PredictOptions } from './prediction.ts'
+import type { GivenFormats } from '../../data/preprocessing/cell-formats.ts'
+
+/** A row is a list of numbers. */
+export interface NumberInputs {
+  readonly kind: 'numbers'
+  readonly name: string
+  readonly width: number
+  /** The precision of the training rows. */
+  readonly dtype: 'float32' | 'float64'
+  /** Whether an empty field is passed on as NaN (default: false). */
+  readonly acceptsMissing?: boolean
+  /** Whether the model standardises the rows of a dataset (default: false). */
+  readonly isScaled?: boolean
+}
+
+/** A row has the columns of a table. */
+export interface ColumnInputs extends Omit<NumberInputs, 'kind'> {
+  readonly kind: 'columns'
+  readonly like: TrainedColumns
+  /** Whether the model also takes its features by position, with codes for categories (default: false). */
+  readonly takesCodes?: boolean
+  /** The positions of the columns of which the model does not list all categories. */
+  readonly partlyListed?: readonly number[]
+}
+
+export interface TextInputs {
+  readonly kind: 'texts'
+  /** The column that had the texts in training. */
+  readonly column: string | undefined
+}
+
+export interface ImageInputs {
+  readonly kind: 'images'
+  readonly resize: ImageResize
+}
+
+/** The rows continue time series. They depend on each other, so they form one block, which may be empty. */
+export interface SeriesInputs {
+  readonly kind: 'series'
+  readonly like: TrainedColumns
+  /** Makes a dataset from objects that have exactly these columns. */
+  datasetOf(records: readonly object[], formats: GivenFormats): Dataset
+}
+
+/** Only a script can give rows to such a model: it has several inputs, or is not fitted. */
+export interface OtherInputs {
+  readonly kind: 'other'
+  readonly names: readonly string[]
+}
+
+export type Inputs = NumberInputs | ColumnInputs | TextInputs | ImageInputs | SeriesInputs | OtherInputs
+
+/** Rows that need no matching: numbers in row-major order, or texts. */
+export interface ValueBlock<Values = ArrayLike<number> | readonly string[]> {
+  readonly rows: number
+  readonly values: Values
+}
+
+/** Rows that a script gave in a form that only its model reads, such as named inputs or the names of images. */
+export interface GivenBlock {
+  readonly rows: number
+  readonly given: object
+}
+
+/** The rows that a model predicts at once. A table stays a dataset if it is sparse or very wide, or if a script gave it so. */
+export type Block = ColumnBlock | ValueBlock | Dataset | GivenBlock
+
+export interface AnswerOptions {
+  /** The options for a network. */
+  readonly network?: Omit<PredictOptions, 'onNote'>
+  readonly forecast?: { readonly horizon?: number | undefined; readonly level?: number | undefined }
+  /** `raw` gives the outputs even of a classifier. `detailed` adds the scores of outliers and the probabilities of clusters. */
+  readonly form?: 'raw' | 'detailed' | undefined
+}
+
+export interface Answerer {
+  readonly name: string
+  readonly inputs: Inputs
+  /** The kind of answer. `other` stands for clusters, outliers, vectors and actions, which have no true value in a column. */
+  readonly task: 'classes' | 'values' | 'texts' | 'forecast' | 'other'
+  readonly classes?: Answers['classes'] | undefined
+  /** Whether the model gives only the probability of its best class (default: false). */
+  readonly givesOnlyBest?: boolean
+  /** The name of the target column, if the model records it. */
+  readonly target?: string | undefined
+  /** Starts a check for drift. `load` sets it if the run folder has a profile of the training rows. */
+  checkDrift?: () => RowCheck
+  /** @throws {DataError} naming a bad row of the block */
+  answer(block: Block, options: AnswerOptions, notes: RowNotes): Promise<Answers>
+}
+
+/** The key of a model's answerer. It is a symbol, so that it is no part of the public classes and cannot clash with a subclass. */
+export const answerer = Symbol('answerer')
+
+/** Starts the notes of one call, request or command. */
+export function notesFor({ inputs, checkDrift }: Answerer): RowNotes {
+  if (inputs.kind !== 'columns') return new RowNotes()
+  const unseen = new UnseenWords(inputs.like, inputs.partlyListed)
+  return new RowNotes(inputs.like, checkDrift ? [unseen, checkDrift()] : [unseen])
+}
+
+/** Predicts a block, and adds its rows to the notes. */
+export async function answerBlock(model: Answerer, block: Block, options: AnswerOptions, notes: RowNotes): Promise<Answers> {
+  const answers = await model.answer(block, options, notes)
+  notes.add(block)
+  return answers
+}
+
+/** The inputs of a model of a table. */
+export function columnInputs(like: TrainedColumns, dtype: NumberInputs['dtype']): ColumnInputs {
+  return { kind: 'columns', name: 'x', width: like.columns.length, dtype, acceptsMissing: true, like }
+}

@@ -1,0 +1,136 @@
+/** Reads objects, lists and texts for a model, whether they come from a script, a request or a JSON file. */
+import { DataError, ShapeError } from '../../base/errors.ts'
+import { kinds, shown } from '../../base/option-checks.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { type CellFormats, isDated, type GivenFormats } from '../../data/preprocessing/cell-formats.ts'
+import { checkedCells, type ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
+import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
+import { columnPlaces } from '../../data/preprocessing/column-places.ts'
+import { readColumns } from '../../data/preprocessing/read-columns.ts'
+import { meaningOf } from '../../data/preprocessing/table.ts'
+import { missingWords } from '../../data/readers/table-columns.ts'
+import { requireNumbers } from '../../data/require-numbers.ts'
+import { textColumnOf } from '../../data/text-column.ts'
+import type { Block, ColumnInputs, NumberInputs, SeriesInputs, TextInputs, ValueBlock } from './answerer.ts'
+import { basename } from 'node:path'
+
+type Fields = Readonly<Record<string, unknown>>
+
+const isRecord = (row: unknown): row is Fields => kinds.object.fits(row) && !ArrayBuffer.isView(row)
+
+/**
+ * @param formats - Shared by all blocks of a request or a file
+ * @throws {DataError} {@link ShapeError} naming a bad row
+ */
+export function readRows(
+  inputs: NumberInputs | ColumnInputs | TextInputs | SeriesInputs,
+  rows: readonly unknown[],
+  notes: ReadingNotes,
+  formats?: CellFormats,
+): Block {
+  if (inputs.kind === 'texts') return readTexts(inputs.column, rows, notes)
+  if (inputs.kind === 'series') return readSeries(inputs, rows, notes, formats?.given)
+  if (inputs.kind === 'numbers' || (inputs.takesCodes && rows.every((row) => isNumberList(numbersOf(row, inputs.name)))))
+    return readNumbers(inputs, rows)
+  return readColumns(rows, inputs.like, { dtype: inputs.dtype, notes, formats })
+}
+
+export const isNumberList = (row: unknown): boolean =>
+  ArrayBuffer.isView(row) || (Array.isArray(row) && row.every((cell) => typeof cell === 'number' || cell === null))
+
+/** A row of numbers may be inside an object, under the name of the input. */
+const numbersOf = (row: unknown, input: string): unknown => (isRecord(row) && Object.hasOwn(row, input) ? row[input] : row)
+
+function readNumbers({ name, width, dtype, acceptsMissing = false }: Omit<NumberInputs, 'kind'>, rows: readonly unknown[]): ValueBlock {
+  const values = new (dtype === 'float64' ? Float64Array : Float32Array)(rows.length * width)
+  const accepted = { missing: acceptsMissing, large: dtype === 'float64' }
+  for (const [row, given] of rows.entries()) {
+    const cells = numbersOf(given, name)
+    // Nested lists are the rows and channels of an image. A list with as many elements as the input has none.
+    const depth = Array.isArray(cells) && cells.length === width ? 1 : 4
+    const numbers = (isNumberList(cells) ? cells : [cells].flat(depth).map(numberOfCell)) as ArrayLike<number | null>
+    if (numbers.length !== width || isRecord(cells)) {
+      const got = kinds.array.fits(cells) ? `a list of ${numbers.length}` : shown(given)
+      const what = `predict: row ${row} does not fit the input ${name}`
+      throw new ShapeError(faultText(what, `a list of ${width} numbers`, got, 'give the columns in the order of training'), { row })
+    }
+    requireNumbers(`predict: ${name} cannot be used`, numbers, width, accepted, { row })
+    for (let at = 0; at < width; at++) values[row * width + at] = numbers[at] ?? Number.NaN
+  }
+  return { rows: rows.length, values }
+}
+
+/** A text counts as in a file. Any other value stays, so that the error can show it. */
+function numberOfCell(cell: unknown): unknown {
+  if (typeof cell === 'bigint') return Number(cell)
+  if (typeof cell !== 'string') return cell
+  if (missingWords.includes(cell.trim())) return null
+  const value = meaningOf(cell.trim(), {})
+  return Number.isNaN(value) ? cell : value
+}
+
+/**
+ * A row is the text itself, or an object or a list that contains it. A missing text is empty.
+ * @param isChosen - Read no other column, even if the rows lack this one
+ */
+export function readTexts(
+  column: string | undefined,
+  rows: readonly unknown[],
+  notes: ReadingNotes,
+  isChosen = false,
+): ValueBlock<readonly string[]> {
+  const wanted = [{ name: column ?? 'text' }]
+  if (!isChosen && wanted[0]!.name.toLowerCase() !== 'text') wanted.push({ name: 'text' })
+  const keyIn = (row: object): string | undefined => {
+    const keys = Object.keys(row).map((name) => ({ name }))
+    return keys[columnPlaces(keys, wanted).find((place) => place >= 0) ?? -1]?.name
+  }
+  const objects = rows.filter((row) => typeof row === 'object' && row !== null)
+  const other = isChosen || objects.length === 0 || objects.some(keyIn) ? undefined : textColumnOf(objects, column)
+  const cellOf = (row: object): unknown => {
+    const key = other ?? keyIn(row)
+    if (key !== undefined && Object.hasOwn(row, key)) return (row as Fields)[key]
+    return notes.lacks(other ?? wanted[0]!.name, undefined)
+  }
+  notes.checked(rows.length)
+  const values = rows.map((given, row) => {
+    const cell = (typeof given === 'object' && given !== null ? cellOf(given) : given) ?? ''
+    if (typeof cell !== 'object' && typeof cell !== 'function') return String(cell)
+    const got = `${shown(cell)} in row ${row}`
+    throw new DataError(faultText('predict: the texts cannot be read', 'a text', got, 'give one text for each row'), { row })
+  })
+  return { rows: rows.length, values }
+}
+
+function readSeries({ like, datasetOf }: SeriesInputs, rows: readonly unknown[], notes: ReadingNotes, given: GivenFormats = {}): Block {
+  if (rows.length === 0) return { rows: 0, values: [] }
+  const cells = checkedCells(rows, like, notes)
+  const recordAt = (row: number): object => Object.fromEntries(like.columns.map(({ name }, at) => [name, cells[at * rows.length + row]]))
+  return datasetOf(
+    rows.map((_, row) => recordAt(row)),
+    given,
+  )
+}
+
+/**
+ * Looks at a block before any is read, because only a late row may show whether the day or the month comes first.
+ * @returns whether all columns of dates are decided
+ */
+export function decideDates(like: TrainedColumns, rows: readonly unknown[], formats: CellFormats): boolean {
+  const open = [...usedColumns(like)].filter((at) => isDated(like.columns[at]) && !formats.isDecided(at))
+  const cells = open.length > 0 ? checkedCells(rows, like) : []
+  for (const at of open) formats.of(at, like.columns[at]!, cells.slice(at * rows.length, (at + 1) * rows.length))
+  return open.every((at) => formats.isDecided(at))
+}
+
+/** Converts the row in an error from its block to the whole input. @param file - The path of the input, if it is a file */
+export function inWhole(error: unknown, rowsBefore: number, file?: string): unknown {
+  if (!(error instanceof DataError || error instanceof ShapeError) || typeof error.details['row'] !== 'number') return error
+  if ('file' in error.details) return error
+  const row = rowsBefore + error.details['row']
+  const place = file && !error.message.includes(basename(file)) ? ` of ${basename(file)}, counted from 0` : ''
+  const pattern = new RegExp(`(?<=(?: in|^\\w+:) row )${error.details['row']}\\b(, column \\d+(?: \\(.*?\\)(?= \\())?)?`)
+  const message = error.message.replace(pattern, (_, column = '') => `${row}${column}${place}`)
+  const Fault = error instanceof DataError ? DataError : ShapeError
+  return new Fault(message, { ...error.details, row, ...(file && { file }) })
+}
