@@ -57,6 +57,31 @@ export function defaultComparison({ repeats = 1, cores = 2 }: { repeats?: number
   return [...runs, lost('parallel'), lost('distributed')]
 }
 
+/** The runs of `npm start` on four cores. @param stepSeconds - The computing time of `solo`, `bsp`, `local` and `topk` */
+export function presetRuns(stepSeconds: Readonly<Record<string, number>> = {}, summary: Partial<RunRecord['summary']> = {}): RunRecord[] {
+  const network = (system: string, paradigm: RunRecord['config']['paradigm'], options = {}): SyntheticOptions => ({
+    system,
+    paradigm,
+    stepSeconds: stepSeconds[system] ?? 0.2,
+    options: { reach: 0.95, ...options },
+  })
+  const networks = [
+    network('solo', 'solo'),
+    network('bsp', 'parallel'),
+    network('local', 'parallel'),
+    network('bsp', 'distributed'),
+    network('bsp', 'hybrid'),
+    { ...network('bsp', 'distributed', { faults: [{ rank: 1, kind: 'crash', afterOperations: 9 }] }), id: 'lost' },
+    ...['bsp', 'topk'].map((system) => ({ ...network(system, 'virtual', { group: 'slow network' }), threadsPerProcess: 8 })),
+  ].map((options) => syntheticRecord({ ...options, cores: 4, epochs: 1 }))
+  const clusterings = (['solo', 'parallel'] as const).map((paradigm) => {
+    const record = syntheticRecord({ ...kmeans, system: 'km-lloyd', paradigm, cores: 4 })
+    const { globalBatchSize: _, ...config } = record.config
+    return { ...record, config }
+  })
+  return [...networks, ...clusterings].map((record) => ({ ...record, summary: { ...record.summary, ...summary } }))
+}
+
 /** Fifty runs of one workload: five systems, two fabrics, five worker counts, on eight cores. */
 export function manyRuns(): RunRecord[] {
   const systems = ['bsp', 'ssp', 'asp', 'local', 'hvd']

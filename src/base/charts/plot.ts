@@ -20,6 +20,8 @@ export interface Series {
   readonly y: ArrayLike<number>
   /** The text in the legend. */
   readonly name?: string
+  /** Default: a colour by the position of the series. */
+  readonly colour?: string | undefined
   /** The radius of each dot, in pixels (default: no dots). */
   readonly radius?: (at: number) => number
   /** Whether the points are joined by a line (default: true). */
@@ -47,8 +49,6 @@ export interface Plot {
 
 const [left, top, width, height] = [72, 40, 296, 260]
 const [legendStep, noteStep] = [18, 12]
-/** A chart for print always has a white ground, so it can also use two dark colours. */
-const printColours = [...colours, greys.ink, '#882255']
 const printDashes = ['none', '7 3', '2 3', '9 3 2 3', '4 2', '12 4', '1 4', '6 2 1 2 1 2']
 /** A longer line has only this many markers. */
 const mostMarkers = 8
@@ -105,10 +105,11 @@ export function plot({ title, x, y, series, guide, isForPrint = false, notes = [
 `,
   )
   const names = series.flatMap(({ name, isHollow, isJoined = true }, at) => {
+    const colour = colourOf(series[at]!, at)
     if (name === undefined) return []
     const line = bottom + 58 + legendStep * at
-    const stroke = (isJoined || !isForPrint) && html`<path d="M${left} ${line - 4}h22" ${strokeOf(at, isForPrint)}/>`
-    const shape = isForPrint && marker({ x: left + 11, y: line - 4 }, at, colourOf(at, true), isHollow)
+    const stroke = (isJoined || !isForPrint) && html`<path d="M${left} ${line - 4}h22" ${strokeOf(at, colour, isForPrint)}/>`
+    const shape = isForPrint && marker({ x: left + 11, y: line - 4 }, at, colour, isHollow)
     return html`${stroke}${shape}<text x="${left + 30}" y="${line}">${shortened(name, 44)}</text>
 `
   })
@@ -129,18 +130,16 @@ ${guide && html`<path d="M${left} ${up(guide[0])}L${left + width} ${up(guide[1])
   ])
 }
 
-function colourOf(series: number, isForPrint: boolean): string {
-  const palette = isForPrint ? printColours : colours
-  return palette[series % palette.length]!
-}
+const colourOf = ({ colour }: Series, at: number): string => colour ?? colours[at % colours.length]!
 
-function strokeOf(series: number, isForPrint: boolean): Markup {
+function strokeOf(series: number, colour: string, isForPrint: boolean): Markup {
   const pattern = isForPrint ? printDashes[series % printDashes.length] : series >= colours.length && '6 3'
-  return html`fill="none" stroke="${colourOf(series, isForPrint)}" stroke-width="${isForPrint ? 1.5 : 2}"${pattern && html` stroke-dasharray="${pattern}"`}`
+  return html`fill="none" stroke="${colour}" stroke-width="${isForPrint ? 1.5 : 2}"${pattern && html` stroke-dasharray="${pattern}"`}`
 }
 
 function marks(each: Series, series: number, [across, up]: readonly [Scale, Scale], isForPrint: boolean): Markup {
   const { x, y, radius, band, isJoined = true, isHollow } = each
+  const colour = colourOf(each, series)
   const points = Array.from(x, (value, at) => ({ at, x: across(value), y: up(y[at]!) })).filter((point) =>
     Number.isFinite(point.x + point.y),
   )
@@ -152,16 +151,17 @@ function marks(each: Series, series: number, [across, up]: readonly [Scale, Scal
     return true
   })
   const line =
-    isJoined && html`<polyline points="${corners.map((point) => `${point.x},${point.y}`).join(' ')}" ${strokeOf(series, isForPrint)}/>`
+    isJoined &&
+    html`<polyline points="${corners.map((point) => `${point.x},${point.y}`).join(' ')}" ${strokeOf(series, colour, isForPrint)}/>`
   if (isForPrint) {
     // The markers of similar curves start at different points, so that they do not cover each other.
     const every = isJoined && points.length > 1.5 * mostMarkers ? Math.ceil(points.length / mostMarkers) : 1
     const shown = points.filter((_, at) => (at + series) % every === 0)
-    return html`${line}${shown.map((point) => marker(point, series, colourOf(series, true), isHollow))}\n`
+    return html`${line}${shown.map((point) => marker(point, series, colour, isHollow))}\n`
   }
   const dots = radius && points.map((point) => html`<circle cx="${point.x}" cy="${point.y}" r="${radius(point.at).toFixed(1)}"/>`)
   const [lower, upper] = band?.map((edge) => edge.map((value, at) => `${across(x[at]!)},${up(value)}`)) ?? []
-  const area = band && html`<polygon points="${[...lower!, ...upper!.reverse()].join(' ')}" fill="${colours[series]}" fill-opacity="0.2"/>`
-  return html`${area}${line}${dots && html`<g fill="${colourOf(series, false)}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
+  const area = band && html`<polygon points="${[...lower!, ...upper!.reverse()].join(' ')}" fill="${colour}" fill-opacity="0.2"/>`
+  return html`${area}${line}${dots && html`<g fill="${colour}" fill-opacity="${isJoined ? 1 : 0.45}">${dots}</g>`}
 `
 }

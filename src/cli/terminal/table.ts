@@ -62,7 +62,7 @@ const widest = (texts: readonly string[]): number => texts.reduce((most, text) =
 const totalOf = (widths: readonly number[]): number => widths.reduce((sum, size) => sum + size + 2, -2)
 
 /** A number and its unit stay together. */
-const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:%|m?s|[KMG]iB)(?:[\s,.]|$))/)
+const wordsOf = (text: string): string[] => text.split(/\s+(?!(?:[%×]|[mµ]?s|min|[KMG]iB)(?:[\s,.;:)]|$))/)
 
 /** A longer word is split if the table is too wide otherwise. */
 const longestWord = 30

@@ -11,10 +11,11 @@ const noteWidth = 72
 export function figureSvg(figure: Figure, source?: Source): string {
   const { title, guide, isScatter = false } = figure
   const isShown = (value: number, { isLog }: Quantity): boolean => Number.isFinite(value) && (!isLog || value > 0)
-  const series = figure.lines.map(({ name, basis, points: all }) => {
+  const series = figure.lines.map(({ name, colour, basis, points: all }) => {
     const points = all.filter(([x, y]) => isShown(x, figure.x) && isShown(y, figure.y))
     return {
       name: basis === 'simulated' ? `${shortened(name, 32)} (simulated)` : name,
+      colour,
       x: points.map(([x]) => x),
       y: points.map(([, y]) => y),
       labels: points.flatMap(([, , label]) => label ?? []),

@@ -1,7 +1,7 @@
 /** Tables as LaTeX, and the papers of their systems as BibTeX. */
 import type { RunRow } from '../../engine/records/summary.ts'
 import { systems } from '../../systems/index.ts'
-import { nameOf, type Source, type Table, textOf } from './section.ts'
+import { nameOf, type Source, type Table, textOf, titleOf } from './section.ts'
 
 const symbols: Readonly<Record<string, string>> = {
   ...{ '\\': '\\textbackslash{}', '~': '\\textasciitilde{}', '^': '\\textasciicircum{}', '<': '$<$', '>': '$>$', '|': '$|$' },
@@ -46,7 +46,7 @@ export function tableLatex({ name, title, caption, columns, rows }: Table, condi
 \\resizebox{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}{!}{\\footnotesize
 \\begin{tabular}{${columns.map(({ unit }) => (unit === undefined ? 'l' : 'r')).join('')}}
 \\toprule
-${line(columns.map((column) => column.title))}${bases}\\midrule
+${line(columns.map(titleOf))}${bases}\\midrule
 ${shown.map((row) => line(row.map(textOf))).join('')}\\bottomrule
 \\end{tabular}}
 \\end{table}

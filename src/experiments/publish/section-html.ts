@@ -1,9 +1,10 @@
+import { counted } from '../../base/text/format.ts'
 import { html, Markup } from '../../base/text/html.ts'
 import { figureSvg } from './figure-svg.ts'
-import { type Figure, type Section, type Table, textOf } from './section.ts'
+import { type Figure, type Section, type Table, textOf, titleOf } from './section.ts'
 
 /** Extends the style of the comparison report. The figures keep their white ground in the dark theme, as in a paper. */
-export const sectionStyle = `.answer>p{max-width:100ch}.answer h3{margin:22px 0 8px}
+export const sectionStyle = `.answer>p{max-width:100ch}.answer details{margin:4px 0}.answer h3{margin:22px 0 8px}
 .answer .text{text-align:left}.answer td.text{white-space:normal;min-width:9em}.answer thead th{white-space:normal;vertical-align:bottom}
 .answer thead th:last-child:not(.text){text-align:right}
 .figures{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,340px),1fr));gap:20px;margin-top:20px}
@@ -14,7 +15,7 @@ export const sectionStyle = `.answer>p{max-width:100ch}.answer h3{margin:22px 0 
 interface SectionOptions {
   /** The text below a table, if the page does not state it elsewhere. */
   readonly conditions?: (table: Table) => string
-  /** Longer tables start folded, if the section has a figure. */
+  /** Longer tables start folded. */
   readonly mostRows?: number
 }
 
@@ -22,8 +23,8 @@ export function sectionHtml({ name, title, sentences, tables, figures }: Section
   const { conditions, mostRows = Number.POSITIVE_INFINITY } = options
   const shown = tables.map((table) => {
     const body = html`${tableHtml(table)}<p class="caption">${table.caption} ${conditions?.(table)}</p>`
-    return figures.length > 0 && table.rows.length > mostRows
-      ? html`<details class="contest"><summary>${table.title}: the table</summary>${body}</details>\n`
+    return table.rows.length > mostRows
+      ? html`<details class="contest"><summary>${table.title} <span class="quiet">(table, ${counted(table.rows.length, 'row')})</span></summary>${body}</details>\n`
       : html`<h3>${table.title}</h3>${body}\n`
   })
   return html`<section class="answer" id="${name}">
@@ -42,7 +43,8 @@ export function figuresHtml(figures: readonly Figure[]): Markup | false {
 function tableHtml({ title, columns, rows }: Table): Markup {
   const kindOf = (at: number): string => (columns[at]!.unit === undefined ? 'text' : 'number')
   const head = columns.map(
-    (column, at) => html`<th scope="col" class="${kindOf(at)}">${column.title}${column.basis && html`<small>${column.basis}</small>`}</th>`,
+    (column, at) =>
+      html`<th scope="col" class="${kindOf(at)}">${titleOf(column)}${column.basis && html`<small>${column.basis}</small>`}</th>`,
   )
   const body = rows.map(
     ([first = '', ...others]) =>

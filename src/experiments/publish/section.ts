@@ -10,6 +10,8 @@ export type Entry = string | { readonly text: string; readonly value: number | u
 
 export interface Column {
   readonly title: string
+  /** Follows the title for people, such as `to target`. CSV has only the title, because programs select columns by it. */
+  readonly extent?: string | undefined
   /** The unit of the values. A column with a unit contains numbers. */
   readonly unit?: string
   readonly basis?: Basis | undefined
@@ -32,6 +34,9 @@ export interface Table extends Item {
 /** A line, or single points. */
 export interface Line {
   readonly name: string
+  /** The index of the configuration that it shows. */
+  readonly cell?: number
+  readonly colour?: string | undefined
   readonly basis: Basis
   readonly points: readonly (readonly [x: number, y: number, label?: string])[]
 }
@@ -95,6 +100,8 @@ export function tableOf<T>(about: Item, items: readonly T[], columns: readonly C
 export function entry(value: number | undefined, format: (value: number) => string): Entry | undefined {
   return value === undefined || Number.isNaN(value) ? undefined : { text: format(value), value }
 }
+
+export const titleOf = ({ title, extent }: Column): string => (extent ? `${title} ${extent}` : title)
 
 export const textOf = (cell: Entry): string => (typeof cell === 'string' ? cell : cell.text) || '–'
 

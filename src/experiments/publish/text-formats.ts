@@ -3,7 +3,7 @@ import { CsvCells } from '../../data/cell-text.ts'
 import type { RunRow } from '../../engine/records/summary.ts'
 import { scoreCurve } from '../compare/verdict/case.ts'
 import { networkText } from '../compare/verdict/cell-label.ts'
-import { clockOf, type Column, type Figure, type Table, textOf } from './section.ts'
+import { clockOf, type Figure, type Table, textOf, titleOf } from './section.ts'
 
 type Value = string | number | boolean | undefined
 
@@ -15,15 +15,15 @@ function csv(header: readonly string[], rows: readonly (readonly Value[])[]): st
 }
 
 /** `Time (s, measured)`. */
-function heading({ title, basis }: Column, unit?: string): string {
-  const notes = [unit, basis].filter(Boolean)
+function heading(title: string, ...details: readonly (string | undefined)[]): string {
+  const notes = details.filter(Boolean)
   return notes.length === 0 ? title : `${title} (${notes.join(', ')})`
 }
 
 /** The last column has the conditions, because CSV has no place for a caption. */
 export function tableCsv({ columns, rows }: Table, conditions: string): string {
   const values = rows.map((row) => [...row.map((cell) => (typeof cell === 'string' ? cell : cell.value)), conditions])
-  return csv([...columns.map((column) => heading(column, column.unit)), 'Conditions'], values)
+  return csv([...columns.map((column) => heading(column.title, column.unit, column.basis)), 'Conditions'], values)
 }
 
 export function figureCsv({ x, y, lines }: Figure): string {
@@ -82,8 +82,8 @@ export const markdownText = (text: string): string => text.replaceAll(/[\\`*_[\]
 export function tableMarkdown({ columns, rows, caption }: Table, conditions: string): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`
   const rule = line(columns.map(({ unit }) => (unit === undefined ? '---' : '---:')))
-  const [head, ...body] = [columns.map((column) => heading(column)), ...rows.map((row) => row.map(textOf))].map((cells) =>
-    line(cells.map(markdownText)),
+  const [head, ...body] = [columns.map((column) => heading(titleOf(column), column.basis)), ...rows.map((row) => row.map(textOf))].map(
+    (cells) => line(cells.map(markdownText)),
   )
   return `${head}${rule}${body.join('')}\n${markdownText(`${caption} ${conditions}`.trim())}\n`
 }

@@ -4,6 +4,7 @@ import { capital, counted, formatShare, joinWords } from '../../base/text/format
 import type { RunRow } from '../../engine/records/summary.ts'
 import { runsOf } from '../compare/answers/standing.ts'
 import { groupCases, losesOnPurpose } from '../compare/verdict/case.ts'
+import { colouredByName } from '../publish/colours.ts'
 import { type Figure, type Publication, type Section, tableOf } from '../publish/section.ts'
 import { type Experiment, isInGroup, MissingRuns, Results } from './experiments/experiment.ts'
 import { experiments } from './experiments/index.ts'
@@ -60,7 +61,7 @@ export function buildSuiteReport(parts: readonly PartFile[]): SuiteReport {
   return {
     title: `The common benchmark, preset ${preset}`,
     source: { suite: `Suite ${suiteVersion} (${preset})`, version, machines, machinesOf },
-    sections: sections.map((section) => cleaned(section, errorText)),
+    sections: colouredByName(sections.map((section) => cleaned(section, errorText))),
     answers: judged.slice(0, -1).map(({ answer }) => answer),
     simulator: judged.at(-1)!.answer,
     ...{ preset, rows, missing, missingParts, results },

@@ -66,7 +66,7 @@ function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
   return Math.abs(own - other) <= 1e-6 * Math.abs(other) ? 'as the baseline' : 'differs from the baseline'
 }
 
-const { reached, time, low, high, total, bytes } = standingColumns('measured')
+const { reached, time, low, high, total, bytes } = standingColumns('measured', 'to target or end')
 
 type Quantity = Parameters<typeof middle>[1]
 

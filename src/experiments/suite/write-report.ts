@@ -50,7 +50,7 @@ function page(report: SuiteReport): string {
       html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${sentence}</p></li>\n`,
   )}</ol>
 ${figuresHtml(mainFigures(report))}</section>
-${sections.map((section) => sectionHtml(section, { conditions }))}
+${sections.map((section) => sectionHtml(section, { conditions, mostRows: 0 }))}
 </main>
 <footer>The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
 </div>`

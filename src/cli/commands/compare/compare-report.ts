@@ -1,4 +1,3 @@
-import { relative } from 'node:path'
 import { costText } from '../../../engine/records/run-outcome.ts'
 import type { ReportPaths } from '../../../experiments/compare/report/write-report.ts'
 import { networkText } from '../../../experiments/compare/verdict/cell-label.ts'
@@ -6,10 +5,13 @@ import { reportedText, scoreText } from '../../../engine/records/run-score.ts'
 import type { ResultsDocument } from '../../../experiments/compare/report/results.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { Skipped } from '../../../experiments/compare/verdict/missing.ts'
-import type { Section } from '../../../experiments/publish/section.ts'
-import { dimensionTitles } from '../../../experiments/compare/verdict/verdict.ts'
+import { findingsOf } from '../../../experiments/compare/answers/findings.ts'
+import { groupCases } from '../../../experiments/compare/verdict/case.ts'
+import { type JudgedCase, judge } from '../../../experiments/compare/verdict/judge.ts'
+import { dimensions, dimensionTitles, type Verdict } from '../../../experiments/compare/verdict/verdict.ts'
 import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../base/text/format.ts'
-import { formatFacts, formatTable } from '../../terminal/table.ts'
+import { formatFacts, formatTable, wrapText } from '../../terminal/table.ts'
+import { shortPath } from './short-path.ts'
 
 interface TableRow {
   readonly workload: string
@@ -23,13 +25,40 @@ interface TableRow {
   readonly loss?: string
 }
 
-/** Formats the table of results, the overall verdicts, the skipped runs and the paths of the report. */
-export function formatComparison(
-  results: ResultsDocument,
-  paths: ReportPaths,
-  skipped: readonly Skipped[] = [],
-  answers: readonly Section[] = [],
-): string {
+/** Formats the answers, the verdicts, the table of runs, the warnings and the paths of the report. */
+export function formatComparison(results: ResultsDocument, paths: ReportPaths, skipped: readonly Skipped[] = []): string {
+  const judged = groupCases(results.rows).map(judge)
+  // A case with a target has its own answer.
+  const findings = findingsOf(judged).filter(({ of }) => of.target === undefined)
+  const fastest = { title: 'Which is fastest?', sentences: findings.map(({ title, quantity, text }) => `${title}, ${quantity}: ${text}`) }
+  const answers = [...results.answers, fastest]
+    .filter(({ sentences }) => sentences.length > 0)
+    .map(({ title, sentences }) => `${title}\n${formatFacts(sentences.map((sentence) => ['-', sentence]))}`)
+  const warnings = results.warnings.map((warning) => wrapText(`Warning: ${warning}`)).join('\n')
+  const files = formatFacts([...leftOut(skipped), ['report', shortPath(paths.reportPath)], ['results', shortPath(paths.resultsPath)]])
+  return [...answers, verdictTable(judged), runTable(results), warnings, files].filter(Boolean).join('\n\n')
+}
+
+/** A row for each dimension, and a column for each case. */
+function verdictTable(judged: readonly JudgedCase[]): string {
+  const contests = judged.flatMap(({ shown }) => shown)
+  return formatTable(dimensions, [
+    { title: 'best in', value: (dimension) => dimensionTitles[dimension] },
+    ...contests.map(({ title, verdicts }) => ({
+      title,
+      value: (dimension: Verdict['dimension']) => verdictText(verdicts.find((each) => each.dimension === dimension)!),
+    })),
+  ])
+}
+
+function verdictText({ outcome, leaders }: Verdict): string {
+  if (outcome === 'not measured') return outcome
+  if (outcome === 'wins') return leaders[0]!
+  if (outcome === 'no contest') return `only ${leaders[0]} measured`
+  return leaders.length === 2 ? `${outcome}: ${leaders.join(', ')}` : leaders.length === 0 ? outcome : `${outcome} among ${leaders.length}`
+}
+
+function runTable(results: ResultsDocument): string {
   const runs = new Map(results.rows.map((row) => [row.id, row]))
   const rows = results.cases.flatMap(({ workload, rows: numRows, metric, score, cells }) =>
     cells.map((cell): TableRow => {
@@ -52,11 +81,11 @@ export function formatComparison(
     { title: 'result', value: resultOf, rest: (row) => row.loss },
     ...(rows.some(({ cell }) => cell.reached !== undefined) ? [{ title: 'target', value: targetOf }] : []),
     {
-      title: 'train clock',
+      title: 'train time',
       value: (row) => simulated(row, row.cell.trainSeconds && formatSeconds(row.cell.trainSeconds.median)),
       align: 'right',
     },
-    { title: 'total', value: (row) => row.cell.totalSeconds && formatSeconds(row.cell.totalSeconds.median), align: 'right' },
+    { title: 'total time', value: (row) => row.cell.totalSeconds && formatSeconds(row.cell.totalSeconds.median), align: 'right' },
     {
       title: rows.every((row) => row.rows === 0) ? 'steps/s' : 'rows/s',
       value: (row) => simulated(row, row.cell.samplesPerSecond && formatNumber(row.cell.samplesPerSecond.median)),
@@ -64,25 +93,15 @@ export function formatComparison(
     },
     { title: 'speed-up', value: (row) => simulated(row, row.cell.speedup?.toFixed(2)), align: 'right' },
     {
-      title: 'total sent/step',
+      title: 'sent per step',
       value: (row) => (row.cell.workers === 1 ? undefined : row.cell.bytesPerStep && formatBytes(Math.round(row.cell.bytesPerStep.median))),
       align: 'right',
     },
-    { title: 'CPU', value: (row) => row.cell.cpuSeconds && formatSeconds(row.cell.cpuSeconds.median), align: 'right' },
-    { title: 'memory', value: (row) => row.cell.peakBytesPerHost && formatBytes(row.cell.peakBytesPerHost.median), align: 'right' },
+    { title: 'CPU time', value: (row) => row.cell.cpuSeconds && formatSeconds(row.cell.cpuSeconds.median), align: 'right' },
+    { title: 'peak memory', value: (row) => row.cell.peakBytesPerHost && formatBytes(row.cell.peakBytesPerHost.median), align: 'right' },
   ])
   const notes = rows.some(({ cell }) => cell.paradigm === 'virtual') ? ['~ simulated time on the virtual fabric, not a measurement'] : []
-  const factsOf = (overall: ResultsDocument['overall']) =>
-    formatFacts(overall.map(({ dimension, sentence }) => [dimensionTitles[dimension], sentence]))
-  const between = results.systems.map(
-    ({ on, overall }) => `Systems, ${on}:\n${factsOf(overall.filter(({ outcome }) => outcome !== 'not measured'))}`,
-  )
-  const files = formatFacts([...leftOut(skipped), ['report', shortPath(paths.reportPath)], ['results', shortPath(paths.resultsPath)]])
-  const warnings = results.warnings.map((warning) => `Warning: ${warning}`).join('\n')
-  const answered = answers.map(({ title, sentences }) =>
-    formatFacts([['', title], ...sentences.map((sentence) => ['-', sentence] as const)]).trimStart(),
-  )
-  return [[table, ...notes].join('\n'), factsOf(results.overall), ...between, ...answered, warnings, files].filter(Boolean).join('\n\n')
+  return [table, ...notes].join('\n')
 }
 
 /** `solo`, `parallel, threads ×2`, `hybrid ×4`. */
@@ -118,10 +137,4 @@ function simulated({ cell }: TableRow, text: string | undefined): string | undef
 function leftOut(skipped: readonly Skipped[]): (readonly [string, string])[] {
   const texts = new Set(skipped.map(({ paradigm, reason }) => `${paradigm}: ${reason}`))
   return [...texts].map((text, i) => [i === 0 ? 'left out' : '', text] as const)
-}
-
-/** A relative path if the file is inside the working directory. */
-export function shortPath(path: string): string {
-  const short = relative('', path)
-  return short.startsWith('..') ? path : short
 }

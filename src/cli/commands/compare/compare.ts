@@ -6,7 +6,6 @@ import { pathOption } from '../../files/declared-paths.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
-import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { type FolderFlags, requireFreeComparisonFolder } from '../../files/record-folder.ts'
@@ -88,7 +87,10 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   })
   display.close()
   const report = await comparison.write(out, written)
-  output.result(report.results, () => formatComparison(report.results, report, comparison.skipped, report.answers))
+  const isPreset = spec.cases !== undefined
+  output.result(report.results, () =>
+    isPreset ? api.formatPreset(report.results.rows, report.reportPath) : api.formatComparison(report.results, report, comparison.skipped),
+  )
   if (numPostponed > 0)
     output.note(`${counted(numPostponed, 'run')} did not fit into the time; continue with: tutti compare --resume ${out}`)
   // A run with an injected fault is expected to fail.
@@ -114,8 +116,10 @@ async function apiLayer() {
   const { compare, comparisonSoFar } = await import('../../../experiments/compare/compare.ts')
   const { defaultRunFolder } = await import('../../../run/launch/run-config.ts')
   const { defaultLists, planComparison } = await import('./plan-comparison.ts')
+  const { formatComparison } = await import('./compare-report.ts')
+  const { formatPreset } = await import('./preset-summary.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { scoreOfStep } = await import('../../options/metric-of.ts')
   const scoreOf = ({ system }: CompareCase): string => scoreOfStep(findSystem(system))
-  return { compare, comparisonSoFar, defaultLists, defaultRunFolder, planComparison, scoreOf }
+  return { compare, comparisonSoFar, defaultLists, defaultRunFolder, formatComparison, formatPreset, planComparison, scoreOf }
 }

@@ -5,7 +5,7 @@ import type { Change } from '../../../experiments/suite/changes.ts'
 import type { Missing } from '../../../experiments/suite/part-file.ts'
 import type { SuiteReport } from '../../../experiments/suite/report.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
-import { shortPath } from '../compare/compare-report.ts'
+import { shortPath } from '../compare/short-path.ts'
 
 interface Waiting {
   readonly part: string

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { syntheticRecord, type SyntheticOptions } from '../../../../tests/compare/synthetic-record.ts'
 import { type RunRow, summarizeRun } from '../../../engine/records/summary.ts'
 import { textOf } from '../../publish/section.ts'
-import { cellColors } from '../report/style.ts'
+import { cellColours } from '../report/cell-colours.ts'
 import { groupCases } from '../verdict/case.ts'
 import { answersOf } from './answers.ts'
 import { race, raceEntry, standingsOf, timeOf } from './standing.ts'
@@ -59,13 +59,13 @@ describe('a race', () => {
     ['workers that share cores', 10, { ranksPerHost: 4 }],
   ])('is not decided by %s', (_, seconds, fields) => {
     const found = race(...pair(runs(seconds / 2, { system: 'a' }, fields), runs(seconds, { system: 'b' })))
-    expect(found).toEqual({ speedup: expect.closeTo(2), outcome: 'unclear' })
+    expect(found).toMatchObject({ speedup: expect.closeTo(2), outcome: 'unclear' })
   })
 
   it('leaves noisy seeds out of its ratio, and needs two others', () => {
     const disturbed = (count: number) =>
       runs(5, { system: 'a' }).map((run, at) => (at < count ? { ...run, slowdown: 2, trainSeconds: 20 } : run))
-    expect(race(...pair(disturbed(1), runs(10, { system: 'b' })))).toEqual({ speedup: expect.closeTo(2), outcome: 'faster' })
+    expect(race(...pair(disturbed(1), runs(10, { system: 'b' })))).toMatchObject({ speedup: expect.closeTo(2), outcome: 'faster' })
     expect(race(...pair(disturbed(2), runs(10, { system: 'b' }))).outcome).toBe('unclear')
   })
 
@@ -111,7 +111,7 @@ describe('colours', () => {
   it('differ between all systems, and stay the same in every case', () => {
     const systems = Array.from({ length: 40 }, (_, at) => `system-${at + 10}`)
     const rows = ['a', 'b'].flatMap((workload) => systems.flatMap((system) => runs(1, { system, workload }).slice(0, 1)))
-    const colours = Array.from(cellColors(groupCases(rows)).matchAll(/--cell-\d+:([^;}]+)/g), ([, colour]) => colour)
+    const colours = cellColours(groupCases(rows))
     expect(new Set(colours.slice(0, 40)).size).toBe(40)
     expect(colours.slice(40)).toEqual(colours.slice(0, 40))
   })

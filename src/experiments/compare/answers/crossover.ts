@@ -101,6 +101,7 @@ export function duelFigure(duels: readonly Duel[], name: string, title: string):
     y: { label: 'speed-up on the train clock', isLog: true },
     lines: duels.map((duel) => ({
       name: duel.name,
+      cell: duel.pairs[0]![0].cell.index,
       basis: clockOf(duel.pairs[0]![0].cell),
       points: duel.pairs.map(([own, baseline]) => [own.of.rows, race(own, baseline).speedup] as const),
     })),

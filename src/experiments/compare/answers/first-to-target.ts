@@ -1,11 +1,12 @@
 /** Which system reaches the target first? */
 import { groupBy } from '../../../base/group-by.ts'
-import { formatMetric, formatSeconds, joinWords } from '../../../base/text/format.ts'
+import { formatMetric, joinWords } from '../../../base/text/format.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { clockOf, type Figure, nameOf, type Section, type Table, tableOf } from '../../publish/section.ts'
 import { shownRun } from '../report/view.ts'
 import { type Case, nameOfSystem, scoreCurve } from '../verdict/case.ts'
-import { bySpeed, commonBasis, race, runsOf, type Standing, standingColumns, standingsOf, successOf, timeOf } from './standing.ts'
+import { rankByRace } from '../verdict/verdict.ts'
+import { bySpeed, commonBasis, runsOf, type Standing, standingColumns, standingsOf, successOf, timeOf, timeText } from './standing.ts'
 
 /** More lines in one figure cannot be told apart in grey. */
 const mostLines = 8
@@ -42,22 +43,34 @@ const targetText = ({ metricTitle, metricName, target }: Case): string => `${met
 
 /** Names the first to reach the target, and those that cannot be told from it. */
 function winnerText(standings: readonly Standing[]): string {
-  const [first, ...others] = standings.toSorted(bySpeed) as [Standing, ...Standing[]]
+  const fitting = standings.filter(({ cell }) => !cell.oversubscribed)
+  const judged = fitting.length > 0 ? fitting : standings
+  const { outcome, leaders, order, tests } = rankByRace(judged.map((each) => ({ ...each, name: each.cell.label })))
+  const first = order[0]!
+  const others = order.slice(1)
   if (successOf(first) <= 0.5) return `no system reaches ${targetText(first.of)} in most of its runs.`
-  const withTime = (each: Standing): string => `${shortName(each, standings)} (${formatSeconds(timeOf(each).value)})`
+  const withTime = (each: Standing): string => `${shortName(each, standings)} (${timeText(timeOf(each).value)})`
   const reliable = others.filter((each) => successOf(each) > 0.5)
-  const close = reliable.filter((each) => race(first, each).outcome !== 'faster')
+  const close = others.filter(({ name }) => leaders.includes(name))
   const [next] = reliable.filter((each) => !close.includes(each))
-  const missing = others.filter((each) => !reliable.includes(each)).map((each) => shortName(each, standings))
+  const missing = others.filter((each) => !reliable.includes(each) && !close.includes(each)).map((each) => shortName(each, standings))
+  const doubt = tests.find((each) => each.doubt)?.doubt ?? 'the times are too close'
+  const undecided = outcome === 'tie' ? 'and tie' : `but there is no winner, because ${doubt}`
   const head =
     close.length === 0
       ? `${withTime(first)} reaches ${targetText(first.of)} first`
-      : `${joinWords([first, ...close].map(withTime))} reach ${targetText(first.of)} first, but the runs are too close, too short or too noisy to name a winner`
-  return `${[head, next && `next is ${withTime(next)}`, missing.length > 0 && `it is mostly missed by ${joinWords(missing)}`].filter(Boolean).join('; ')}.`
+      : `${joinWords([first, ...close].map(withTime))} reach ${targetText(first.of)} first, ${undecided}`
+  const clauses = [
+    head,
+    next && `next is ${withTime(next)}`,
+    missing.length > 0 && `it is mostly missed by ${joinWords(missing)}`,
+    judged.length < standings.length && 'runs whose workers share cores are not judged',
+  ]
+  return `${clauses.filter(Boolean).join('; ')}.`
 }
 
 export function raceTable(standings: readonly Standing[], name: string, title: string): Table {
-  const { label, reached, time, low, high, total, bytes, score } = standingColumns(commonBasis(standings))
+  const { label, reached, time, low, high, total, bytes, score } = standingColumns(commonBasis(standings), 'to target')
   const caption = `Time and bytes until ${targetText(standings[0]!.of)}. A run that misses it counts as infinitely long.`
   const columns = [{ ...label, read: (each: Standing) => shortName(each, standings) }, reached, time, low, high, total, bytes, score]
   return tableOf({ name, title, caption, runs: runsOf(standings) }, standings.toSorted(bySpeed), columns)
@@ -88,6 +101,7 @@ export function scoreFigures(standings: readonly Standing[], name: string, title
       y: { label: of.metricTitle },
       lines: some.map((each, line) => ({
         name: shortName(each, standings),
+        cell: each.cell.index,
         basis: clockOf(each.cell),
         points: curves[line]!.filter(({ metric }) => isNear(metric)).map(({ time, metric }) => [time, metric] as const),
       })),

@@ -35,7 +35,7 @@ function nameOfCurve([cell]: Curve, all: readonly Curve[]): string {
 function scalingText(curve: Curve, all: readonly Curve[]): string {
   const last = curve.at(-1)!
   const best = curve.reduce((fastest, cell) => (cell.speedup! > fastest.speedup! ? cell : fastest))
-  const peak = best === last ? '' : `; it is fastest with ${counted(best.workers, 'worker')}, at ${formatFactor(best.speedup)}`
+  const peak = best === last ? '' : `; its speed-up peaks with ${counted(best.workers, 'worker')}, at ${formatFactor(best.speedup)}`
   const efficiency = `an efficiency of ${formatShare(last.efficiency)}`
   return `with ${counted(last.workers, 'worker')}, ${nameOfCurve(curve, all)} is ${formatFactor(last.speedup)} as fast as one worker, ${efficiency}${peak} (${clockOf(last)}).`
 }
@@ -64,6 +64,7 @@ export function scalingFigure(curves: readonly Curve[], name: string, title: str
     y: { label: 'speed-up over one worker', isLog: true },
     lines: curves.map((curve) => ({
       name: nameOfCurve(curve, curves),
+      cell: curve[0].index,
       basis: clockOf(curve[0]),
       points: [[1, 1] as const, ...curve.map((cell) => [cell.workers, cell.speedup!] as const)],
     })),

@@ -99,7 +99,7 @@ export function trialTable(trials: readonly Trial[], name: string, title: string
     { title: 'Outcome', basis: 'counted', read: ({ fate }) => fate },
     { title: 'Repeated steps', unit: '', basis: 'counted', read: (each) => entry(recovered(each, 'repeatedSteps'), formatCount) },
     { title: 'Delay', unit: 's', basis: 'measured', read: (each) => entry(recovered(each, 'delaySeconds'), formatSeconds) },
-    { title: 'Total time', unit: 's', basis: 'measured', read: ({ cell }) => seconds(cell) },
+    { title: 'Total time', extent: 'with the fault', unit: 's', basis: 'measured', read: ({ cell }) => seconds(cell) },
     { title: 'Time without the fault', unit: 's', basis: 'measured', read: ({ unbroken }) => seconds(unbroken) },
     { title: 'Score', unit: '', basis: 'counted', read: ({ of, cell }) => score(of, cell) },
     { title: 'Score without the fault', unit: '', basis: 'counted', read: ({ of, unbroken }) => score(of, unbroken) },

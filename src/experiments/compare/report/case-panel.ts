@@ -24,7 +24,7 @@ export function casePanel(
   skipped: readonly Skipped[],
   animationOf: AnimationOf,
 ): Markup {
-  const { case: of, verdicts, others } = judged
+  const { case: of, shown } = judged
   const isOnlySimulated = skipped.length === 0 && of.cells.every((cell) => cell.paradigm === 'virtual')
   const missing = isOnlySimulated ? [] : Object.values(missingOf(of, machine, skipped))
   const { title: metric, better } = plottedOf(of)
@@ -38,18 +38,12 @@ export function casePanel(
   return html`<article class="panel" id="case-${index}" data-case="${index}" role="tabpanel" aria-label="${of.title}">
 <h3 class="case">${of.title}</h3>
 <p class="lead">${facts(of)}</p>
-${sideBySide(of, judged)}
+${shown.map((contest, at) => html`${at > 0 && html`<h3>${contest.title}</h3>`}${sideBySide(of, contest)}${verdictList(contest.verdicts)}`)}
 ${missing.length > 0 && html`<p class="note">${missing.join(' ')}</p>`}
-${verdictList(verdicts)}
-${others.map(
-  (contest) => html`<details class="contest"><summary>Systems compared in mode ${contest.on}</summary>
-${sideBySide(of, contest)}
-${verdictList(contest.verdicts)}</details>`,
-)}
 ${animations(of, animationOf)}
 <div class="legend" data-legend></div>
 <div class="charts">
-${chart('metric-time', `${metric} against time`, `Train clock, evaluation ${isOfAgents(of) ? 'included' : 'excluded'}; ${better} is better. One line per run${virtual}.${lost}`)}
+${chart('metric-time', `${metric} against time`, `Train time, evaluation ${isOfAgents(of) ? 'included' : 'excluded'}; ${better} is better. One line per run${virtual}.${lost}`)}
 ${chart('metric-epoch', `${metric} against ${progress}`, meaning)}
 ${chart('throughput', 'Throughput against workers', 'Samples/s by system and fabric. The dashed line is perfect scaling. Hollow markers mean that workers share cores.')}
 ${chart('efficiency', 'Efficiency against workers', 'Samples/s ÷ (workers × samples/s of one worker). At 0.5, half of the computing power is wasted.')}
@@ -59,7 +53,7 @@ ${chart('step', 'Where the time of a step goes', 'Mean time per step of each wor
 ${stepTable(of)}
 ${chart('timeline', 'A few steps, worker by worker', 'From one trace of each configuration. “Communicate” includes waiting if the trace does not separate them.', wide)}
 ${hasRestarts && chart('workers', 'Workers over time', 'Only runs that restarted. No worker trains during a gap.', wide)}
-${chart('cpu', 'CPU seconds', 'Sum over all workers, for the whole run.', tall)}
+${chart('cpu', 'CPU time', 'Sum over all workers, for the whole run.', tall)}
 ${chart('memory', 'Peak memory', 'Resident memory of all processes on the busiest host.', tall)}
 </div>
 </article>`

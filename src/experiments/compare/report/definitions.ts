@@ -5,8 +5,9 @@ import { html } from '../../../base/text/html.ts'
 
 const entries: readonly (readonly [name: string, meaning: string])[] = [
   [
-    'Clocks',
-    'The train clock starts after launch, compilation, data loading and warm-up, and excludes evaluation. The total time includes all of these.',
+    'Times',
+    'The train time is read from the train clock. It excludes launch, compilation, data loading, warm-up, evaluation and the seeding of km-lloyd. ' +
+      'The total time includes all of these. Both cover the whole run, unless their name ends with “to target”.',
   ],
   [
     'Modes',
@@ -15,13 +16,13 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   ],
   [
     'Which runs are compared',
-    'The verdicts use the system that ran in the most modes. Each mode is represented by its fastest configuration of that system.',
+    'Each system takes part once for each mode, with its fastest configuration. In the charts of systems, a hue is a system, and grey is the single worker.',
   ],
   [
     'Better, tie, unclear',
     `Ratios compare repeats with the same seed, and have a 95 % bootstrap interval. An interval more than ${formatShare(equalBand - 1)} away from 1 ` +
       `shows a difference. An interval within ${(1 / tieBand).toFixed(2)}–${tieBand.toFixed(2)} is a tie, and any other is unclear. ` +
-      `With only one run each, the ratio must exceed ${formatFactor(singleRunBand)}.`,
+      `With only one run each, the ratio must exceed ${formatFactor(singleRunBand)}. Very short runs and those on a busy machine decide nothing.`,
   ],
   [
     'Cost',

@@ -5,8 +5,16 @@ import { counted, formatBytes, formatRows, joinWords } from '../../../base/text/
 import { type Markup, html } from '../../../base/text/html.ts'
 import { uniqueMachines } from './results.ts'
 
-/** The page header: what was compared, when, on which machine, and with which versions. */
-export function head(records: readonly RunRecord[], title: string, command: string | undefined): Markup {
+export function head(title: string): Markup {
+  return html`<header class="head">
+<div class="bar"><span class="mark">tutti <span>compare</span></span>
+<button type="button" class="theme" data-theme-toggle aria-label="Switch between light and dark">Theme: system</button></div>
+<h1>${title}</h1>
+</header>`
+}
+
+/** What was compared, when, on which machine, and with which versions. */
+export function setUp(records: readonly RunRecord[], command: string | undefined): Markup {
   const configs = records.map((record) => record.config)
   const distinct = <T>(values: readonly T[]) => [...new Set(values)]
   const workloads = distinct(configs.map((config) => config.workload)).map((workload) => {
@@ -17,10 +25,8 @@ export function head(records: readonly RunRecord[], title: string, command: stri
   const workers = distinct(configs.map((config) => config.workers)).sort((a, b) => a - b)
   const networks = distinct(configs.flatMap((config) => networkOf(config) ?? []).map(networkText))
   const machines = uniqueMachines(records)
-  return html`<header class="head">
-<div class="bar"><span class="mark">tutti <span>compare</span></span>
-<button type="button" class="theme" data-theme-toggle aria-label="Switch between light and dark">Theme: system</button></div>
-<h1>${title}</h1>
+  return html`<section id="set-up">
+<h2>What was run</h2>
 <dl class="facts">
 ${fact('Workloads', workloads.join(', '), true)}
 ${fact('Systems', distinct(configs.map((config) => config.system)).join(', '))}
@@ -32,7 +38,7 @@ ${machines.map((machine, i) => fact(machines.length > 1 ? `Machine ${i + 1}` : '
 ${fact('Versions', versionWords(configs[0]?.version, machines), true)}
 ${command !== undefined && fact('Command', html`<code>${command}</code>`, true)}
 </dl>
-</header>`
+</section>`
 }
 
 function fact(name: string, value: string | Markup, full = false): Markup {

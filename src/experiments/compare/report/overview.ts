@@ -1,24 +1,36 @@
+import type { Section } from '../../publish/section.ts'
+import { findingsOf } from '../answers/findings.ts'
 import { warningsOf } from '../verdict/warnings.ts'
 import { comparedParadigms } from '../verdict/case.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
-import type { OverallVerdict } from '../verdict/overall.ts'
 import { type Verdict, dimensionTitles, dimensions } from '../verdict/verdict.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { chart, scrollFrame } from './frames.ts'
 import { sideName, verdictChip } from './verdict-chip.ts'
 
-/** The overview: the verdicts of all cases, their summary, and the speed-ups. */
-export function overview(judged: readonly JudgedCase[], overall: readonly OverallVerdict[]): Markup {
-  const several = judged.length > 1
+/** The start of the report: the fastest of each case, the effect of a lost worker, and the reasons to distrust them. */
+export function result(judged: readonly JudgedCase[], answers: readonly Section[]): Markup {
+  const faults = answers.find(({ name }) => name === 'faults')
+  return html`<section id="result" aria-label="Result">
+<dl class="result">
+${findingsOf(judged).map(({ title, quantity, text }) => html`<div><dt>${title}: ${quantity}</dt><dd>${text}</dd></div>`)}
+${faults && html`<div><dt>A worker was lost on purpose</dt><dd>${faults.sentences.join(' ')}</dd></div>`}
+</dl>
+${warningsOf(judged.map((entry) => entry.case)).map((warning) => html`<p class="caution"><b>Warning:</b> ${warning}</p>`)}
+</section>`
+}
+
+/** The verdicts of all cases in one table, and the speed-ups. */
+export function overview(judged: readonly JudgedCase[]): Markup {
+  const rows = judged.flatMap(({ shown }, i) => shown.map(({ title, verdicts }) => ({ title, verdicts, i })))
   const present = comparedParadigms.filter((one) => judged.some(({ case: of }) => of.cells.some((cell) => cell.paradigm === one)))
   return html`<section id="glance">
 <h2>At a glance</h2>
-${warningsOf(judged.map((entry) => entry.case)).map((warning) => html`<p class="caution"><b>Warning:</b> ${warning}</p>`)}
 ${scrollFrame(html`<table class="matrix">
-<thead><tr><th scope="col">Case</th>${dimensions.map((dimension) => html`<th scope="col">${dimensionTitles[dimension]}${dimension === 'cost' && html`<small>train clock</small>`}</th>`)}</tr></thead>
-<tbody>${judged.map(
-  ({ case: of, verdicts }, i) =>
-    html`<tr><th scope="row"><a href="#case-${i}" data-open="${i}">${of.title}</a></th>${verdicts.map(
+<thead><tr><th scope="col">Case</th>${dimensions.map((dimension) => html`<th scope="col">${dimensionTitles[dimension]}${dimension === 'cost' && html`<small>train time</small>`}</th>`)}</tr></thead>
+<tbody>${rows.map(
+  ({ title, verdicts, i }) =>
+    html`<tr><th scope="row"><a href="#case-${i}" data-open="${i}">${title}</a></th>${verdicts.map(
       (verdict) => html`<td title="${verdict.sentences[0]}">${verdictChip(verdict, true)}${totalNote(verdict)}</td>`,
     )}</tr>`,
 )}</tbody>
@@ -26,13 +38,7 @@ ${scrollFrame(html`<table class="matrix">
 <p class="key">${present.map((paradigm) => html`${sideName(paradigm)} `)}<span>a = b: a tie</span>
 <span>a or b?: unclear from these runs</span> <span>a / b: each is better in one respect</span></p>
 <div class="glance">
-${
-  several &&
-  html`<div><h3>Over all cases</h3><dl class="overall">${overall.map(
-    (entry) => html`<div><dt>${dimensionTitles[entry.dimension]}</dt><dd>${entry.sentence}</dd></div>`,
-  )}</dl></div>`
-}
-${chart('speedup', 'Speed-up over solo', 'On the train clock, for each case and configuration. Crosses are simulated. Above 1, several workers are faster than one.')}
+${chart('speedup', 'Speed-up over solo', 'By the train time of whole runs, for each case and configuration. Crosses are simulated. Above 1, several workers are faster than one.')}
 </div>
 </section>`
 }

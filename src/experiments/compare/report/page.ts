@@ -1,17 +1,16 @@
 import type { RunRecord } from '../../../engine/records/record.ts'
 import type { Skipped } from '../verdict/missing.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
-import type { OverallVerdict } from '../verdict/overall.ts'
 import { type AnimationOf, casePanel } from './case-panel.ts'
 import { definitions } from './definitions.ts'
-import { head } from './head.ts'
+import { head, setUp } from './head.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { htmlPage } from '../../../base/text/page.ts'
 import { sectionHtml, sectionStyle } from '../../publish/section-html.ts'
 import type { Section } from '../../publish/section.ts'
-import { overview } from './overview.ts'
+import { overview, result } from './overview.ts'
 import { uniqueMachines } from './results.ts'
-import { cellColors, style } from './style.ts'
+import { style } from './style.ts'
 import { summaryTable } from './summary-table.ts'
 import type { ReportView } from './view.ts'
 
@@ -19,7 +18,8 @@ import type { ReportView } from './view.ts'
 export interface PageParts {
   readonly records: readonly RunRecord[]
   readonly judged: readonly JudgedCase[]
-  readonly overall: readonly OverallVerdict[]
+  /** The colour of each configuration. */
+  readonly colours: readonly string[]
   readonly answers: readonly Section[]
   readonly view: ReportView
   readonly animationOf: AnimationOf
@@ -32,9 +32,10 @@ export interface PageParts {
 
 /** Renders the whole page. Tables and verdicts are plain HTML, and the script draws the charts. */
 export function renderPage(parts: PageParts): string {
+  const colours = parts.colours.map((colour, cell) => `--cell-${cell}:${colour}`)
   return htmlPage({
     title: `${parts.title} · tutti`,
-    style: style + sectionStyle + cellColors(parts.judged.map((entry) => entry.case)),
+    style: `${style}${sectionStyle}:root{${colours.join(';')}}`,
     body: body(parts),
     script: { code: parts.script, view: parts.view },
   })
@@ -46,16 +47,17 @@ function repeats(judged: readonly JudgedCase[]): string {
   return counts.every((n) => n === 1) ? 'One run each.' : 'Medians over the repeats.'
 }
 
-function body({ records, judged, overall, answers, title, command, skipped, animationOf }: PageParts): Markup {
+function body({ records, judged, answers, title, command, skipped, animationOf }: PageParts): Markup {
   const machine = uniqueMachines(records)[0] as RunRecord['config']['machine']
   return html`<div class="page">
-${head(records, title, command)}
+${head(title)}
 <main>
+${result(judged, answers)}
 ${answers.map((section) => sectionHtml(section, { mostRows: 8 }))}
-${overview(judged, overall)}
+${overview(judged)}
 <section id="all">
 <h2>All configurations</h2>
-<p class="lead">${repeats(judged)} Speed-up refers to the fastest solo run of the same case, on the train clock. Simulated runs refer to one simulated worker.</p>
+<p class="lead">${repeats(judged)} The times are those of whole runs. Speed-up refers to the fastest solo run of the same case, on the train clock. Simulated runs refer to one simulated worker.</p>
 ${summaryTable(judged.map((entry) => entry.case))}
 </section>
 <section id="cases">
@@ -70,6 +72,7 @@ aria-selected="${i === 0 ? 'true' : 'false'}">${of.title}</button>`,
 }
 ${judged.map((entry, i) => casePanel(entry, i, machine, skipped, animationOf))}
 </section>
+${setUp(records, command)}
 ${definitions}
 </main>
 <footer>Written by tutti ${records[0]?.config.version} from ${records.length} run records.

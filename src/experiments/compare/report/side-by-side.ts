@@ -1,3 +1,4 @@
+import { timeOf, timeText } from '../answers/standing.ts'
 import { worstLoss } from '../verdict/faults.ts'
 import { costText } from '../../../engine/records/run-outcome.ts'
 import { type Case, type Cell, isOfAgents, middle } from '../verdict/case.ts'
@@ -37,19 +38,19 @@ const shared = (cell: Cell, text: () => string) => (cell.workers === 1 ? '–' :
 
 const lines: readonly Line[] = [
   { title: 'Configuration', text: (cell) => cell.label },
-  { title: 'Time, train clock', dimension: 'cost', quantity: 'train', text: (cell) => formatSeconds(cell.trainSeconds?.median) },
+  { title: 'Train time', dimension: 'cost', quantity: 'train', text: (cell) => formatSeconds(cell.trainSeconds?.median) },
   {
-    title: 'Time to the target',
+    title: 'Train time to target',
     dimension: 'cost',
     quantity: 'train',
     needsTarget: true,
-    text: (cell) => `${formatSeconds(cell.secondsToTarget?.median)} (${cell.reached} of ${cell.runs.length} reached)`,
+    text: (cell, of) => `${timeText(timeOf({ of, cell }).value)} (${cell.reached} of ${cell.runs.length} reached)`,
   },
-  { title: 'Total time, with start-up', dimension: 'cost', quantity: 'total', text: (cell) => formatSeconds(cell.totalSeconds?.median) },
-  { title: 'Speed-up over solo', text: (cell) => formatFactor(cell.speedup) },
+  { title: 'Total time', dimension: 'cost', quantity: 'total', text: (cell) => formatSeconds(cell.totalSeconds?.median) },
+  { title: 'Speed-up', text: (cell) => formatFactor(cell.speedup) },
   { title: 'Throughput', text: (cell) => formatRate(cell.samplesPerSecond?.median) },
   { title: 'Efficiency', dimension: 'scalability', text: (cell, of) => formatShare(efficiencyOf(cell, of)) },
-  { title: 'Score', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.score?.median) },
+  { title: 'Final score', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.score?.median) },
   { title: 'Environment steps', isForAgents: true, text: (cell) => formatShort(middle(cell, (run) => run.steps)) },
   { title: 'Policy lag, in updates', isForAgents: true, text: (cell) => formatNumber(middle(cell, (run) => run.policyLag)) },
   {
@@ -58,14 +59,14 @@ const lines: readonly Line[] = [
     text: (cell) => formatSeconds(middle(cell, (run) => run.evaluationSeconds)),
   },
   {
-    title: 'Bytes per step, all workers',
+    title: 'Sent per step',
     dimension: 'communication',
     quantity: 'bytes',
     among: 'systems',
     text: (cell) => shared(cell, () => formatBytes(cell.bytesPerStep?.median)),
   },
   {
-    title: '… of them between processes',
+    title: '… of it between processes',
     dimension: 'communication',
     quantity: 'bytes',
     among: 'ways of running',
@@ -85,8 +86,8 @@ const lines: readonly Line[] = [
         () => `${formatShare(middle(cell, (run) => run.communicateShare))} / ${formatShare(middle(cell, (run) => run.waitShare))}`,
       ),
   },
-  { title: 'CPU seconds', text: (cell) => formatSeconds(cell.cpuSeconds?.median) },
-  { title: 'Peak memory per host', dimension: 'memory', text: (cell) => formatBytes(cell.peakBytesPerHost?.median) },
+  { title: 'CPU time', text: (cell) => formatSeconds(cell.cpuSeconds?.median) },
+  { title: 'Peak memory', dimension: 'memory', text: (cell) => formatBytes(cell.peakBytesPerHost?.median) },
   { title: 'A lost worker', dimension: 'faults', text: (_cell, _of, lost) => lost },
 ]
 

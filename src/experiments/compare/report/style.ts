@@ -1,16 +1,9 @@
-import { type Case, type Cell, nameOfSystem } from '../verdict/case.ts'
-import { seriesOf } from './view.ts'
-
-/**
- * The theme follows the system or the page's toggle, and printing is always light. The hues are distinct for all kinds of colour vision.
- */
+/** The theme follows the system or the page's toggle, and printing is always light. */
 const light = `--bg:#fff;--panel:#f7f8fa;--ink:#16191f;--soft:#4d5562;--faint:#7a8290;--line:#dfe3e9;--line2:#eceff3;--accent:#0b5cad;
---solo:#6b7280;--parallel:#0072b2;--distributed:#c8560b;--hybrid:#00845f;--virtual:#a3478f;
---compute:#4f5bb5;--communicate:#e0a100;--wait:#bcc4cf;--other:#8a6d5b;--good:#0a7350;--bad:#b3261e;--mark:#e8f1fb;
+--caution:#c8560b;--compute:#4f5bb5;--communicate:#e0a100;--wait:#bcc4cf;--other:#8a6d5b;--good:#0a7350;--bad:#b3261e;--mark:#e8f1fb;
 --p0:#4f5bb5;--p1:#e0a100;--p2:#3a9d8f;--p3:#b8577d;--p4:#8a6d5b;--p5:#7a8290;--shade:#16191f;--edge:rgb(22 25 31/.2);color-scheme:light;`
 const dark = `--bg:#111418;--panel:#191d23;--ink:#e8ebf0;--soft:#aeb6c2;--faint:#838c99;--line:#2c323b;--line2:#232830;--accent:#7db8f5;
---solo:#9aa3b0;--parallel:#56b0ee;--distributed:#f0924b;--hybrid:#35c495;--virtual:#dc93cc;
---compute:#8f9bf0;--communicate:#e9bd3f;--wait:#4d5663;--other:#b89a86;--good:#5fd0a4;--bad:#ff8a80;--mark:#1c2c3d;
+--caution:#f0924b;--compute:#8f9bf0;--communicate:#e9bd3f;--wait:#4d5663;--other:#b89a86;--good:#5fd0a4;--bad:#ff8a80;--mark:#1c2c3d;
 --p0:#8f9bf0;--p1:#e9bd3f;--p2:#5cc4b5;--p3:#e08bad;--p4:#b89a86;--p5:#838c99;--shade:#fff;--edge:rgb(0 0 0/.85);color-scheme:dark;`
 
 /** The page's style sheet. */
@@ -37,8 +30,7 @@ p{margin:0 0 8px}a{color:var(--accent)}code{font:13px/1.45 ui-monospace,"SF Mono
 overflow-wrap:anywhere}
 .lead{color:var(--soft);max-width:110ch}.note{color:var(--soft);font-size:14px;margin:10px 0 0}
 .quiet,.key{color:var(--faint);font-weight:400}
-.key{font-size:13px;margin:10px 0 0;display:flex;flex-wrap:wrap;gap:2px 18px}.shapes{display:inline-flex;gap:5px;margin-right:7px}
-.glance h3{font-size:14px;font-weight:650;margin-bottom:6px}
+.key{font-size:13px;margin:10px 0 0;display:flex;flex-wrap:wrap;gap:2px 18px}
 .facts{display:grid;grid-template-columns:1fr;gap:0 48px;margin:0;font-size:14px}
 .facts .full{grid-column:1/-1}.facts div{display:flex;gap:12px;padding:4px 0;border-top:1px solid var(--line2);min-width:0}
 .facts dt{flex:0 0 82px;color:var(--faint)}.facts dd{margin:0;min-width:0;overflow-wrap:anywhere}
@@ -63,24 +55,22 @@ td small,th small{display:block;color:var(--faint);font-size:11.5px;line-height:
 .status{text-align:left}.status small{white-space:normal;min-width:110px}thead th:last-child{text-align:left}
 .sides thead th:last-child,.matrix thead th:last-child,.check thead th:last-child{text-align:inherit}
 .sides tbody tr:first-child td{white-space:normal}
-.caution{border-left:3px solid var(--distributed);padding-left:10px;margin:0 0 12px}
-.fault{text-align:left;color:var(--soft)}.good{color:var(--good)}.bad{color:var(--bad);font-weight:600}.mixed{color:var(--distributed);font-weight:600}
+.caution{border-left:3px solid var(--caution);padding-left:10px;margin:0 0 12px}
+.fault{text-align:left;color:var(--soft)}.good{color:var(--good)}.bad{color:var(--bad);font-weight:600}.mixed{color:var(--caution);font-weight:600}
 .matrix th,.matrix td{text-align:left}.matrix tbody>tr>*{vertical-align:middle}
 .sides td,.sides th{text-align:left}.sides td{width:24%}.sides td.best{background:var(--mark);font-weight:650}
 .paradigm{display:inline-flex;align-items:center;gap:6px;white-space:nowrap}
-.paradigm i{width:9px;height:9px;background:var(--c);border-radius:50%;flex:none}
-.solo{--c:var(--solo)}.parallel{--c:var(--parallel)}.distributed{--c:var(--distributed)}.hybrid{--c:var(--hybrid)}
-.virtual{--c:var(--virtual)}
-.system{--c:var(--soft)}.contest{margin:18px 0}.contest summary{cursor:pointer;font-weight:600;padding:6px 0}
-.parallel i{border-radius:1px}.distributed i{border-radius:0;clip-path:polygon(50% 0,100% 100%,0 100%);width:10px}
+.paradigm i{width:9px;height:9px;background:var(--soft);border-radius:50%;flex:none}
+.contest{margin:18px 0}.contest summary{cursor:pointer;font-weight:600;padding:6px 0}
+.system i{display:none}.parallel i{border-radius:1px}.distributed i{border-radius:0;clip-path:polygon(50% 0,100% 100%,0 100%);width:10px}
 .hybrid i{border-radius:0;transform:rotate(45deg) scale(.85)}
 .virtual i{border-radius:0;clip-path:polygon(35% 0,65% 0,65% 35%,100% 35%,100% 65%,65% 65%,65% 100%,35% 100%,35% 65%,0 65%,0 35%,
 35% 35%)}
 .chip{display:inline-flex;flex-wrap:wrap;align-items:center;font-size:13px}.chip.wins{font-weight:650}.chip.open{color:var(--soft)}
 .chip.none{color:var(--faint)}.sep{white-space:pre;color:var(--faint)}
 .glance{display:grid;grid-template-columns:1fr;gap:28px;margin-top:24px}
-.overall{margin:0;font-size:14px}.overall div{display:flex;gap:14px;padding:7px 0;border-top:1px solid var(--line2)}
-.overall dt{flex:0 0 132px;font-weight:600}.overall dd{margin:0;min-width:0}
+.result{margin:0 0 16px;padding:6px 18px;background:var(--mark);border-radius:8px}.result div{margin:12px 0}
+.result dt{color:var(--soft);font-size:14px}.result dd{margin:0;font-size:17px;font-weight:600}
 .tabs{display:flex;flex-wrap:wrap;gap:6px;position:sticky;top:0;background:var(--bg);padding:8px 0;z-index:5;max-height:30vh;
 overflow-y:auto}
 .tabs button{max-width:100%;overflow:hidden;text-overflow:ellipsis;white-space:nowrap}
@@ -115,9 +105,8 @@ border-top:2px solid var(--line)}
 .defs dd{margin:0;color:var(--soft)}
 footer{margin-top:44px;padding-top:14px;border-top:1px solid var(--line);color:var(--faint);font-size:13px}
 @media (min-width:860px){.charts{grid-template-columns:repeat(2,minmax(0,1fr))}.wide{grid-column:1/-1}
-.facts,.verdicts,.defs{grid-template-columns:1fr 1fr}
-.glance:has(div+figure){grid-template-columns:minmax(0,1fr) minmax(0,1.15fr);gap:48px}}
-@media (max-width:560px){body{font-size:14.5px}th,td{padding:5px 9px}.label{max-width:230px}.overall div{display:block}
+.facts,.verdicts,.defs{grid-template-columns:1fr 1fr}}
+@media (max-width:560px){body{font-size:14.5px}th,td{padding:5px 9px}.label{max-width:230px}
 .legend .way{min-width:0}.sides th:first-child{white-space:normal;min-width:118px;max-width:36vw}
 .matrix th:first-child{white-space:normal;min-width:9.5em;max-width:38vw}}
 @media screen{.panel[hidden]{display:none}}
@@ -126,50 +115,8 @@ footer{margin-top:44px;padding-top:14px;border-top:1px solid var(--line);color:v
 .theme,.tabs,.legend .all{display:none}.panel[hidden]{display:block}
 .frame::before,.frame::after{display:none}.frame{overflow:visible}.scroll,.scroll.tall,.plot.tall,.legend .scroller{max-height:none;overflow:visible;border-radius:0}
 thead th,th:first-child{position:static}table{font-size:9px}th,td{padding:3px 5px;white-space:normal}td small,th small{font-size:7px}
-.group th{font-size:9px}.label{max-width:none}.verdicts p,.defs,.facts,.overall{font-size:10.5px}h3.case{margin-top:0}
+.group th{font-size:9px}.label{max-width:none}.verdicts p,.defs,.facts{font-size:10.5px}h3.case{margin-top:0}
 .panel+.panel{break-before:page}
 .chart,.verdicts section,.check tr{break-inside:avoid}h2,h3,h4{break-after:avoid}.charts{grid-template-columns:1fr 1fr;gap:18px}
 .wide{grid-column:1/-1}a{color:inherit;text-decoration:none}@page{margin:14mm}}
 `
-
-/**
- * Defines a colour per configuration. If a case has several systems, each has its own hue throughout the report. Otherwise the hue shows
- * the mode. The CSS contains only numbers and fixed names, so it needs no escaping.
- */
-export function cellColors(cases: readonly Case[]): string {
-  // Beside systems with several workers, a system with only one is the baseline, and stays grey.
-  const systemsOf = ({ cells }: Case): string[] => [
-    ...new Set(cells.filter(({ workers }) => workers > 1 || cells.every((other) => other.workers === 1)).map(nameOfSystem)),
-  ]
-  const mixed = cases.filter((of) => systemsOf(of).length > 1)
-  const systems = [...new Set(mixed.flatMap(systemsOf))]
-  const colors = cases.flatMap((of) =>
-    of.cells.map((cell) => {
-      const system = mixed.includes(of) ? systems.indexOf(nameOfSystem(cell)) : -1
-      const isAlike = (other: Cell) => (system < 0 ? other.paradigm === cell.paradigm : nameOfSystem(other) === nameOfSystem(cell))
-      const hue = system < 0 ? `var(--${mixed.includes(of) ? 'solo' : knownHue(cell.paradigm)})` : systemColor(system)
-      return `--cell-${cell.index}:${colorOf(cell, of.cells.filter(isAlike), hue)}`
-    }),
-  )
-  return `:root{${colors.join(';')}}`
-}
-
-/** Steps of the golden angle keep any number of hues apart. Hues that come close differ in lightness. */
-function systemColor(system: number): string {
-  const lightness = [0.55, 0.68, 0.61][Math.floor(system / 3) % 3]
-  return `oklch(${lightness} 0.15 ${Math.round(250 + 137.5 * system) % 360})`
-}
-
-/** If a hue has several series, the lightness depends on the series, so that each has the same shade for all worker counts. */
-function colorOf(cell: Cell, group: readonly Cell[], hue: string): string {
-  const series = [...new Set(group.map(seriesOf))]
-  const [position, last] = series.length > 1 ? [series.indexOf(seriesOf(cell)), series.length - 1] : [group.indexOf(cell), group.length - 1]
-  if (position <= 0) return hue
-  const amount = Math.round((50 * position) / last)
-  const towards = position % 2 === 0 ? 'var(--bg)' : 'var(--shade)'
-  return `color-mix(in oklab,${hue} ${100 - amount}%,${towards})`
-}
-
-function knownHue(paradigm: string): string {
-  return ['solo', 'parallel', 'distributed', 'hybrid'].includes(paradigm) ? paradigm : 'virtual'
-}

@@ -20,14 +20,14 @@ import { sideName } from './verdict-chip.ts'
 const columns = [
   'Mode',
   'Configuration',
-  'Train clock',
+  'Train time',
   'Total time',
   'Speed-up',
-  'Samples/s',
-  'Score',
-  'Bytes/step',
-  'CPU',
-  'Memory',
+  'Throughput',
+  'Final score',
+  'Sent per step',
+  'CPU time',
+  'Peak memory',
   'Status',
 ]
 
@@ -54,7 +54,7 @@ function columnHead(name: string): Markup {
 
 function row(cell: Cell, of: Case): Markup {
   if (cell.runs.every(losesOnPurpose)) return faultyRow(cell)
-  const rate = cell.samplesPerSecond && formatRate(cell.samplesPerSecond.median).replace(' samples/s', '')
+  const rate = cell.samplesPerSecond && formatRate(cell.samplesPerSecond.median).replace(' samples/s', '/s')
   const simulated = cell.paradigm === 'virtual' && cell.done.length > 0 && html`<small>simulated</small>`
   return html`<tr data-row="${cell.index}">
 <th scope="row">${sideName(cell.paradigm)}</th>

@@ -2,17 +2,10 @@ import { paradigms } from '../verdict/case.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 
-/**
- * A short label for a verdict. It never relies on colour alone: each contender has a shape, and usually its name. With `compact`, three or
- * more contenders are shown only by their shapes.
- */
+/** A short label for a verdict. With `compact`, three or more contenders are only counted. */
 export function verdictChip(verdict: Pick<Verdict, 'outcome' | 'leaders'>, compact = false): Markup {
-  if (compact && verdict.leaders.length > 2 && (verdict.outcome === 'tie' || verdict.outcome === 'unclear')) {
-    const shapes = verdict.leaders.map((name) => html`<span class="paradigm ${lookOf(name)}" title="${name}"><i></i></span>`)
-    const [mood, word] = verdict.outcome === 'tie' ? ['level', 'tie'] : ['open', 'unclear']
-    const names = verdict.leaders.join(', ')
-    return html`<span class="chip ${mood}"><span class="shapes" role="img" aria-label="${names}">${shapes}</span>${word}</span>`
-  }
+  if (compact && verdict.leaders.length > 2 && (verdict.outcome === 'tie' || verdict.outcome === 'unclear'))
+    return html`<span class="chip open">${verdict.outcome} among ${verdict.leaders.length}</span>`
   const last = verdict.leaders.length - 1
   const names = (separator: string, end = '') =>
     verdict.leaders.map((name, i) => html`${i > 0 && html`<span class="sep">${separator}</span>`}${sideName(name, i === last ? end : '')}`)
@@ -32,7 +25,7 @@ export function verdictChip(verdict: Pick<Verdict, 'outcome' | 'leaders'>, compa
   }
 }
 
-/** The name of a contender with the colour and shape of its mode. `end` is punctuation that must stay on the same line. */
+/** The name of a contender with the shape of its mode. `end` is punctuation that must stay on the same line. */
 export function sideName(name: string, end = ''): Markup {
   return html`<span class="paradigm ${lookOf(name)}"><i></i>${name}${end}</span>`
 }

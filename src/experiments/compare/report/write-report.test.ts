@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../../tests/temp-folder.ts'
-import { defaultComparison } from '../../../../tests/compare/synthetic-comparison.ts'
+import { defaultComparison, presetRuns } from '../../../../tests/compare/synthetic-comparison.ts'
 import { syntheticRecord } from '../../../../tests/compare/synthetic-record.ts'
 import { type ResultsDocument, resultsVersion } from './results.ts'
 import { buildReport, writeReport } from './write-report.ts'
@@ -40,6 +40,27 @@ describe('writeReport', () => {
     const [a, b] = [buildReport(defaultComparison(), 'x'), buildReport(defaultComparison(), 'x')]
     expect(a.html).toBe(b.html)
     expect(a.results).toEqual(b.results)
+  })
+
+  it('starts with the result, and names times to a target apart from those of whole runs', () => {
+    const { html } = buildReport(presetRuns(), '')
+    expect(html).toMatch(/<\/h1>\s*<\/header>\s*<main>\s*<section id="result"/)
+    const target = /id="target".*?<\/section>/s.exec(html)![0]
+    expect(new Set(target.match(/(Train|Total) time[^<]*/g))).toEqual(new Set(['Train time to target', 'Total time to target']))
+  })
+
+  it('gives a system the same colour in every figure and chart', () => {
+    const { html, results } = buildReport(presetRuns(), '')
+    const labels = results.cases.flatMap(({ cells }) => cells.map(({ label }) => label))
+    const inCharts = (label: string) => new RegExp(`--cell-${labels.indexOf(label)}:(#\\w+)`).exec(html)![1]
+    const legends = Array.from(html.matchAll(/stroke="(#\w+)" stroke-width="1.3"\/><text[^>]*>([^<]+)/g), ([, colour, name]) => [
+      name,
+      colour,
+    ])
+    const bsp = inCharts('bsp · threads × 2')
+    const others = { solo: inCharts('solo'), local: inCharts('local · threads × 2'), 'topk (simulated)': inCharts('topk · virtual × 8') }
+    expect(Object.fromEntries(legends)).toMatchObject({ ...others, 'bsp · threads × 2': bsp, 'bsp (simulated)': bsp })
+    expect(new Set([bsp, ...Object.values(others)]).size).toBe(4)
   })
 
   it('counts steps instead of epochs for reinforcement learning', () => {

@@ -9,6 +9,7 @@ import type { RunRecord } from '../../../engine/records/record.ts'
 import { writeError } from '../../../base/files/replace-file.ts'
 import { type RunRow, summarizeRun } from '../../../engine/records/summary.ts'
 import type { Publication, Section } from '../../publish/section.ts'
+import { withColours } from '../../publish/colours.ts'
 import type { Format } from '../../publish/formats.ts'
 import { writeFiles } from '../../publish/write-files.ts'
 import { answersOf, overviewOf } from '../answers/answers.ts'
@@ -17,6 +18,7 @@ import { counted } from '../../../base/text/format.ts'
 import { judge } from '../verdict/judge.ts'
 import type { Skipped } from '../verdict/missing.ts'
 import { overallVerdicts } from '../verdict/overall.ts'
+import { cellColours } from './cell-colours.ts'
 import { renderPage } from './page.ts'
 import { type ResultsDocument, resultsDocument } from './results.ts'
 import { buildView } from './view.ts'
@@ -69,14 +71,16 @@ export function buildReport(
   const skipped = options.skipped ?? []
   const title =
     options.title ?? `${cases.length === 1 ? cases[0]?.title : counted(cases.length, 'case')} compared in ${counted(rows.length, 'run')}`
-  const answers = answersOf(cases)
+  const colours = cellColours(cases)
+  const sections = withColours([...answersOf(cases), overviewOf(cases)], ({ cell }) => colours[cell!])
+  const answers = sections.slice(0, -1)
   const results = resultsDocument(records, rows, judged, overall, { title, skipped, answers })
   const recordOf = new Map(rows.map((row, i) => [row, records[i] as RunRecord]))
   const view = buildView(cases, recordOf)
   const animationOf = (run: RunRow) => recordOf.get(run)?.animation
-  const html = renderPage({ records, judged, overall, answers, view, animationOf, title, skipped, script, command: options.command })
+  const html = renderPage({ records, judged, colours, answers, view, animationOf, title, skipped, script, command: options.command })
   const source = { version: results.tutti, machines: results.machines }
-  return { html, results, answers, publication: { title, source, rows, sections: [...answers, overviewOf(cases)] } }
+  return { html, results, answers, publication: { title, source, rows, sections } }
 }
 
 /**

@@ -4,6 +4,7 @@
  * better in both, or better in one while the other is undecided. If each contender is better in one, it is a trade-off.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { wholeRuns } from '../answers/standing.ts'
 import { type Case, middle } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, formatShare, formatShort, joinWords } from '../../../base/text/format.ts'
@@ -16,29 +17,29 @@ import {
   noContest,
   notMeasured,
   rankByDifference,
-  rankByRatio,
+  rankByRace,
 } from './verdict.ts'
 
-/** Fractions that differ by at most this are a tie, regardless of their ratio. */
+/** Fractions that differ by less than this are a tie, regardless of their ratio. */
 const shareBand = 0.02
 /** The lower limit for a fraction in a ratio. Clocks cannot measure smaller ones. */
 const leastShare = 1e-4
 
 /** The verdict on traffic and waiting. Solo sends nothing, so it is not a contender. */
-export function communicationVerdict(_of: Case, { chosen, among }: Contest): Verdict {
+export function communicationVerdict(of: Case, { chosen, among }: Contest): Verdict {
   const spread = Object.fromEntries(Object.entries(chosen).filter(([, cell]) => cell.workers > 1))
-  const entries = (pick: (run: RunRow) => number) => contendersOf(spread, pick)
   // Systems on the same fabric are compared by all bytes, because their workers are placed in the same way.
   const where = among === 'systems' ? '' : ' between processes'
-  const bytes = entries((run) => (among === 'systems' ? run.bytesPerStep : run.bytesBetweenProcesses) * run.steps)
-  const shares = entries((run) => Math.max(leastShare, lostShare(run)))
+  const bytes = contendersOf(spread, (run) => (among === 'systems' ? run.bytesPerStep : run.bytesBetweenProcesses) * run.steps)
   const only = bytes[0]
   if (!only) return notMeasured('communication', 'no finished run used more than one worker')
   const values = Object.fromEntries(bytes.map((entry) => [entry.name, figures(entry)]))
   const facts = bytes.map(fact).join('; ')
   if (bytes.length < 2) return noContest('communication', only.name, facts, values)
   const byBytes = rankByDifference(bytes, 'lower', 0.01 * Math.max(...bytes.map((entry) => entry.value)))
-  const byTime = rankByRatio(shares, { better: 'lower', tieWithin: shareBand })
+  const measure = (run: RunRow): number => Math.max(leastShare, lostShare(run))
+  const runners = bytes.map(({ name, cell }) => ({ ...wholeRuns({ of, cell }), name, measure }))
+  const byTime = rankByRace(runners, { tieWithin: shareBand })
   const fewest = byBytes.outcome === 'wins' ? byBytes.leaders[0] : undefined
   const quickest = byTime.outcome === 'wins' ? byTime.leaders[0] : undefined
   const ahead = { ...(fewest ? { bytes: fewest } : {}), ...(quickest ? { time: quickest } : {}) }
@@ -46,7 +47,7 @@ export function communicationVerdict(_of: Case, { chosen, among }: Contest): Ver
   return { dimension: 'communication', ...outcomeOf(byBytes, byTime), ahead, sentences, values }
 }
 
-type Ranked = Pick<Ranking, 'outcome' | 'leaders' | 'order'>
+type Ranked = Pick<Ranking, 'outcome' | 'leaders'>
 
 function outcomeOf(byBytes: Ranked, byTime: Ranked): Pick<Verdict, 'outcome' | 'leaders'> {
   const both = byBytes.leaders.filter((name) => byTime.leaders.includes(name))
@@ -55,7 +56,7 @@ function outcomeOf(byBytes: Ranked, byTime: Ranked): Pick<Verdict, 'outcome' | '
   return { outcome: byTime.outcome === 'unclear' ? 'unclear' : 'tie', leaders: both }
 }
 
-function mainSentence(fewest: string | undefined, quickest: string | undefined, byBytes: Ranked, byTime: Ranked, where: string): string {
+function mainSentence(fewest: string | undefined, quickest: string | undefined, byBytes: Ranked, byTime: Ranking, where: string): string {
   const open = timeWords(byTime)
   if (fewest && quickest) {
     return fewest === quickest
@@ -68,12 +69,12 @@ function mainSentence(fewest: string | undefined, quickest: string | undefined, 
 }
 
 /** Describes the communication time if it has no winner. */
-function timeWords({ outcome, leaders, order }: Ranked): string {
+function timeWords({ outcome, leaders, tests }: Ranking): string {
   if (outcome === 'tie') return `${joinWords(leaders)} tie`
-  const once = order.some((entry) => entry.samples.length === 1)
+  const once = tests.some(({ test }) => test.runs === 1)
   const percent = Math.round((singleRunBand - 1) * 100)
   const why = once ? `with one run each, only a difference above ${percent} % counts` : 'the repeats overlap'
-  return `${joinWords(leaders, 'or')} may be ahead (${why})`
+  return `${joinWords(leaders, 'or')} may be ahead (${tests.find(({ doubt }) => doubt)?.doubt ?? why})`
 }
 
 function lostShare(run: RunRow): number {

@@ -5,6 +5,7 @@
  * Simulated runs are compared only with each other.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { bySpeed, successOf } from '../answers/standing.ts'
 import { type Case, type Cell, comparedParadigms, fastest, nameOfSystem, paradigms } from './case.ts'
 
 /** The configuration that represents each contender, in the order of the report. */
@@ -13,11 +14,11 @@ export type Chosen = Readonly<Record<string, Cell>>
 /** One comparison within a case: between modes, or between systems. */
 export interface Contest {
   readonly among: 'ways of running' | 'systems'
-  /** The mode in which systems are compared, such as `parallel`. */
+  /** The mode in which systems are compared, such as `parallel`. It is absent if they are compared across modes. */
   readonly on?: Cell['paradigm']
   readonly chosen: Chosen
   /** The contender that a run belongs to, if any. */
-  nameOf(run: Pick<RunRow, 'paradigm' | 'system' | 'variant' | 'workers' | 'slowed'>): string | undefined
+  nameOf(run: Pick<RunRow, 'paradigm' | 'fabric' | 'system' | 'variant' | 'workers' | 'slowed'>): string | undefined
 }
 
 /** The contests of a case, the main one first. */
@@ -53,7 +54,7 @@ export function amongWays(of: Case): Contest {
   const chosen = comparedParadigms.flatMap((paradigm) => {
     const pool = poolOf(of, (cell) => cell.paradigm === paradigm)
     const same = paradigm === 'solo' ? pool : pool.filter((candidate) => candidate.system === system)
-    const cell = bestOf(same) ?? bestOf(pool)
+    const cell = bestOf(of, same) ?? bestOf(of, pool)
     return cell ? [[paradigm, cell] as const] : []
   })
   return {
@@ -72,12 +73,34 @@ function amongSystems(of: Case, on: Cell['paradigm']): Contest {
     if (paradigm !== on) return undefined
     return slowed && runs.some((run) => nameOfSystem(run) === system && run.workers > 1 && !run.slowed) ? `${system} slowed` : system
   }
+  return { among: 'systems', on, chosen: chosenBy(of, nameOf), nameOf }
+}
+
+/**
+ * The contest between all measured systems in all modes. It exists only if both vary, because each of the other contests then leaves out
+ * some systems or modes, and their winners may differ.
+ */
+export function amongAll(of: Case): Contest | undefined {
+  const measured = of.cells.filter((cell) => cell.done.length > 0 && cell.paradigm !== 'virtual')
+  const spread = measured.filter((cell) => cell.paradigm !== 'solo')
+  if (new Set(spread.map(nameOfSystem)).size < 2 || contestsOf(of)[0].among === 'systems') return undefined
+  const nameOf: Contest['nameOf'] = (one) => {
+    if (one.paradigm === 'virtual') return undefined
+    return one.paradigm === 'solo' ? 'solo' : `${nameOfSystem(one)} on ${one.fabric}${one.slowed ? ' slowed' : ''}`
+  }
+  return { among: 'systems', chosen: chosenBy(of, nameOf), nameOf }
+}
+
+function chosenBy(of: Case, nameOf: Contest['nameOf']): Chosen {
   const names = inOrder([...new Set(of.cells.flatMap((cell) => nameOf(cell) ?? []))])
   const chosen = names.flatMap((name) => {
-    const cell = bestOf(poolOf(of, (candidate) => nameOf(candidate) === name))
+    const cell = bestOf(
+      of,
+      poolOf(of, (candidate) => nameOf(candidate) === name),
+    )
     return cell ? [[name, cell] as const] : []
   })
-  return { among: 'systems', on, chosen: Object.fromEntries(chosen), nameOf }
+  return Object.fromEntries(chosen)
 }
 
 /** The finished configurations. Those with a core for every worker are preferred. */
@@ -88,11 +111,11 @@ function poolOf(of: Case, belongs: (cell: Cell) => boolean): readonly Cell[] {
 }
 
 /** Chooses by the rules of the verdict on cost: the most successful runs, and then the shortest time, up to the target if there is one. */
-function bestOf(cells: readonly Cell[]): Cell | undefined {
-  const successOf = ({ reached, done, runs }: Cell): number => (reached ?? done.length) / runs.length
-  const reliable = cells.filter((cell) => successOf(cell) === Math.max(...cells.map(successOf)))
-  const shortest = Math.min(...reliable.flatMap((cell) => cell.secondsToTarget?.median ?? []))
-  return reliable.find((cell) => cell.secondsToTarget?.median === shortest) ?? fastest(reliable)
+function bestOf(of: Case, cells: readonly Cell[]): Cell | undefined {
+  const standings = cells.map((cell) => ({ of, cell })).sort(bySpeed)
+  const [first] = standings
+  if (first === undefined || (of.target !== undefined && successOf(first) > 0)) return first?.cell
+  return fastest(standings.filter((each) => successOf(each) === successOf(first)).map(({ cell }) => cell))
 }
 
 /** The system with finished multi-worker runs in the most modes. In a tie, the one with the best configuration. */
@@ -100,8 +123,11 @@ function commonSystem(of: Case): string | undefined {
   const spread = of.cells.filter((cell) => cell.done.length > 0 && cell.paradigm !== 'solo' && cell.paradigm !== 'virtual')
   const systems = [...new Set(spread.map((cell) => cell.system))].map((system) => {
     const cells = spread.filter((cell) => cell.system === system)
-    return { system, reach: new Set(cells.map((cell) => cell.paradigm)).size, best: bestOf(cells) as Cell }
+    return { system, reach: new Set(cells.map((cell) => cell.paradigm)).size, best: bestOf(of, cells) as Cell }
   })
   const reach = Math.max(...systems.map((entry) => entry.reach))
-  return bestOf(systems.filter((entry) => entry.reach === reach).map((entry) => entry.best))?.system
+  return bestOf(
+    of,
+    systems.filter((entry) => entry.reach === reach).map((entry) => entry.best),
+  )?.system
 }

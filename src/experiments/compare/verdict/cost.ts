@@ -4,12 +4,13 @@
  * reached, interpolated between evaluations. A run that fails or misses the target has an infinite time, so more successful runs beat a shorter time.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { timeText } from '../answers/standing.ts'
 import { accuracyBand } from './accuracy.ts'
-import { type Case, type Cell, samples, scoreCurve, secondsPerEpoch, stepsDiffer, timeToScore } from './case.ts'
+import { type Case, type Cell, middle, samples, scoreCurve, secondsPerEpoch, stepsDiffer, timeToScore } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatMetric, formatSeconds, formatShort, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
-import { type Contender, type Ranking, type Verdict, contender, rankByDifference, rankByRatio } from './verdict.ts'
+import { type Placed, type Ranking, type Verdict, contender, rankByDifference, rankByRace } from './verdict.ts'
 
 /** The point up to which time is measured. */
 interface Basis {
@@ -22,43 +23,47 @@ interface Basis {
   readonly seconds: (run: RunRow) => number | undefined
 }
 
-/** The verdict on the train clock, with notes on the total time and the CPU time. */
-export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
-  const present = Object.entries(chosen).map(([name, cell]) => ({ name, cell }))
-  const fitting = present.filter(({ cell }) => !cell.oversubscribed)
+/** Ranks the contenders that have a core for each worker by their train time. */
+export function costRanking(of: Case, { chosen }: Contest) {
+  const fitting = Object.entries(chosen).flatMap(([name, cell]) => (cell.oversubscribed ? [] : [{ name, cell }]))
   const basis = basisOf(of, fitting)
-  const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, basis.seconds))
-  const successOf = ({ cell }: Present[number]): number => samples(cell, basis.seconds).length / cell.runs.length
-  const bestSuccess = Math.max(0, ...fitting.map(successOf))
-  const reliable = contenders.filter((entry) => successOf(entry) === bestSuccess)
-  const ranking = rankByRatio(reliable, { better: 'lower' })
-  const contested = reliable.length > 1
-  const counts = bySuccess(fitting, reliable, bestSuccess, basis)
-  const { outcome, leaders } = counts ?? ranking
+  const timed = basis.target === undefined ? of : { ...of, target: basis.target }
+  const isPerEpoch = basis.target === undefined && !basis.wholeRun
+  const runners = fitting.map((entry) => ({ ...entry, of: timed, ...(isPerEpoch && { measure: secondsPerEpoch }) }))
+  const hasTime = fitting.some(({ cell }) => samples(cell, basis.seconds).length > 0)
+  return { fitting, basis, ranking: rankByRace(hasTime ? runners : []) }
+}
+
+/** The verdict on the train clock, with notes on the total time and the CPU time. */
+export function costVerdict(of: Case, contest: Contest): Verdict {
+  const present = Object.entries(contest.chosen).map(([name, cell]) => ({ name, cell }))
+  const { fitting, basis, ranking } = costRanking(of, contest)
+  const { outcome, leaders, order } = ranking
+  const contested = order.length > 1
   // On `virtual`, the total time is that of the simulator, and says nothing about the systems.
-  const isSimulated = on === 'virtual'
-  const hasTotals = basis.wholeRun && !isSimulated
+  const isSimulated = contest.on === 'virtual'
+  const byTotal = basis.wholeRun && !isSimulated ? rankByRace(order, { clock: 'total' }) : undefined
   const main = rankingSentence(ranking, {
     wins: (time) => `was fastest on the train clock, ${time} ${basis.words}`,
     gap: (factor, other, time) => `${factor} as fast as ${other} (${time})`,
     question: 'is faster on the train clock',
     behind: 'slower',
-    format: (seconds) => formatSeconds(seconds),
+    format: timeText,
   })
   const sentences = [
-    counts?.sentence ?? (contested ? main + basis.why : uncontested(contenders[0], basis)),
+    contested ? main + basis.why : uncontested(order[0], basis),
     isSimulated ? 'The times are simulated.' : '',
     ...misses(of, fitting, basis),
     ...present.flatMap(({ name, cell }) => (cell.slowed ? [`${capital(name)} ran with ${cell.slowed}.`] : [])),
-    ...(contested && hasTotals ? [totalClock(reliable, ranking)] : []),
+    ...(contested && byTotal ? [totalClock(byTotal, ranking)] : []),
     isSimulated ? '' : outweighed(fitting),
     ...(contested ? [cpuCost(fitting)] : []),
     ...present.filter(({ cell }) => cell.oversubscribed).map(({ name, cell }) => oversubscribed(name, cell)),
     ...partlyFailed(present),
   ].filter((sentence) => sentence !== '')
-  const figuresOf = ({ name, cell }: Present[number]) =>
+  const figuresOf = ({ cell }: Present[number]) =>
     onlyFinite({
-      seconds: contenders.find((entry) => entry.name === name)?.value,
+      seconds: cell.oversubscribed ? undefined : middle(cell, basis.seconds),
       ...(basis.target !== undefined && { reached: samples(cell, basis.seconds).length, runs: cell.runs.length }),
       trainSeconds: cell.trainSeconds?.median,
       totalSeconds: cell.totalSeconds?.median,
@@ -66,37 +71,8 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
       speedup: cell.speedup,
     })
   const values = Object.fromEntries(present.map((entry) => [entry.name, figuresOf(entry)]))
-  const ahead = { ...winnerOf('train', { outcome, leaders }), ...(hasTotals ? winnerOf('total', totalRanking(reliable)) : {}) }
+  const ahead = { ...winnerOf('train', ranking), ...(byTotal && winnerOf('total', byTotal)) }
   return { dimension: 'cost', outcome, leaders, ahead, sentences, values }
-}
-
-type Decision = Pick<Ranking, 'outcome' | 'leaders'>
-
-/**
- * Decides by the number of successful runs. Undefined if the ratio of the times can decide.
- * @param reliable - The contenders with the highest fraction of successful runs, which is `success`
- */
-function bySuccess(
-  all: Present,
-  reliable: readonly Contender[],
-  success: number,
-  basis: Basis,
-): (Decision & { readonly sentence: string }) | undefined {
-  const [best] = reliable
-  if (best === undefined || all.length < 2) return undefined
-  const succeeded = basis.target === undefined ? 'finished' : 'reached the target'
-  if (success <= 0.5) {
-    const sentence = `The fastest is unclear, because none ${succeeded} in more than half of its runs.`
-    return { outcome: 'unclear', leaders: all.map(({ name }) => name), sentence }
-  }
-  if (reliable.length > 1) {
-    const isInstant = reliable.some((entry) => entry.samples.some(({ value }) => value === 0))
-    const sentence = 'The fastest is unclear, because a run took no measurable time.'
-    return isInstant ? { outcome: 'unclear', leaders: reliable.map(({ name }) => name), sentence } : undefined
-  }
-  const often = `${best.samples.length} of ${counted(best.cell.runs.length, 'run')}`
-  const sentence = `${capital(best.name)} ${succeeded} most often, in ${often}: ${formatSeconds(best.value)} ${basis.words}.`
-  return { outcome: 'wins', leaders: [best.name], sentence }
 }
 
 function misses(of: Case, all: Present, basis: Basis): string[] {
@@ -109,12 +85,7 @@ function misses(of: Case, all: Present, basis: Basis): string[] {
   })
 }
 
-function totalRanking(fitting: Present): Ranking {
-  const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, (run) => run.totalSeconds))
-  return rankByRatio(contenders, { better: 'lower' })
-}
-
-function winnerOf(clock: 'train' | 'total', { outcome, leaders }: Decision): NonNullable<Verdict['ahead']> {
+function winnerOf(clock: 'train' | 'total', { outcome, leaders }: Ranking): NonNullable<Verdict['ahead']> {
   return outcome === 'wins' && leaders[0] ? { [clock]: leaders[0] } : {}
 }
 
@@ -122,7 +93,8 @@ function onlyFinite(figures: Readonly<Record<string, number | undefined>>): Reco
   return Object.fromEntries(Object.entries(figures).filter((entry): entry is [string, number] => Number.isFinite(entry[1])))
 }
 
-function uncontested(only: Contender | undefined, basis: Basis): string {
+function uncontested(only: Placed | undefined, basis: Basis): string {
+  if (only?.value === Number.POSITIVE_INFINITY) return `Only ${only.name} ran, and too few of its runs succeeded.`
   if (!only) return 'Not measured: no finished run of this case has a time that can be compared.'
   return `Only ${only.name} has a time that can be compared: ${formatSeconds(only.value)} of the train clock ${basis.words}.`
 }
@@ -160,13 +132,10 @@ function targetBasis(of: Case, target: number, why: string): Basis {
 
 type Present = readonly { readonly name: string; readonly cell: Cell }[]
 
-function totalClock(contenders: readonly Contender[], ranking: Ranking): string {
-  const known = contenders.flatMap(({ name, cell }) => (cell.totalSeconds ? [{ name, seconds: cell.totalSeconds.median }] : []))
-  if (known.length < contenders.length) return ''
-  const order = [...known].sort((a, b) => a.seconds - b.seconds)
-  const list = joinWords(order.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`))
-  const first = order[0] as (typeof order)[number]
-  const change = ranking.leaders.includes(first.name) ? '' : `, so ${first.name} is fastest in total`
+function totalClock({ outcome, order }: Ranking, byTrainTime: Ranking): string {
+  const list = joinWords(order.map(({ name, value }) => `${name} ${timeText(value)}`))
+  const first = order[0]!.name
+  const change = outcome === 'wins' && !byTrainTime.leaders.includes(first) ? `, so ${first} is fastest in total` : ''
   return `Total time, with start-up and evaluation: ${list}${change}.`
 }
 

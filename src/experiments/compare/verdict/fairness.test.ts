@@ -71,8 +71,8 @@ describe('seeds', () => {
       run(system, { firstMetric, finalMetric, stepSeconds, systemOptions: { firstMetric }, options: { reach: 0.9 } })
     const { cost, html } = report(toTarget('a', 0.5, 0.901, 0.1), toTarget('a', 0.95, 0.99, 0.11), toTarget('b', 0.5, 0.901, 0.07))
     expect(cost).toMatchObject({ outcome: 'wins', leaders: ['a'] })
-    expect(html).toMatch(/Time to the target<\/th>\s*<td class="best">/)
-    expect(html).not.toMatch(/Time, train clock<\/th>\s*<td class="best">/)
+    expect(html).toMatch(/Train time to target<\/th>\s*<td class="best">/)
+    expect(html).not.toMatch(/Train time<\/th>\s*<td class="best">/)
   })
 
   it('lets no configuration that often fails represent its system, or be fastest in total', () => {

@@ -40,7 +40,7 @@ export function worstLoss(of: Case, name: string, nameOf: Contest['nameOf']): Lo
 function sentence({ name, run, loss }: Loss): string {
   const who = loss.ranks.length === 0 ? 'a worker' : `${loss.ranks.length === 1 ? 'rank' : 'ranks'} ${joinWords(loss.ranks.map(String))}`
   const at = loss.plannedSteps > 0 ? `step ${loss.step} of ${loss.plannedSteps}` : `step ${loss.step}`
-  const head = `${capital(name)}${name === run.system ? '' : ` (${run.system})`} lost ${who}${loss.injected ? ' on purpose' : ''}`
+  const head = `${capital(name)}${name.split(' ')[0] === run.system ? '' : ` (${run.system})`} lost ${who}${loss.injected ? ' on purpose' : ''}`
   if (loss.level === 3)
     return `${head}${loss.replaced ? ', started a replacement,' : ''} and continued to the end, ${loss.step} steps${costText(loss.recovery)}.`
   const said = loss.message ? `: “${oneLine(loss.message)}”` : ''

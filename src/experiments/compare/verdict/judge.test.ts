@@ -89,6 +89,14 @@ describe('cost', () => {
     expect(verdict('cost', {}, { paradigm: 'parallel' }).text).not.toContain('Start-up')
   })
 
+  it('is not decided by very short runs, and neither is any other time', () => {
+    const short = { rows: 1280, epochs: 1, stepSeconds: 0.01 } as const
+    const of = caseOf(short, { ...short, paradigm: 'parallel' }, { ...short, paradigm: 'distributed', communicateSeconds: 0.003 })
+    const [cost, scalability, , communication] = judge(of).verdicts
+    expect([cost!.outcome, scalability!.outcome, communication!.ahead!['time']]).toEqual(['unclear', 'unclear', undefined])
+    expect(cost!.sentences[0]).toContain('the runs are too short')
+  })
+
   it('has no winner with fewer than two contenders', () => {
     expect(verdict('cost', {})).toMatchObject({ outcome: 'no contest', leaders: ['solo'] })
     expect(verdict('cost', { status: 'failed' })).toMatchObject({ outcome: 'not measured', leaders: [] })

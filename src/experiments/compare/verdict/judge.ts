@@ -1,7 +1,7 @@
 import { accuracyVerdict } from './accuracy.ts'
 import { type Case, paradigms } from './case.ts'
 import { communicationVerdict } from './communication.ts'
-import { type Contest, contestsOf } from './contest.ts'
+import { amongAll, type Contest, contestsOf } from './contest.ts'
 import { costVerdict } from './cost.ts'
 import { faultsVerdict } from './faults.ts'
 import { capital } from '../../../base/text/format.ts'
@@ -19,12 +19,20 @@ export interface JudgedCase extends JudgedContest {
   readonly case: Case
   /** The contests between systems within one mode, other than the main contest. */
   readonly others: readonly JudgedContest[]
+  /** The contests that the report and the terminal show. No configuration is in two of them, so they cannot contradict each other. */
+  readonly shown: readonly (JudgedContest & { readonly title: string })[]
 }
 
 /** All verdicts on a case. */
 export function judge(of: Case): JudgedCase {
   const [main, ...others] = contestsOf(of).map((contest) => judgeContest(of, contest))
-  return { ...(main as JudgedContest), case: of, others }
+  const all = amongAll(of)
+  const widest = all ? judgeContest(of, all) : main!
+  const shown = [widest, ...others.filter(({ on }) => on === 'virtual')].map((contest) => ({
+    ...contest,
+    title: contest.on === 'virtual' ? `${of.title}, simulated` : of.title,
+  }))
+  return { ...main!, case: of, others, shown }
 }
 
 function judgeContest(of: Case, contest: Contest): JudgedContest {

@@ -3,10 +3,8 @@ import { type Case, middle } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
-import { equalBand } from '../../../base/statistics.ts'
-import { type Contender, type Verdict, contendersOf, noContest, notMeasured, rankByRatio, valuesOf } from './verdict.ts'
+import { type Contender, type Verdict, contendersOf, noContest, notMeasured, rankBySize, valuesOf } from './verdict.ts'
 
-/** Memory hardly varies between repeats, so a single run is enough to show a difference above 5 %. */
 export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
   if (on === 'virtual') return notMeasured('memory', 'virtual workers share one process')
   const contenders = contendersOf(chosen, (run) => run.peakBytesPerHost || undefined)
@@ -14,14 +12,13 @@ export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
   const only = contenders[0]
   if (!only) return notMeasured('memory', 'no finished run recorded its memory')
   if (contenders.length < 2) return noContest('memory', only.name, `it needed ${formatBytes(only.value)} at its peak`, values)
-  const ranking = rankByRatio(contenders, { better: 'lower', singleBand: equalBand })
+  const ranking = rankBySize(contenders)
   const main = rankingSentence(ranking, {
     wins: (bytes) => `needed the least memory, ${bytes} at its peak on one host`,
     gap: (factor, other, bytes) => `${other} needed ${factor} as much (${bytes})`,
     question: 'needs less memory',
     behind: 'larger',
     format: (bytes) => formatBytes(bytes),
-    singleBand: equalBand,
   })
   const several = ranking.order.filter((entry) => entry.cell.processes > 1)
   const perProcess = ({ cell }: Contender): number => middle(cell, (run) => run.peakBytesPerProcess)

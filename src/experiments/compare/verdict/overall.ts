@@ -1,6 +1,6 @@
 /**
- * Summarises each dimension over all cases in one line. It mentions the effect of the dataset size only if the same workload ran at several
- * sizes, and at least two cases on each side of the threshold agree.
+ * Summarises each dimension over all cases, for `results.json`. It mentions the effect of the dataset size only if the same workload ran
+ * at several sizes, and at least two cases on each side of the threshold agree.
  */
 import type { Case } from './case.ts'
 import { inOrder, isWay } from './contest.ts'
@@ -124,7 +124,7 @@ function lossClauses(found: readonly Entry[]): string[] {
     Math.min(...tried.map(({ verdict }) => verdict.values[name]?.['level'] ?? Number.POSITIVE_INFINITY))
   return [3, 2, 1, 0].flatMap((level) => {
     const names = tested.filter((name) => levelOf(name) === level)
-    return names.length === 0 ? [] : [`${joinWords(names)} ${lossWords[level]} (tested ${placeOf(tried, found.length)})`]
+    return names.length === 0 ? [] : [`${joinWords(names)} runs ${lossWords[level]} (tested ${placeOf(tried, found.length)})`]
   })
 }
 

@@ -3,11 +3,12 @@
  * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { wholeRuns } from '../answers/standing.ts'
 import { type Case, type Cell, stepsDiffer } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatFactor, formatRate, formatShare, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
-import { type Verdict, contender, noContest, notMeasured, rankByRatio } from './verdict.ts'
+import { type Verdict, noContest, notMeasured, rankByRace } from './verdict.ts'
 
 /** The minimum efficiency at which a worker count is worth using. */
 export const usefulEfficiency = 0.5
@@ -58,17 +59,14 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     return { dimension: 'scalability', outcome: 'wins', leaders: [winner.name], sentences: [main, detail], values }
   }
   const countsRowsOnce = stepsDiffer(top.map(({ cell }) => cell))
-  const rateOf = (run: RunRow): number => (countsRowsOnce ? run.rows / run.trainSeconds : run.samplesPerSecond)
-  const ranking = rankByRatio(
-    top.flatMap(({ name, cell }) => contender(name, cell, rateOf)),
-    { better: 'higher' },
-  )
+  const secondsPerRow = (run: RunRow): number => (countsRowsOnce ? run.trainSeconds / run.rows : 1 / run.samplesPerSecond)
+  const ranking = rankByRace(top.map(({ name, cell }) => ({ ...wholeRuns({ of, cell }), name, measure: secondsPerRow })))
   const main = rankingSentence(ranking, {
     wins: (rate) => `has the highest throughput with ${counted(best, 'worker')}, ${rate}`,
     gap: (factor, other, rate) => `${factor} as much as ${other} (${rate})`,
     behind: 'behind',
     question: `has the higher throughput with ${counted(best, 'worker')}`,
-    format: formatRate,
+    format: (seconds) => formatRate(1 / seconds),
   })
   return { dimension: 'scalability', outcome: ranking.outcome, leaders: ranking.leaders, sentences: [main, detail], values }
 }

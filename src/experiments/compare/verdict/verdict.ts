@@ -1,11 +1,12 @@
 /**
- * Defines verdicts, and the rule that ranks contenders by a measured quantity. The best median leads. A contender that cannot be separated
+ * Defines verdicts, and the rules that rank contenders by time, size or score. The best median leads. A contender that cannot be separated
  * from the leader makes the result a tie or unclear.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { bySpeed, type Clock, type Race, race, type Standing, timeOf } from '../answers/standing.ts'
 import { type Cell, samples } from './case.ts'
 import type { Chosen } from './contest.ts'
-import { type RatioTest, type Sample, compareRatio, median } from '../../../base/statistics.ts'
+import { type Sample, compareRatio, equalBand, median } from '../../../base/statistics.ts'
 
 /** The dimensions that are judged, in the order of the report. */
 export const dimensions = ['cost', 'scalability', 'accuracy', 'communication', 'memory', 'faults'] as const
@@ -52,12 +53,18 @@ export function contendersOf(chosen: Chosen, pick: (run: RunRow) => number | und
   return Object.entries(chosen).flatMap(([name, cell]) => contender(name, cell, pick))
 }
 
+/** A contender with the value by which it is ranked. */
+export type Placed = Pick<Contender, 'name' | 'value'>
+
+/** A configuration under its name in a contest. */
+export type Runner = Standing & Pick<Contender, 'name'>
+
 /** The contenders from best to worst, and the test of the leader against each of the others. */
-export interface Ranking {
+export interface Ranking<T = Placed> {
   readonly outcome: 'wins' | 'tie' | 'unclear' | 'no contest' | 'not measured'
   readonly leaders: readonly string[]
-  readonly order: readonly Contender[]
-  readonly tests: readonly RatioTest[]
+  readonly order: readonly T[]
+  readonly tests: readonly Pick<Race, 'test' | 'doubt'>[]
 }
 
 /** A list with one contender, or an empty list if there are no samples. */
@@ -66,29 +73,37 @@ export function contender(name: string, cell: Cell, pick: (run: RunRow) => numbe
   return found.length === 0 ? [] : [{ name, cell, samples: found, value: median(found.map((sample) => sample.value)) }]
 }
 
-/** Options of {@link rankByRatio}. */
-export interface RankOptions {
-  readonly better: 'higher' | 'lower'
-  /** The smallest ratio that counts as a difference if a contender ran only once. */
-  readonly singleBand?: number
-  /** An absolute difference up to this is a tie, regardless of the ratio. */
+interface RaceOptions {
+  readonly clock?: Clock
+  /** A smaller absolute difference is a tie, regardless of the ratio. */
   readonly tieWithin?: number
 }
 
-/** Ranks positive quantities by their ratio. */
-export function rankByRatio(contenders: readonly Contender[], options: RankOptions): Ranking {
-  const order = bestFirst(contenders, options.better)
-  const wins = options.better === 'lower' ? 'larger' : 'smaller'
-  const tests = order.slice(1).map((other): RatioTest => {
-    const test = compareRatio(other.samples, order[0]!.samples, options.singleBand)
-    return Math.abs(other.value - order[0]!.value) <= (options.tieWithin ?? 0) ? { ...test, outcome: 'tie' } : test
+/** Ranks times: the first races against each of the others. */
+export function rankByRace(runners: readonly Runner[], { clock = 'train', tieWithin = 0 }: RaceOptions = {}): Ranking<Runner & Placed> {
+  const order = runners.toSorted((a, b) => bySpeed(a, b, clock)).map((each) => ({ ...each, value: timeOf(each, clock).value }))
+  const tests = order.slice(1).map((other) => race(order[0]!, other, { clock }))
+  const against = tests.map(({ outcome }, at) => {
+    if (outcome === 'tie' || Math.abs(order[at + 1]!.value - order[0]!.value) < tieWithin) return 'tie'
+    return outcome === 'faster' ? 'worse' : 'unclear'
   })
-  const against = tests.map((test) => (test.outcome === wins ? 'worse' : test.outcome === 'tie' ? 'tie' : 'unclear'))
+  return { ...decide(order, against), order, tests }
+}
+
+/** Ranks sizes, the smallest first. They hardly vary between repeats, so a single run shows a difference above {@link equalBand}. */
+export function rankBySize(contenders: readonly Contender[]): Ranking<Contender> {
+  const order = bestFirst(contenders, 'lower')
+  const tests = order.slice(1).map((other) => ({ test: compareRatio(other.samples, order[0]!.samples, equalBand) }))
+  const against = tests.map(({ test }) => (test.outcome === 'larger' ? 'worse' : test.outcome === 'tie' ? 'tie' : 'unclear'))
   return { ...decide(order, against), order, tests }
 }
 
 /** Ranks by absolute difference. A difference within `band`, or within the range of either contender's repeats, is a tie. */
-export function rankByDifference(contenders: readonly Contender[], better: 'higher' | 'lower', band: number): Omit<Ranking, 'tests'> {
+export function rankByDifference(
+  contenders: readonly Contender[],
+  better: 'higher' | 'lower',
+  band: number,
+): Omit<Ranking<Contender>, 'tests'> {
   const order = bestFirst(contenders, better)
   const against = order.slice(1).map((other) => {
     const tie = Math.abs(other.value - order[0]!.value) <= Math.max(band, range(order[0]!), range(other))
@@ -107,7 +122,7 @@ function bestFirst(contenders: readonly Contender[], better: 'higher' | 'lower')
   return contenders.toSorted((a, b) => (better === 'lower' ? a.value - b.value : b.value - a.value))
 }
 
-function decide(order: readonly Contender[], against: readonly ('worse' | 'tie' | 'unclear')[]): Pick<Ranking, 'outcome' | 'leaders'> {
+function decide(order: readonly Placed[], against: readonly ('worse' | 'tie' | 'unclear')[]): Pick<Ranking, 'outcome' | 'leaders'> {
   const level = order.filter((_, i) => i === 0 || against[i - 1] !== 'worse').map((entry) => entry.name)
   if (order.length < 2) return { outcome: order.length === 0 ? 'not measured' : 'no contest', leaders: level }
   if (against.includes('unclear')) return { outcome: 'unclear', leaders: level }

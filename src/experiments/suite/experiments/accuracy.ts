@@ -2,10 +2,10 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { formatFactor, formatMetric, formatPercent, isShareMetric, joinWords } from '../../../base/text/format.ts'
 import type { PartitionSpec } from '../../../engine/job/job.ts'
-import { race, raceEntry, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
+import { race, raceEntry, runsOf, type Standing, standingColumns, timeOf, wholeRuns } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { tableGroup } from '../entries.ts'
-import { type Experiment, needed, pointOf, type Results, scoreRange, systemLines, wholeRuns } from './experiment.ts'
+import { type Experiment, needed, pointOf, type Results, scoreRange, systemLines } from './experiment.ts'
 
 const trees = { 'rf-dist': 'forest/covtype', 'gbt-hist': 'gbt/friedman' }
 const scoreOf = ({ cell }: Standing): number => needed(cell.score).median

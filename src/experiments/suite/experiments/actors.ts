@@ -38,7 +38,7 @@ export const actors: Experiment = {
     ),
   views(results) {
     const all = withBaselines(results)
-    const { reached, time, low, high } = standingColumns('simulated')
+    const { reached, time, low, high } = standingColumns('simulated', 'to target')
     const caption = 'The times are interquartile means, with their 95 % intervals.'
     const about = { name: 'actors', title: 'Time to solve CartPole', caption, runs: runsOf(all) }
     const table = tableOf(about, all, [

@@ -80,11 +80,6 @@ export const isInGroup = (own: string | undefined, group: string): boolean => ow
 /** The name of a case's group within its experiment. */
 export const pointOf = ({ group = '' }: Case): string => group.slice(group.indexOf(': ') + 2)
 
-/** Compares whole runs, although their case has a target. */
-export function wholeRuns({ of: { target: _, ...of }, cell }: Standing): Standing {
-  return { of, cell }
-}
-
 /** The difference between the best and the worst score over the seeds. */
 export function scoreRange({ cell }: Standing): number {
   const scores = cell.done.flatMap((run) => run.score?.value ?? [])

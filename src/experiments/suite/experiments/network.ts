@@ -2,10 +2,10 @@
 import { formatFactor, formatPercent, formatSeconds } from '../../../base/text/format.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import { raceTable, scoreFigures } from '../../compare/answers/first-to-target.ts'
-import { bySpeed, race, type Standing, timeOf } from '../../compare/answers/standing.ts'
+import { bySpeed, race, type Standing, timeOf, wholeRuns } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import { nameOf } from '../../publish/section.ts'
-import { type Experiment, needed, type Results, scoreRange, wholeRuns } from './experiment.ts'
+import { type Experiment, needed, type Results, scoreRange } from './experiment.ts'
 
 const systems = ['bsp', 'topk', 'ssp', 'asp', 'backup', 'dbs', 'local', 'natc']
 const compressing = ['topk', 'natc']

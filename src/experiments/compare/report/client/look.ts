@@ -1,6 +1,6 @@
 import type { CellView } from '../view.ts'
 
-/** The colour of a configuration. It is a CSS custom property, so that changing the theme needs no redraw. */
+/** The colour of a configuration. The page defines it from `cellColours`, which also colours the figures. */
 export function color(cell: number): string {
   return `var(--cell-${cell})`
 }
