@@ -68,7 +68,7 @@ export function buildSuiteReport(parts: readonly PartFile[]): SuiteReport {
   }
 }
 
-function answerOf({ id, statement, surveys, method, basis, judge }: Experiment, results: Results, preset: Preset): Answer {
+function answerOf({ id, statement, surveys, method, basis, flaw, judge }: Experiment, results: Results, preset: Preset): Answer {
   const unclear = (sentence: string): Answer => ({ id, statement, surveys, method, basis, outcome: 'unclear', sentence })
   const absent = results.missing.filter(({ group }) => isInGroup(group, id))
   if (preset === 'smoke') return unclear('The preset smoke is too small for a verdict.')
@@ -77,6 +77,7 @@ function answerOf({ id, statement, surveys, method, basis, judge }: Experiment, 
   if (failed) return unclear(`A run of ${failed.system} failed with ${failed.error?.code}.`)
   try {
     const { truths, sentence } = judge(results)
+    if (flaw !== undefined) return unclear(`${sentence} (${basis}). ${flaw}`)
     const outcome = truths.includes(false) ? 'refuted' : truths.includes(undefined) ? 'unclear' : 'confirmed'
     return { ...unclear(`${sentence} (${basis}).`), outcome }
   } catch (error) {

@@ -62,6 +62,20 @@ describe('an experiment', () => {
   const answerOf = (part: PartFile, id = 'sync') => buildSuiteReport([part]).answers.find((answer) => answer.id === id)!
   const lacking = { group: 'sync: 8 rows', workload: 'mlp/mnist', system: 'bsp', fabric: 'threads', workers: 2 } as const
 
+  it.each([1, 30])('has no verdict if it has a known flaw: compression takes %i s', (seconds) => {
+    const run = (system: string, link: string, trainSeconds: number): RunRow => ({
+      ...summarizeRun(syntheticRecord({ system, paradigm: 'virtual' })),
+      group: `network: ${link}`,
+      trainSeconds,
+    })
+    const compressed = ['topk', 'natc'].map((system) => run(system, '100 Mbit/s', seconds))
+    const rows = [run('bsp', '1 Gbit/s', 3), run('bsp', '100 Mbit/s', 15), ...compressed]
+    expect(answerOf(syncPart(1, {}, { rows }), 'network')).toMatchObject({
+      outcome: 'unclear',
+      sentence: expect.stringMatching(/15.0 s at 100 Mbit.*two defects of tutti/),
+    })
+  })
+
   it('is confirmed or refuted by its runs, and names their basis', () => {
     expect(answerOf(syncPart(2))).toMatchObject({ outcome: 'confirmed', sentence: expect.stringMatching(/0\.50 × .*\(measured\)\.$/) })
     expect(answerOf(syncPart(0.6)).outcome).toBe('refuted')

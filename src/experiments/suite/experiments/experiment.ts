@@ -16,6 +16,8 @@ export interface Experiment {
   readonly surveys: readonly ('algorithms' | 'principles' | 'efficiency')[]
   /** The set-up, and the condition under which the statement is confirmed. */
   readonly method: string
+  /** A known flaw that keeps the runs from testing the statement, as sentences. It makes the outcome unclear, whatever the runs show. */
+  readonly flaw?: string
   /** The bases of the numbers that decide, such as `measured and simulated`. */
   readonly basis: string
   /** The part that runs its cases. It has none if it uses only the runs of the table. */

@@ -33,6 +33,7 @@ export const network: Experiment = {
   surveys: ['algorithms', 'principles', 'efficiency'],
   method:
     'Eight systems train LeNet-5 for two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s. The statement is confirmed if bsp reaches 97 % later on the slower link, and a system that compresses is faster than bsp there.',
+  flaw: 'The verdict on compression is withdrawn, because these runs measure two defects of tutti: natc sends each message to every worker, and topk lacks momentum correction.',
   basis: 'simulated',
   part: 'network',
   secondsPerRun: 25,

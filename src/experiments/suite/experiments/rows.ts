@@ -2,7 +2,7 @@ import { joinWords } from '../../../base/text/format.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import { type Duel, duelFigure, duelTable, rangeText } from '../../compare/answers/crossover.ts'
 import type { CompareCase } from '../../compare/spec.ts'
-import { nameOf } from '../../publish/section.ts'
+import { type Figure, nameOf, type Table } from '../../publish/section.ts'
 import { type Experiment, needed, type Results, unanimous } from './experiment.ts'
 
 const jobs = [
@@ -10,6 +10,10 @@ const jobs = [
   { workload: 'kmeans/blobs', system: 'km-lloyd' },
   { workload: 'gbt/friedman', system: 'gbt-hist', until: { steps: 20 } },
 ]
+/** The train clock of this workload starts after the seeding, so its times do not show from which size on more workers win. */
+const partlyTimed = 'kmeans/blobs'
+const flaw =
+  'The train times of k-means leave out its seeding, which needs most of its all-reduces, so they do not show when more hosts win.'
 const fourHosts = { fabric: 'virtual', workers: 8, threadsPerProcess: 2 } as const
 
 /** Each place is a separate group, because its name then labels the runs. */
@@ -49,6 +53,7 @@ export const rows: Experiment = {
   surveys: ['principles', 'efficiency'],
   method:
     'Least squares, k-means and 20 rounds of boosting run on 1,000 to 1,000,000 rows. One worker, two threads and two emulated hosts are measured. One host against four, with two threads each, is simulated. The statement is confirmed if, for all three, two threads beat two hosts on the fewest rows, including the start, and four hosts at 1 Gbit/s beat one on the most rows.',
+  flaw,
   basis: 'measured and simulated',
   part: 'rows',
   secondsPerRun: 4,
@@ -65,14 +70,18 @@ export const rows: Experiment = {
         return found.length === 0 ? [] : [[found, nameOf('rows', workload, kind), `${workload}, ${kind}`] as const]
       }),
     )
-    return { tables: shown.map((each) => duelTable(...each)), figures: shown.map((each) => duelFigure(...each)) }
+    const noted = <T extends Table | Figure>(view: T): T =>
+      view.runs[0]?.workload === partlyTimed ? { ...view, caption: `${view.caption} ${flaw}` } : view
+    return { tables: shown.map((each) => noted(duelTable(...each))), figures: shown.map((each) => noted(duelFigure(...each))) }
   },
   judge(results) {
     const all = (name: Place, against: Place): Duel[] => jobs.map(({ workload }) => duelOf(results, workload, name, against))
     const small = all('two threads', 'two hosts').map(({ pairs }) => results.isFaster(...needed(pairs[0]), 'total'))
     const large = all('four hosts at 1 Gbit/s', 'one host')
     const wins = large.map(({ pairs }) => results.isFaster(...needed(pairs.at(-1))))
-    const sizes = joinWords(large.map((duel, at) => `${rangeText(duel)} for ${jobs[at]!.workload}`))
+    const sizes = joinWords(
+      jobs.flatMap(({ workload }, at) => (workload === partlyTimed ? [] : `${rangeText(large[at]!)} for ${workload}`)),
+    )
     const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads; four hosts at 1 Gbit/s beat one ${sizes}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
