@@ -87,7 +87,7 @@ export function race(a: Standing, b: Standing, { clock = 'train', error = 0 }: {
   if (clockOf(a.cell) !== clockOf(b.cell))
     return { speedup: Number.NaN, outcome: 'unclear', test: compareRatio([], []), doubt: 'only one time is simulated' }
   const all = ratioOf(a, b, clock, () => true)
-  const quiet = ratioOf(a, b, clock, (run) => !isNoisy(run))
+  const quiet = runsOf([a, b]).some(isNoisy) ? ratioOf(a, b, clock, (run) => !isNoisy(run)) : all
   const isQuiet = quiet.runs >= Math.min(2, all.runs)
   const test = isQuiet ? quiet : all
   const { outcome, ratio: speedup } = test

@@ -3,7 +3,7 @@
  * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
-import { wholeRuns } from '../answers/standing.ts'
+import { race, wholeRuns } from '../answers/standing.ts'
 import { type Case, type Cell, stepsDiffer } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatFactor, formatRate, formatShare, joinWords } from '../../../base/text/format.ts'
@@ -42,7 +42,14 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     ({ name, cell, efficiency }) =>
       `${name} ${formatShare(efficiency)} at ${counted(cell.workers, 'worker')} (${formatFactor(efficiency * cell.workers)} one worker)`,
   )
-  if (reaches.every((reach) => reach.workers === 0)) {
+  const isInefficient = reaches.every((reach) => reach.workers === 0)
+  const [doubt] = reaches.flatMap(({ cell }) => doubtOf(cell, of) ?? [])
+  if (doubt !== undefined && (isInefficient || reaches.length > 1)) {
+    const leaders = [...(isInefficient && 'solo' in chosen ? ['solo'] : []), ...reaches.map(({ name }) => name)]
+    const sentences = [`The runs do not show which scales best, because ${doubt}.`, `Efficiency: ${joinWords(facts)}.`]
+    return { dimension: 'scalability', outcome: 'unclear', leaders, sentences, values }
+  }
+  if (isInefficient) {
     const leaders = 'solo' in chosen ? ['solo'] : []
     const main = 'No tested number of workers reaches an efficiency of 50 %, so one worker makes better use of the cores.'
     const sentences = [main, `Efficiency: ${joinWords(facts)}.`]
@@ -69,6 +76,12 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     format: (seconds) => formatRate(1 / seconds),
   })
   return { dimension: 'scalability', outcome: ranking.outcome, leaders: ranking.leaders, sentences: [main, detail], values }
+}
+
+/** A measured efficiency is only as reliable as the race against one worker. */
+function doubtOf(cell: Cell, of: Case): string | undefined {
+  if (of.baseline === undefined || cell.paradigm === 'virtual') return undefined
+  return race(wholeRuns({ of, cell }), wholeRuns({ of, cell: of.baseline })).doubt
 }
 
 function reachOf(of: Case, name: string, chosen: Cell): Reach[] {
