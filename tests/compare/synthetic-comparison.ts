@@ -72,8 +72,11 @@ export function presetRuns(stepSeconds: Readonly<Record<string, number>> = {}, s
     network('bsp', 'distributed'),
     network('bsp', 'hybrid'),
     { ...network('bsp', 'distributed', { faults: [{ rank: 1, kind: 'crash', afterOperations: 9 }] }), id: 'lost' },
-    ...['bsp', 'topk'].map((system) => ({ ...network(system, 'virtual', { group: 'slow network' }), threadsPerProcess: 8 })),
-  ].map((options) => syntheticRecord({ ...options, cores: 4, epochs: 1 }))
+    ...['bsp', 'topk'].map((system) => ({
+      ...network(system, 'virtual', { comparison: { group: 'slow network' } }),
+      threadsPerProcess: 8,
+    })),
+  ].map((options) => syntheticRecord({ ...options, cores: 4, epochs: 1, evaluations: 10 }))
   const clusterings = (['solo', 'parallel'] as const).map((paradigm) => {
     const record = syntheticRecord({ ...kmeans, system: 'km-lloyd', paradigm, cores: 4 })
     const { globalBatchSize: _, ...config } = record.config

@@ -12,6 +12,9 @@ export const sectionStyle = `.answer>p{max-width:100ch}.answer details{margin:4p
 .figures figcaption,.answer .caption{color:var(--soft);font-size:13px;margin:6px 0 0;max-width:110ch}
 `
 
+/** Keeps a browser from breaking a line between a number and its unit. */
+export const withBoundUnits = (text: string): string => text.replaceAll(/(?<=\d) (?=[%×]|(?:m?s|M|[MG]bit)\b)/g, '\u00a0')
+
 interface SectionOptions {
   /** The text below a table, if the page does not state it elsewhere. */
   readonly conditions?: (table: Table) => string
@@ -29,7 +32,7 @@ export function sectionHtml({ name, title, sentences, tables, figures }: Section
   })
   return html`<section class="answer" id="${name}">
 <h2>${title}</h2>
-${sentences.map((sentence) => html`<p>${sentence}</p>\n`)}
+${sentences.map((sentence) => html`<p>${withBoundUnits(sentence)}</p>\n`)}
 ${figuresHtml(figures)}
 ${shown}
 </section>`

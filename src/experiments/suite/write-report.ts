@@ -8,7 +8,7 @@ import { RunFolder } from '../../engine/records/run-folder.ts'
 import { style } from '../compare/report/style.ts'
 import type { ReportPaths } from '../compare/report/write-report.ts'
 import { conditionsOf } from '../publish/conditions.ts'
-import { figuresHtml, sectionHtml, sectionStyle } from '../publish/section-html.ts'
+import { figuresHtml, sectionHtml, sectionStyle, withBoundUnits } from '../publish/section-html.ts'
 import type { Figure, Table } from '../publish/section.ts'
 import type { Format } from '../publish/formats.ts'
 import { writeFiles, writeText } from '../publish/write-files.ts'
@@ -47,7 +47,7 @@ function page(report: SuiteReport): string {
 <section><h2>The statements of the surveys</h2>
 <ol class="answers">${answers.map(
     ({ id, outcome, statement, sentence }) =>
-      html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${sentence}</p></li>\n`,
+      html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${withBoundUnits(sentence)}</p></li>\n`,
   )}</ol>
 ${figuresHtml(mainFigures(report))}</section>
 ${sections.map((section) => sectionHtml(section, { conditions, mostRows: 0 }))}

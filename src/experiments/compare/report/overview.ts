@@ -1,4 +1,5 @@
 import type { Section } from '../../publish/section.ts'
+import { withBoundUnits } from '../../publish/section-html.ts'
 import { findingsOf } from '../answers/findings.ts'
 import { warningsOf } from '../verdict/warnings.ts'
 import { comparedParadigms } from '../verdict/case.ts'
@@ -13,8 +14,8 @@ export function result(judged: readonly JudgedCase[], answers: readonly Section[
   const faults = answers.find(({ name }) => name === 'faults')
   return html`<section id="result" aria-label="Result">
 <dl class="result">
-${findingsOf(judged).map(({ title, quantity, text }) => html`<div><dt>${title}: ${quantity}</dt><dd>${text}</dd></div>`)}
-${faults && html`<div><dt>A worker was lost on purpose</dt><dd>${faults.sentences.join(' ')}</dd></div>`}
+${findingsOf(judged).map(({ title, quantity, text }) => html`<div><dt>${title}: ${quantity}</dt><dd>${withBoundUnits(text)}</dd></div>`)}
+${faults && html`<div><dt>A worker was lost on purpose</dt><dd>${withBoundUnits(faults.sentences.join(' '))}</dd></div>`}
 </dl>
 ${warningsOf(judged.map((entry) => entry.case)).map((warning) => html`<p class="caution"><b>Warning:</b> ${warning}</p>`)}
 </section>`

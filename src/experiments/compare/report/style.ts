@@ -52,6 +52,7 @@ td small,th small{display:block;color:var(--faint);font-size:11.5px;line-height:
 .group th{position:static;background:var(--panel);color:var(--soft);font-weight:600;font-size:13px}
 .group th span{position:sticky;left:12px}
 .label{text-align:left;max-width:220px;overflow:hidden;text-overflow:ellipsis}
+.summary thead th{white-space:normal;vertical-align:bottom}.summary .label{max-width:190px}.summary tr>*{padding-inline:8px}
 .status{text-align:left}.status small{white-space:normal;min-width:110px}thead th:last-child{text-align:left}
 .sides thead th:last-child,.matrix thead th:last-child,.check thead th:last-child{text-align:inherit}
 .sides tbody tr:first-child td{white-space:normal}
@@ -112,7 +113,7 @@ footer{margin-top:44px;padding-top:14px;border-top:1px solid var(--line);color:v
 @media screen{.panel[hidden]{display:none}}
 @media (prefers-reduced-motion:reduce){html{scroll-behavior:auto}.panel [data-cell]{transition:none}}
 @media print{:root,:root:not([data-theme=light]),:root[data-theme=dark]{${light}}body{font-size:11px}.page{max-width:none;padding:0}
-.theme,.tabs,.legend .all{display:none}.panel[hidden]{display:block}
+.theme,.tabs,.legend .all{display:none}.panel[hidden]{display:block}::details-content{content-visibility:visible}
 .frame::before,.frame::after{display:none}.frame{overflow:visible}.scroll,.scroll.tall,.plot.tall,.legend .scroller{max-height:none;overflow:visible;border-radius:0}
 thead th,th:first-child{position:static}table{font-size:9px}th,td{padding:3px 5px;white-space:normal}td small,th small{font-size:7px}
 .group th{font-size:9px}.label{max-width:none}.verdicts p,.defs,.facts{font-size:10.5px}h3.case{margin-top:0}

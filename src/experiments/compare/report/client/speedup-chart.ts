@@ -1,7 +1,8 @@
 import * as Plot from '@observablehq/plot'
+import { groupBy } from '../../../../base/group-by.ts'
 import { formatFactor } from '../../../../base/text/format.ts'
 import type { CaseView, CellView } from '../view.ts'
-import { draw, empty, quiet, tipLook } from './draw.ts'
+import { draw, empty, keys, quiet, stack, tipLook } from './draw.ts'
 import { color, shorten, symbol } from './look.ts'
 import { axisNumber } from './scale-unit.ts'
 
@@ -36,7 +37,7 @@ export function speedupChart(cases: readonly CaseView[], width: number): Element
   const values = dots.map((dot) => dot.x)
   const [low, high] = [Math.min(0.8, ...values) / 1.1, Math.max(1.25, ...values) * 1.1]
   const grid = rows.flatMap((line) => tickValues(low, high).map((x) => ({ x, y1: line.y - 15, y2: line.y + 15 })))
-  return draw({
+  const chart = draw({
     width,
     height: y + 38,
     marginLeft: 4,
@@ -65,6 +66,8 @@ export function speedupChart(cases: readonly CaseView[], width: number): Element
       Plot.tip(dots, Plot.pointer({ ...tipLook, x: 'x', y: 'y', title: 'tip' })),
     ],
   })
+  const series = groupBy(dots, ({ cell }) => cell.series).map(([{ cell }]) => ({ name: cell.series, color: color(cell.index) }))
+  return stack(keys(series), chart)
 }
 
 /** Each mode has a small vertical offset, so that equal speed-ups do not hide each other. */
