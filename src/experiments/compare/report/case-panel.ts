@@ -5,8 +5,8 @@ import type { MachineInfo } from '../../../engine/records/record.ts'
 import { type Case, isOfAgents, losesOnPurpose } from '../verdict/case.ts'
 import { counted, formatRows, formatShort } from '../../../base/text/format.ts'
 import type { Skipped } from '../verdict/missing.ts'
-import type { JudgedCase } from '../verdict/judge.ts'
-import { type Verdict, dimensionTitles } from '../verdict/verdict.ts'
+import type { JudgedCase, JudgedContest } from '../verdict/judge.ts'
+import { dimensionTitles } from '../verdict/verdict.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { missingOf } from './results.ts'
 import { sideBySide } from './side-by-side.ts'
@@ -38,7 +38,7 @@ export function casePanel(
   return html`<article class="panel" id="case-${index}" data-case="${index}" role="tabpanel" aria-label="${of.title}">
 <h3 class="case">${of.title}</h3>
 <p class="lead">${facts(of)}</p>
-${shown.map((contest, at) => html`${at > 0 && html`<h3>${contest.title}</h3>`}${sideBySide(of, contest)}${verdictList(contest.verdicts)}`)}
+${shown.map((contest, at) => html`${at > 0 && html`<h3>${contest.title}</h3>`}${sideBySide(of, contest)}${verdictList(contest)}`)}
 ${missing.length > 0 && html`<p class="note">${missing.join(' ')}</p>`}
 ${animations(of, animationOf)}
 <div class="legend" data-legend></div>
@@ -59,12 +59,17 @@ ${chart('memory', 'Peak memory', 'Resident memory of all processes on the busies
 </article>`
 }
 
-function verdictList(verdicts: readonly Verdict[]): Markup {
-  return html`<div class="verdicts">${verdicts.map(
+/** The sentences name every contender, so they start folded if there are more than this. */
+const mostContenders = 6
+
+function verdictList({ verdicts, chosen }: JudgedContest): Markup {
+  const list = html`<div class="verdicts">${verdicts.map(
     (verdict) =>
       html`<section><h4>${dimensionTitles[verdict.dimension]} ${verdictChip(verdict)}</h4>
 ${verdict.sentences.map((sentence) => html`<p>${sentence}</p>`)}</section>`,
   )}</div>`
+  if (Object.keys(chosen).length <= mostContenders) return list
+  return html`<details class="contest"><summary>The verdicts in detail</summary>${list}</details>`
 }
 
 function facts(of: Case): string {
