@@ -1,6 +1,6 @@
 /** Every case of a comparison runs in its own process. These tests cover memory, stopping and failures. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -20,6 +20,8 @@ const folder = () => mkdtempSync(join(home, 'out-'))
 
 const regression: CompareCase = { workload: 'ols/linear-small', system: 'lin-ols', fabric: 'threads', workers: 1, rows: 1000 }
 const network: CompareCase = { workload: 'mlp/waveform', system: 'bsp', fabric: 'threads', workers: 2, rows: 600, until: { epochs: 1 } }
+/** Its system needs at least two workers. */
+const alone: CompareCase = { ...network, system: 'detsgrad', workers: 1 }
 /** Long enough to be stopped on any machine. */
 const endless: CompareCase = { ...network, until: { steps: 10_000_000 } }
 
@@ -51,13 +53,22 @@ function isThere(pid: number): boolean {
 /** The process id in the `begin` event of a run. */
 const pidOf = (seen: CompareProgress): number | undefined => (seen.event.type === 'begin' ? seen.event.pid : undefined)
 
+let shared: Promise<{ out: string } & Awaited<ReturnType<typeof watch>>> | undefined
+
+/** One comparison for the tests that only read it. */
+function sharedComparison() {
+  const run = async (out: string) => ({ out, ...(await watch({ cases: [regression, alone, network], out })) })
+  shared ??= run(folder())
+  return shared
+}
+
 describe('memory', () => {
   it('of a small case does not depend on a large case before it', slow, async () => {
     const large: CompareCase = { ...regression, workload: 'ols/linear', rows: 500_000 }
     const { comparison } = await watch({ cases: [large, regression] })
     const [ofLarge, after] = comparison!.rows.map((row) => row.peakBytesPerHost)
-    const { comparison: alone } = await watch({ cases: [regression] })
-    const ofSmall = alone!.rows[0]!.peakBytesPerHost
+    const { comparison: smallFirst } = await sharedComparison()
+    const ofSmall = smallFirst!.rows[0]!.peakBytesPerHost
     expect(after!).toBeLessThan(0.7 * ofLarge!)
     expect(after!).toBeLessThan(1.2 * ofSmall)
     expect(after!).toBeGreaterThan(0.8 * ofSmall)
@@ -66,8 +77,7 @@ describe('memory', () => {
 
 describe('a record', () => {
   it('is complete, and the same in the folder and in the result', async () => {
-    const out = folder()
-    const { comparison } = await watch({ cases: [regression, network], out })
+    const { comparison, out } = await sharedComparison()
     const read = ['ols-linear-small-lin-ols-threads-1-1000-s1', 'mlp-waveform-bsp-threads-2-600-s1'].map((name) => readRun(join(out, name)))
     expect(comparison!.records).toEqual(read)
     expect(read[0]!.config.options['relativeError']).toBeLessThan(0.1)
@@ -107,11 +117,9 @@ describe('a folder', () => {
 })
 
 describe('a case whose system needs another number of workers', () => {
-  const alone: CompareCase = { ...network, system: 'detsgrad', workers: 1 }
-
   it('is left out with the reason, and the others run', async () => {
-    const { comparison } = await watch({ cases: [alone, network] })
-    expect(comparison!.records.map(({ config }) => config.system)).toEqual(['bsp'])
+    const { comparison } = await sharedComparison()
+    expect(comparison!.records.map(({ config }) => config.system)).toEqual(['lin-ols', 'bsp'])
     expect(comparison!.skipped).toMatchObject([
       { paradigm: 'solo', reason: expect.stringMatching(/^detsgrad: .* at least 2 workers, got 1$/) },
     ])
@@ -175,7 +183,7 @@ describe('a process that dies', () => {
 
   it('is also a failed case if its run had not begun', slow, async () => {
     const out = folder()
-    await watch({ cases: [network], out })
+    cpSync((await sharedComparison()).out, out, { recursive: true })
     const kill = (progress: CompareProgress): void => {
       const pid = pidOf(progress)
       if (pid !== undefined) process.kill(pid, 'SIGKILL')

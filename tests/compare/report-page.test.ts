@@ -13,6 +13,9 @@ import { writeReport } from '../../src/experiments/compare/report/write-report.t
 import { launchBrowser, skipsBrowser } from '../browser.ts'
 import { slow, slowExcept } from '../slow.ts'
 
+/** Each case has three runs, and ten charts that take time to draw. */
+const firstCases = (count: number): RunRecord[] => defaultComparison().slice(0, 3 * count)
+
 describe.skipIf(skipsBrowser)('report.html in a browser', () => {
   let browser: Browser
   let folder = ''
@@ -68,10 +71,9 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
 
   const kinds = ['metric-time', 'metric-epoch', 'throughput', 'efficiency', 'bytes', 'rounds', 'step', 'timeline', 'cpu', 'memory']
 
+  // A theme changes only colours, so each width is drawn in one of them.
   it.each([
     [1200, 'light'],
-    [400, 'light'],
-    [1200, 'dark'],
     [400, 'dark'],
   ] as const)('draws every chart of every case at %i pixels, %s', slowExcept(0), async (width, scheme) => {
     const { page, problems } = await open(defaultComparison({ repeats: 2, cores: 4 }), width, scheme)
@@ -109,7 +111,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
   })
 
   it('the legend toggles runs, and a button toggles the theme', slow, async () => {
-    const { page, problems } = await open(defaultComparison(), 1200)
+    const { page, problems } = await open(firstCases(1), 1200)
     const lines = page.locator('#case-0 [data-chart="metric-time"] .m-runs path')
     const before = await lines.count()
     expect(before).toBe(3)
@@ -130,7 +132,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
   })
 
   it('shows a tooltip under the pointer', slow, async () => {
-    const { page, problems } = await open(defaultComparison(), 1200)
+    const { page, problems } = await open(firstCases(1), 1200)
     const chart = page.locator('#case-0 [data-chart="timeline"] svg')
     await chart.scrollIntoViewIfNeeded()
     const bar = await page.locator('#case-0 [data-chart="timeline"] .m-events rect').first().boundingBox()
@@ -159,7 +161,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
   })
 
   it('shows everything when printed, in light colours', slow, async () => {
-    const { page } = await open(defaultComparison(), 1200, 'dark')
+    const { page } = await open(firstCases(2), 1200, 'dark')
     await page.emulateMedia({ media: 'print' })
     const state = await page.evaluate(() => [
       [...document.querySelectorAll<HTMLElement>('.panel')].filter((panel) => getComputedStyle(panel).display === 'none').length,
