@@ -26,6 +26,11 @@ describe('formatComparison', () => {
     expect(text.match(/^(Cost|Scalability|Accuracy|Communication|Memory|A lost worker) /gm)).toHaveLength(6)
   })
 
+  it('compares the numbers of workers if there is only one system', () => {
+    const { results } = buildReport([virtual, syntheticRecord({ paradigm: 'virtual', threadsPerProcess: 2, stepSeconds: 0.1 })], '')
+    expect(formatComparison(results, paths).replaceAll(/\s+/g, ' ')).toMatch(/The winner, bsp on 4 workers .* as fast as bsp on 2 workers/)
+  })
+
   it('keeps a number and its unit on one line', () => {
     expect(wrapText('bsp (1.20 s) is 1.50 × as fast', 9)).toBe('bsp\n(1.20 s)\nis 1.50 ×\nas fast')
   })

@@ -10,7 +10,7 @@ import { groupCases } from '../../../experiments/compare/verdict/case.ts'
 import { type JudgedCase, judge } from '../../../experiments/compare/verdict/judge.ts'
 import { dimensions, dimensionTitles, type Verdict } from '../../../experiments/compare/verdict/verdict.ts'
 import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../base/text/format.ts'
-import { formatFacts, formatTable, wrapText } from '../../terminal/table.ts'
+import { formatFacts, formatTable } from '../../terminal/table.ts'
 import { shortPath } from './short-path.ts'
 
 interface TableRow {
@@ -34,7 +34,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
   const answers = [...results.answers, fastest]
     .filter(({ sentences }) => sentences.length > 0)
     .map(({ title, sentences }) => `${title}\n${formatFacts(sentences.map((sentence) => ['-', sentence]))}`)
-  const warnings = results.warnings.map((warning) => wrapText(`Warning: ${warning}`)).join('\n')
+  const warnings = results.warnings.map((warning) => `Warning: ${warning}`).join('\n')
   const files = formatFacts([...leftOut(skipped), ['report', shortPath(paths.reportPath)], ['results', shortPath(paths.resultsPath)]])
   return [...answers, verdictTable(judged), runTable(results), warnings, files].filter(Boolean).join('\n\n')
 }

@@ -18,11 +18,18 @@ export interface Finding {
 
 export function findingsOf(judged: readonly JudgedCase[]): Finding[] {
   return judged.flatMap(({ case: of, shown }) =>
-    shown.map((contest) => {
+    shown.map(({ title, ...given }) => {
+      const contest = Object.keys(given.chosen).length === 1 ? amongConfigurations(of, given) : given
       const cost = costRanking(of, contest)
-      return { of, title: contest.title, quantity: `train time ${cost.basis.words}`, text: findingText(cost, contest) }
+      return { of, title, quantity: `train time ${cost.basis.words}`, text: findingText(cost, contest) }
     }),
   )
+}
+
+/** A single contender may still have several configurations, such as numbers of workers. */
+function amongConfigurations(of: Case, contest: Contest): Contest {
+  const cells = of.cells.filter((cell) => cell.done.length > 0 && contest.nameOf(cell) !== undefined)
+  return { ...contest, chosen: Object.fromEntries(cells.map((cell) => [cell.label, cell])) }
 }
 
 /** Compares the first with one worker, or else with the second. Then says whether it beats the rest. */
@@ -33,7 +40,11 @@ function findingText({ ranking, fitting }: ReturnType<typeof costRanking>, { cho
   if (fitting.length === 0) return 'The workers shared cores, so their times are not judged.'
   if (first === undefined) return 'No run reached the target.'
   if (successOf(first) <= 0.5) return 'No winner, because too many runs failed or missed the target.'
-  const named = ({ cell, value }: Runner & Placed): string => `${plainName(cell, cells)} (${timeText(value)})`
+  const nameOf = (cell: Cell): string => {
+    const name = plainName(cell, cells)
+    return cells.some((each) => each !== cell && plainName(each, cells) === name) ? cell.label : name
+  }
+  const named = ({ cell, value }: Runner & Placed): string => `${nameOf(cell)} (${timeText(value)})`
   const other = others.find(({ cell }) => cell.workers === 1) ?? others[0]
   if (other === undefined) return `Only ${named(first)} has a time that counts.`
 
@@ -42,7 +53,7 @@ function findingText({ ranking, fitting }: ReturnType<typeof costRanking>, { cho
   if (outcome !== 'faster') return `No winner between ${named(first)} and ${named(other)}, because ${doubt}.`
   const lead =
     successOf(other) < successOf(first)
-      ? `beats ${plainName(other.cell, cells)}, which succeeded less often`
+      ? `beats ${nameOf(other.cell)}, which succeeded less often`
       : `is ${formatFactor(speedup)} as fast as ${named(other)}`
   const close = others.filter(({ name }) => ranking.leaders.includes(name))
   if (close.length === 0) return `The winner, ${named(first)}, ${lead}.`

@@ -13,7 +13,7 @@ export function head(title: string): Markup {
 </header>`
 }
 
-/** What was compared, when, on which machine, and with which versions. */
+/** The workloads, systems, dates, machines and versions of the runs. */
 export function setUp(records: readonly RunRecord[], command: string | undefined): Markup {
   const configs = records.map((record) => record.config)
   const distinct = <T>(values: readonly T[]) => [...new Set(values)]
