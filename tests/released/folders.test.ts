@@ -53,7 +53,7 @@ it('a resumed comparison keeps its runs, and the fields of its results', async (
   expect(after.rows).toEqual(like(before.rows.map(({ checkpoint: _, ...row }: Record<string, unknown>) => row)))
   expect(after.cases[0].cells).toEqual(like(before.cases[0].cells))
   // Only a decided verdict has these fields, and the rules for deciding may change.
-  const lasting = fieldsOf(before).filter((path) => !/\.(leader|winner)$/.test(path))
+  const lasting = fieldsOf(before).filter((path) => !/\.(leader|winner|ahead\.\w+)$/.test(path))
   const present = new Set(fieldsOf(after))
   expect(lasting.filter((path) => !present.has(path))).toEqual([])
 })
