@@ -12,6 +12,7 @@ import { checkedRows } from '../data/preprocessing/read-columns.ts'
 import { matchedTable, namedColumns } from '../data/preprocessing/column-block.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
+import { remembered } from '../data/preprocessing/remembered.ts'
 
 /** The facts about the training rows that an estimator keeps, as plain data. */
 export interface Seen {
@@ -44,6 +45,7 @@ export function seenOf({ data, labels }: Labelled, task: Task): Seen {
  */
 export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Dataset {
   if (columns && rows.featureNames) {
+    if (!(rows.categories ?? rows.dates) && arePlainNames(columns)(rows.featureNames)) return rows
     const table = tableOf(rows)
     if (columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]))) return rows
     const type = { dtype: 'float64', shape: [rows.rows, width] } as const
@@ -61,6 +63,13 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
   if (given === width) return rows
   throw new ShapeError(`${who}: rows have ${given} columns — expected ${width}, as in fit`)
 }
+
+export const namesOfColumns = remembered((columns: readonly ColumnInfo[]): readonly string[] => columns.map(({ name }) => name))
+
+/** Whether the columns are plain numbers with the given names. Preprocessing reuses its list of names, so a pipeline compares it once. */
+const arePlainNames = remembered((columns: readonly ColumnInfo[]) =>
+  remembered((names: readonly string[]) => names.length === columns.length && names.every((name, at) => isAlike(columns[at], { name }))),
+)
 
 /**
  * Converts plain rows such as `{ age: 39, job: 'clerk' }` by the names of the training columns.

@@ -36,9 +36,11 @@ export function readColumns(rows: readonly unknown[], like: TrainedColumns, read
     for (let row = 0, place = at * count; row < count; row++, place++) {
       let value = lookUp(cells[place])
       if (value === undefined) {
-        parse ??= column.words
-          ? categoryParser(column, (words) => (columns[at] = { ...column, words }))
-          : numberParser(formats.of(at, column, cells.slice(place, (at + 1) * count)), notes)
+        if (!parse) {
+          const coder = column.words && categoryCoder(column)
+          if (coder) columns[at] = { ...column, words: coder.words }
+          parse = coder ? categoryParser(column, coder) : numberParser(formats.of(at, column, cells.slice(place, (at + 1) * count)), notes)
+        }
         value = parse(cells[place], row)
       }
       byColumn[place] = dtype === 'float32' ? Math.fround(value) : value
@@ -94,10 +96,7 @@ function cached(parse: Parser): Parser {
   }
 }
 
-/** @param onWords - Receives the list of categories, to which the parser adds the new ones */
-function categoryParser(column: ColumnInfo, onWords: (words: readonly string[]) => void): Parser {
-  const coder = categoryCoder(column)
-  onWords(coder.words)
+function categoryParser(column: ColumnInfo, coder: ReturnType<typeof categoryCoder>): Parser {
   return cached((cell, row) => {
     if (cell instanceof Date) return coder.ofNumber(daysOfCell(cell, column, row), isoDates)
     return typeof cell === 'number' ? coder.ofNumber(cell) : coder.ofText(String(cell).normalize())

@@ -93,6 +93,6 @@ export function withFlags(error: unknown): unknown {
   const message = error.message
     .replace(/\bmaxTokens\b/, '--max-tokens')
     .replace(/\bimageSize\b/, '--image-size')
-    .replace(/^predict: tokens (?!cannot be used)/, 'predict: --tokens ')
+    .replace(/^predict: tokens (?=is too large)/, 'predict: --tokens ')
   return message === error.message ? error : reworded(error, message)
 }
