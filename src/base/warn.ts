@@ -24,7 +24,8 @@ export function warn(text: string): void {
 
 /** Like {@link warn}, unless the text is among the last 1,000 of `owner`, such as a model. */
 export function warnOnce(owner: object, text: string): void {
-  if (trials === 0 && remember(owner, text)) warn(text)
+  // If a scope holds the text back, the owner may still say it later.
+  if (trials === 0 && !saidBy.get(scopes)?.has(text) && remember(owner, text)) warn(text)
 }
 
 /**

@@ -29,7 +29,7 @@ import { preparationFor } from './preparation-for.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 import { foldRuleOf, setFoldRule } from '../data/rows/fold-rule.ts'
 import { type Answerer, answerer, columnInputs } from '../nn/inference/answerer.ts'
-import { predictRowsOf } from '../nn/inference/predict-rows.ts'
+import { predictRowsOf, listOfRows } from '../nn/inference/predict-rows.ts'
 import { type ColumnBlock, isColumnBlock } from '../data/preprocessing/column-block.ts'
 import { remembered } from '../data/preprocessing/remembered.ts'
 import { estimatorRows } from './estimator-answers.ts'
@@ -125,8 +125,16 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 
   /** Predicts one object for each row, as every model does. The rows are raw, and their columns are matched by name. */
-  predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    return predictRowsOf(this, rows, options)
+  async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
+    if (isEmptyList(rows)) return (this.#fitted?.last ?? this.#last).predictRows(rows, options)
+    const [first] = this.#known.before
+    const last = this.estimator_
+    // The methods that a user's subclass overrides know no blocks.
+    const isBuiltIn =
+      this.transform === Pipeline.prototype.transform &&
+      ('bestEstimator_' in last ? (last.bestEstimator_ as AnyEstimator) : last).predictRows === Estimator.prototype.predictRows &&
+      (!(first instanceof Transformer) || first.takesBlocks)
+    return isBuiltIn ? predictRowsOf(this, rows, options) : last.predictRows(this.transform(listOfRows(rows) as RawRows), options)
   }
 
   /** @internal */
@@ -168,7 +176,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     const { before, last } = this.#known
     if (isEmptyList(x)) return noRows(last.nFeaturesIn_)
     const [first] = before
-    if (!(first instanceof Transformer)) return throughSteps(before, x)
+    if (!(first instanceof Transformer && first.takesBlocks)) return throughSteps(before, x)
     return throughSteps(before, Array.isArray(x) && ArrayBuffer.isView(x[0]) ? x : checkedRows(x, first.fitted))
   }
 

@@ -67,7 +67,7 @@ describe('a classifier', () => {
     ['size,w\n1,1', 'has no target — expected the column big'],
     ['size,w,big\n1,1,', 'has no targets'],
     ['size,w,big\n1,1,red', 'has no class of the model'],
-    ['size,w,big\n1,-1,true', 'invalid weight in row 1'],
+    ['size,w,big\n1,-1,true', 'invalid weight in row 0'],
     ['size,w,big\n1,0,true', 'has no weights'],
   ])('refuses %j', async (text, message) => {
     expect((await tutti('evaluate', at('tree'), file('bad.csv', text), '--weight', 'w')).stderr).toContain(message)

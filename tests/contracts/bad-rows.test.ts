@@ -1,5 +1,5 @@
-/** Estimators, pipelines, ONNX models, streams and networks treat bad rows as the table in docs/predictions.md says. */
-import { once } from 'node:events'
+/** The library treats bad rows as docs/predictions.md says. entrances.test.ts compares it with the commands. */
+import { setImmediate } from 'node:timers/promises'
 import { beforeAll, describe, expect, it } from 'vitest'
 import {
   data,
@@ -10,6 +10,7 @@ import {
   Pipeline,
   type Prediction,
   RandomForestClassifier,
+  StandardScaler,
   stream,
   train,
 } from '../../dist/index.js'
@@ -81,11 +82,54 @@ describe.each<[string, boolean, () => Promise<Model>]>([
   })
 })
 
-it('warns if no row has a key', async () => {
-  const model = await pipeline()
-  const warning = once(process, 'warning')
-  await model.predictRows({ age: 23 })
-  expect(String(await warning)).toContain('no row has length, which counts as a missing value')
+async function warningsOf(model: Model, calls: readonly object[]): Promise<string[]> {
+  const texts: string[] = []
+  const listen = ({ message }: Error) => texts.push(message)
+  await setImmediate()
+  process.on('warning', listen)
+  for (const rows of calls) await model.predictRows(rows as never)
+  await setImmediate()
+  process.off('warning', listen)
+  return texts
+}
+
+it('each model warns once of an absent key, whatever the number of rows is', async () => {
+  const calls = [
+    [{ age: 23 }, good],
+    [{ age: 23 }, good, good],
+  ]
+  for (const model of [await pipeline(), await pipeline()])
+    expect(await warningsOf(model, calls)).toEqual([expect.stringContaining('1 of 2 rows lacks length, which counts as a missing value')])
+})
+
+it('a model stops warning after 20 notes', async () => {
+  const model = await new Pipeline(['auto', new LogisticRegression()]).fit(
+    records,
+    records.map(({ stays }) => stays),
+    how,
+  )
+  const texts = await warningsOf(
+    model,
+    records.map((row, n) => ({ ...row, stays: `new${n}` })),
+  )
+  expect(texts).toHaveLength(21)
+  expect(texts.at(-1)).toContain('pass onNote')
+})
+
+it("a pipeline calls the methods of a user's subclasses with the rows of the caller", async () => {
+  class Clipping extends StandardScaler {
+    override transform(rows: Parameters<StandardScaler['transform']>[0]) {
+      return super.transform(Array.isArray(rows) ? rows.map((row) => ({ ...row, age: Math.min(row.age, 23) })) : rows)
+    }
+  }
+  class Doubting extends LogisticRegression {
+    override async predictRows() {
+      return [{ prediction: 'perhaps' }]
+    }
+  }
+  const clipped = await new Pipeline([new Clipping(), new LogisticRegression()]).fit(table, how)
+  expect(await clipped.predictRows({ ...good, age: 99 })).toEqual(await clipped.predictRows(good))
+  expect(await (await new Pipeline(['auto', new Doubting()]).fit(table, how)).predictRows(good)).toEqual([{ prediction: 'perhaps' }])
 })
 
 it('takes a key with another letter for another column', async () => {

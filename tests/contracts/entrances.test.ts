@@ -11,6 +11,7 @@ import {
   optim,
   Pipeline,
   RandomForestClassifier,
+  Ridge,
   TrainedModel,
   train,
   VotingClassifier,
@@ -53,7 +54,7 @@ function saved(name: string, model: { save(path: string): void }): string {
 }
 
 /** An error without the names of its command and its file. */
-const plain = (message: string): string => message.replaceAll(/^\w+: | of new\.\w+, counted from 0/g, '')
+const plain = (message: string): string => message.replaceAll(/^\w+: | of new\.\w+, counted from 0,?/g, '')
 
 /** Opens a model in the library and in a server. */
 function entrancesOf(make: () => Promise<string> | string) {
@@ -189,10 +190,14 @@ describe.each<[string, string, () => Promise<string>]>([
     if (explained) expect(explained.explanations).toMatchObject(shares.map((share) => ({ probability: expect.closeTo(share, 6) })))
   }
 
-  it('predicts its training rows without a note, also from CSV', async () => {
+  it('predicts its training rows without a note, in every format', async () => {
     const expected = await agreed(customers)
     expect(expected).toMatchObject({ answers: { length: 120 }, notes: [] })
     expect(await predicted(trained)).toEqual(expected)
+    for (const copy of [at('copy.parquet'), at('copy.xlsx')]) {
+      await run('predict', trained, '--keep-all', '-o', copy)
+      expect(await predicted(copy), copy).toEqual(expected)
+    }
   })
 
   it.each(equivalent)('reads %s, alone and beside a clean row', async (_name, row) => {
@@ -209,7 +214,11 @@ describe.each<[string, string, () => Promise<string>]>([
   })
 
   it('reads an absent key as null, with a note', async () => {
-    const rows = [good, ageless, { ...ageless, AGE: 55 }]
+    const rows = [
+      { ...good, page: 1 },
+      { ...ageless, page: 2 },
+      { ...ageless, AGE: 55 },
+    ]
     const outcome = await agreed(rows)
     for (const gap of [null, '', 'NA'])
       expect((await agreed([good, { ...good, age: gap }, { ...good, age: 55 }])).answers).toEqual(outcome.answers)
@@ -235,13 +244,57 @@ describe.each<[string, string, () => Promise<string>]>([
 
   it('treats many blocks as one input', async () => {
     const many = Array<Row>(4200).fill(good)
-    expect((await agreed([...many, { ...good, age: 'old' }])).error).toContain('in row 4200')
+    expect((await agreed([{ ...good, age: '1,200' }, ...many, { ...good, age: '2,5' }])).error).toContain("'2,5' in row 4201")
     // Only the last row shows that the month comes first.
     const rows = [...many, { ...good, since: '04/25/2024' }]
     const outcome = await agreed(rows)
+    expect(outcome.notes).toContainEqual(expect.stringContaining('since are read with the month first'))
     expect(outcome.answers![0]).toEqual((await library([{ ...good, since: '2024-03-04' }])).answers![0])
     expect(await predicted(csv(rows))).toEqual(outcome)
   })
+})
+
+describe('a model whose training columns had no names', slow, () => {
+  const fitted = () =>
+    new Pipeline(['auto', new Ridge()]).fit(
+      customers.map((row, n) => [row.age, n % 7]),
+      customers.map((row) => row.age),
+      how,
+    )
+  const { library, served, predicted } = entrancesOf(async () => saved('unnamed.safetensors', await fitted()))
+
+  it('finds x0 and x1 in any order and letter case', async () => {
+    const rows = [
+      { x0: 30, x1: 5 },
+      { X1: 5, X0: 30 },
+    ]
+    const expected = await library(rows.map(() => [30, 5]))
+    expect([await library(rows), await served(rows), await predicted(json(rows))]).toEqual([expected, expected, expected])
+  })
+
+  it('reads other keys in their first order, with a note', async () => {
+    const rows = [...Array(1024).fill({ a: 30, b: 5 }), { b: 5, a: 30 }]
+    const expected = { ...(await library(rows.map(() => [30, 5]))), notes: [expect.stringContaining('in the order a, b')] }
+    expect([await library(rows), await served(rows)]).toEqual([expected, expected])
+  })
+})
+
+it('an estimator without preprocessing reads a file with names, with codes or with other names', async () => {
+  const rows = customers.map((row, n) => ({ age: row.age, region: row.region, y: row.age + 10 * (n % 3) }))
+  const model = await new Ridge().fit(data.fromRecords(rows, { target: 'y' }), how)
+  const { prediction } = (await model.predictRows({ age: 30, region: 'south' }))[0]!
+  for (const row of [
+    { region: 'south', age: 30 },
+    { age: 30, region: 1 },
+    { age: 30, other: 1 },
+  ])
+    expect((await command('predict', saved('ridge.safetensors', model), csv([row]))).predictions).toEqual([{ values: [prediction] }])
+})
+
+it('--missing-values also marks a known category in JSON', async () => {
+  const model = saved('marked.safetensors', await pipeline().fit(table, how))
+  const { predictions } = await command('predict', model, json([good, { ...good, region: null }]), '--missing-values', 'south')
+  expect(predictions[0]).toEqual(predictions[1])
 })
 
 describe('a forecaster', slow, () => {
@@ -259,6 +312,7 @@ describe('a forecaster', slow, () => {
     ['a clean row', { shop, day, units }, /^$/],
     ['another letter case', { Shop: shop, DAY: day, Units: units }, /^$/],
     ['an absent key', { shop, day }, /1 of 10 rows lacks units/],
+    ['no value', { shop, day, units: null }, /1 row/],
     ['a new series', { shop: 'moon', day, units }, /new to the model: moon/],
     ['a list as a value', { shop, day, units: [1] }, /column units cannot be used .* in row 9/],
   ])('treats %s alike', async (_, row, said) => {

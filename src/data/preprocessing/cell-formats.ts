@@ -1,7 +1,8 @@
 /** New rows write dates and numbers as the training rows did, unless their texts are impossible in that format. */
 import { type DateOrder, daysOf, orderIn } from '../dates/date-text.ts'
-import { type DecimalPoint, findPoint } from '../readers/number-text.ts'
-import { type ColumnInfo, meaningOf } from './table.ts'
+import { type DecimalPoint, amountOf } from '../readers/number-text.ts'
+import type { ColumnInfo } from './table.ts'
+import type { KeyOrder, ReadingNotes } from './checked-rows.ts'
 
 /** The formats that the user has set. */
 export interface GivenFormats {
@@ -20,8 +21,15 @@ export function orderOfNew(words: readonly string[], usual: DateOrder): DateOrde
   return order && (texts.some((text) => Number.isNaN(daysOf(text, usual))) ? order : usual)
 }
 
+/** Says so if new rows have swapped the day and the month of a training column. */
+export function noteOrder({ name, date: usual }: ColumnInfo, order: DateOrder | undefined, notes: ReadingNotes): void {
+  if ((usual === 'day' && order === 'month') || (usual === 'month' && order === 'day'))
+    notes.say(`all dates of ${name} are read with the ${order} first, because some are impossible with the ${usual} first, as in training`)
+}
+
 /** The formats of one call, request or file. For each column, the first rows that decide its format count for all rows. */
-export class CellFormats {
+export class CellFormats implements KeyOrder {
+  keys?: readonly string[]
   readonly given: GivenFormats
   readonly #decided: (ColumnInfo | undefined)[] = []
 
@@ -48,11 +56,13 @@ export class CellFormats {
     return date && { ...column, date }
   }
 
+  /** `2,5` has a decimal comma. But beside `1,200`, which is valid in the format of training, it is an error. */
   #ofNumbers(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {
     const { decimal: usual, ...withPoint } = column
-    const isOther = texts.some((text) => (usual ? text.includes('.') : text.includes(',') && Number.isNaN(meaningOf(text, column))))
-    const found = isOther ? findPoint(texts, usual === ',') : undefined
-    const point = this.given.decimal ?? (found?.example === undefined ? found?.point : undefined)
-    return point && (point === ',' ? { ...column, decimal: point } : withPoint)
+    const point = this.given.decimal ?? usual
+    if (point) return point === ',' ? { ...column, decimal: point } : withPoint
+    const withComma = texts.filter((text) => text.includes(','))
+    if (withComma.length === 0) return undefined
+    return withComma.every((text) => Number.isNaN(amountOf(text, '.'))) ? { ...column, decimal: ',' } : column
   }
 }

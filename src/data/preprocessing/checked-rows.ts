@@ -25,16 +25,20 @@ export interface ReadingNotes {
   say(text: string): void
 }
 
+/** The keys that stand for columns without names. The first block sets them for all blocks. */
+export interface KeyOrder {
+  keys?: readonly string[]
+}
+
 /** Only this many unknown keys of a row are compared with the names that it lacks. */
 const mostCompared = 1000
 
 /**
- * Returns the cells of the used columns, `[columns, rows]`. Each row is checked alone, so its neighbours do not matter. A key may have
- * another letter case, and an absent key gives `undefined`.
+ * Returns the cells of the used columns, `[columns, rows]`. A key may have another letter case, and an absent key gives `undefined`.
  * @throws {ShapeError} if a list has the wrong length
  * @throws {DataError} for a cell that is not a single value, a misspelled key, or an object without any known column
  */
-export function checkedCells(rows: readonly unknown[], like: TrainedColumns, notes?: ReadingNotes): unknown[] {
+export function checkedCells(rows: readonly unknown[], like: TrainedColumns, notes?: ReadingNotes, order: KeyOrder = {}): unknown[] {
   const { columns } = like
   const used = usedColumns(like)
   const { names, askedNames } = layoutOf(like)
@@ -49,7 +53,7 @@ export function checkedCells(rows: readonly unknown[], like: TrainedColumns, not
     let keys: Keys = names
     if (kinds.array.fits(given)) keys = indicesIn(given['length'] as number, like, row)
     else if (!askedNames.every((name) => Object.hasOwn(given, name))) {
-      matcher ??= new KeyMatcher(rows, like, notes)
+      matcher ??= new KeyMatcher(rows, like, notes, order)
       keys = matcher.keysOf(row)
     }
     for (const at of used) {
@@ -90,9 +94,10 @@ class KeyMatcher {
   readonly #like: TrainedColumns
   readonly #notes: ReadingNotes | undefined
   readonly #matches = new Map<string, Match>()
-  #allKeys: readonly string[] | undefined
+  readonly #order: KeyOrder
 
-  constructor(rows: readonly unknown[], like: TrainedColumns, notes: ReadingNotes | undefined) {
+  constructor(rows: readonly unknown[], like: TrainedColumns, notes: ReadingNotes | undefined, order: KeyOrder) {
+    this.#order = order
     this.#rows = rows
     this.#like = like
     this.#notes = notes
@@ -101,7 +106,7 @@ class KeyMatcher {
   keysOf(row: number): Keys {
     const own = Object.keys(this.#rows[row] as Row)
     const id = JSON.stringify(own)
-    const match = this.#matches.get(id) ?? matchKeys(own, this.#namesFor(own, row), usedColumns(this.#like), row)
+    const match = this.#matches.get(id) ?? matchKeys(own, this.#namesFor(own, row), usedColumns(this.#like), row, this.#areApart)
     this.#matches.set(id, match)
     for (const { name, similar } of match.absent) this.#notes?.lacks(name, similar)
     return match.keys
@@ -110,14 +115,29 @@ class KeyMatcher {
   /** If the training columns had no names, other keys than `x0`, `x1`, … count in the order of their first appearance. */
   #namesFor(own: readonly string[], row: number): readonly string[] {
     const { names } = layoutOf(this.#like)
-    if (this.#like.isNamed || own.every((key) => names.includes(key))) return names
-    this.#allKeys ??= [...new Set(this.#rows.flatMap((each) => Object.keys(each ?? {})))]
-    return indicesIn(this.#allKeys.length, this.#like, row).map((index) => this.#allKeys![index as number])
+    if (this.#like.isNamed) return names
+    const found = columnPlaces(asColumns(own), asColumns(names)).filter((place) => place >= 0).length
+    if (found === names.length || found === own.length) return names
+    this.#order.keys ??= [...new Set(this.#rows.flatMap((each) => Object.keys(each ?? {})))]
+    const { keys } = this.#order
+    this.#notes?.say(`the training columns had no names, so the keys count in the order ${listed(keys.slice(0, names.length).map(brief))}`)
+    return indicesIn(keys.length, this.#like, row).map((index) => keys[index as number])
   }
+
+  /** A key is no misspelling of a name if some row has both, such as `page` and `age`. */
+  readonly #areApart = (key: string, name: string): boolean =>
+    this.#rows.some((each) => Object.hasOwn(each ?? {}, key) && Object.hasOwn(each ?? {}, name))
 }
 
-function matchKeys(own: readonly string[], names: readonly string[], used: ReadonlySet<number>, row: number): Match {
-  const asColumns = (all: readonly string[]) => all.map((name) => ({ name }))
+const asColumns = (names: readonly string[]) => names.map((name) => ({ name }))
+
+function matchKeys(
+  own: readonly string[],
+  names: readonly string[],
+  used: ReadonlySet<number>,
+  row: number,
+  areApart: (key: string, name: string) => boolean,
+): Match {
   const keys = columnPlaces(asColumns(own), asColumns(names)).map((place): string | undefined => own[place])
   const matched = new Set(keys)
   const others = own.filter((key) => !matched.has(key)).slice(0, mostCompared)
@@ -127,7 +147,7 @@ function matchKeys(own: readonly string[], names: readonly string[], used: Reado
   const plainOthers = others.map(plainName)
   for (const name of absent) {
     const plain = plainName(name)
-    const at = plainOthers.findIndex((other) => isMisspelled(other, plain))
+    const at = plainOthers.findIndex((other, i) => isMisspelled(other, plain) && !areApart(others[i], name))
     if (at >= 0) throw refuse(`lacks column ${name}`, `rename ${others[at]} to ${name}, or add ${name}: null`)
   }
   if (keys.every((key) => key === undefined)) throw refuse('has no known column', 'name the columns as in training')

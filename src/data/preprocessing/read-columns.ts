@@ -3,12 +3,13 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { cellFault } from '../cell-fault.ts'
 import { dateExamples, daysOfDate, daysOfNumber } from '../dates/date-text.ts'
 import { numberFault } from '../require-numbers.ts'
-import { CellFormats } from './cell-formats.ts'
+import { CellFormats, noteOrder } from './cell-formats.ts'
 import { checkedCells, type ReadingNotes } from './checked-rows.ts'
 import { type ColumnBlock, type TrainedColumns, usedColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
 import { RowNotes } from './row-notes.ts'
 import { categoryCoder, type ColumnInfo, meaningOf, missingTexts, numbersIn, type Table, textFault } from './table.ts'
+import { isAmount } from '../readers/number-text.ts'
 
 export interface ColumnReading {
   /** The precision to which numbers are rounded. */
@@ -23,10 +24,10 @@ const name = 'the table'
 /** @throws {DataError} {@link ShapeError} naming the first bad row of a column */
 export function readColumns(rows: readonly unknown[], like: TrainedColumns, reading: ColumnReading): ColumnBlock {
   const { dtype, notes, formats = new CellFormats() } = reading
-  const cells = checkedCells(rows, like, notes)
+  const cells = withoutMarked(checkedCells(rows, like, notes, formats), formats.given.missingValues)
   const count = rows.length
   const byColumn = new Float64Array(cells.length)
-  const known = withMarkers(like.columns, formats.given.missingValues)
+  const known = like.columns
   const lookups = lookupsOf(known)
   const columns = like.columns.slice()
   for (const at of usedColumns(like)) {
@@ -38,8 +39,10 @@ export function readColumns(rows: readonly unknown[], like: TrainedColumns, read
       if (value === undefined) {
         if (!parse) {
           const coder = column.words && categoryCoder(column)
+          const format = coder ? column : formats.of(at, column, cells.slice(place, (at + 1) * count))
           if (coder) columns[at] = { ...column, words: coder.words }
-          parse = coder ? categoryParser(column, coder) : numberParser(formats.of(at, column, cells.slice(place, (at + 1) * count)), notes)
+          if (!formats.given.dates) noteOrder(column, format.date, notes)
+          parse = coder ? categoryParser(column, coder) : numberParser(format, notes)
         }
         value = parse(cells[place], row)
       }
@@ -60,8 +63,8 @@ export function checkedRows<Rows>(rows: Rows, like: TrainedColumns): Rows | Colu
   return block
 }
 
-function withMarkers(columns: readonly ColumnInfo[], markers: readonly string[] = []): readonly ColumnInfo[] {
-  return markers.length === 0 ? columns : columns.map((column) => ({ ...column, missing: [...(column.missing ?? []), ...markers] }))
+function withoutMarked(cells: unknown[], markers: readonly string[] | undefined): unknown[] {
+  return markers ? cells.map((cell) => (markers.includes(String(cell).trim()) ? null : cell)) : cells
 }
 
 /** Most cells are numbers or known categories. A lookup returns undefined for the others, which need a parser. */
@@ -140,7 +143,7 @@ function numberParser(column: ColumnInfo, notes: ReadingNotes): Parser {
     }
     const text = String(cell)
     if (missing.includes(text) || missing.includes(text.trim())) return Number.NaN
-    const value = meaningOf(text.trim(), column)
+    const value = meaningOf(text.trim(), isAmount(text) ? { ...column, isAmount: true } : column)
     if (Number.isNaN(value)) throw textFault(name, column, text, row)
     return !column.date && markers.includes(value) ? Number.NaN : value
   })

@@ -6,6 +6,7 @@ import { cutRange } from '../disk/lazy-tensor.ts'
 import type { ReadingNotes } from './checked-rows.ts'
 import { isColumnBlock, matchedTable, type TrainedColumns, usedColumns } from './column-block.ts'
 import type { Table } from './table.ts'
+import { remembered } from './remembered.ts'
 
 /** A remark about new rows. It may contain names from the data, so escape it for pages. */
 export interface Note {
@@ -22,6 +23,10 @@ export interface RowCheck {
 }
 
 const blockRows = 4096
+
+/** A service may see a new category in every request, which must not fill its log. */
+const mostWarnings = 20
+const firstNotesOf = remembered((_model: object) => new Map<string, string>())
 
 /** Collects the notes about the rows of one call, request or command, block by block. */
 export class RowNotes implements ReadingNotes {
@@ -72,9 +77,14 @@ export class RowNotes implements ReadingNotes {
     return this.all().map(({ message }) => shownText(message))
   }
 
-  /** Gives each note as a warning, unless the model has already given it. */
+  /** Gives each note as a warning, unless the model has already given it, perhaps with other numbers. */
   warn(model: object): void {
-    for (const line of this.lines()) warnOnce(model, `predict: ${line}`)
+    for (const line of this.lines()) {
+      const firsts = firstNotesOf(model)
+      const cause = line.replaceAll(/(?<= )-?\d[\d.,e+-]*/g, '')
+      if (!firsts.has(cause) && firsts.size < mostWarnings) firsts.set(cause, line)
+      warnOnce(model, `predict: ${firsts.get(cause) ?? 'this model shows no further notes (pass onNote to predictRows to get all)'}`)
+    }
   }
 
   #absentText(): string {

@@ -15,7 +15,7 @@ import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
 import { warn, warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
-import { type ColumnBlock, datasetOfBlock, isColumnBlock } from './column-block.ts'
+import { type ColumnBlock, isColumnBlock } from './column-block.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -111,9 +111,12 @@ export abstract class Transformer {
 
   /** {@link transform} for rows that may already have the training columns. @internal */
   transformBlock(rows: TableRows | ColumnBlock): Dataset {
-    if (!isColumnBlock(rows)) return this.transform(rows)
-    // The method of a user's subclass knows no blocks.
-    return this.transform === Transformer.prototype.transform ? this.#transform(rows) : this.transform(datasetOfBlock(rows, this.fitted))
+    return isColumnBlock(rows) ? this.#transform(rows) : this.transform(rows)
+  }
+
+  /** False for a user's subclass with its own `transform`, which must get the rows as the caller gave them. @internal */
+  get takesBlocks(): boolean {
+    return this.transform === Transformer.prototype.transform
   }
 
   #transform(rows: TableRows | ColumnBlock, training?: Training): Dataset {

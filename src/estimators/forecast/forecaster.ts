@@ -191,6 +191,7 @@ export class Forecaster {
     const all = new Map(this.#series.map((each) => [idOf(each), each]))
     const unseen = series.filter((each) => !all.has(idOf(each))).map(({ key }) => key.join(' '))
     const isLate = series.some((each) => each.start > endOf(all.get(idOf(each)) ?? each) + 1)
+    for (const { kind, text } of rows.assumed ?? []) if (kind === 'unlabelled') onNote(text)
     for (const note of notes) onNote(note)
     if (unseen.length > 0) onNote(`these series are new to the model: ${listed(unseen)}`)
     if (isLate) onNote('there is a gap between the saved series and the new rows (pass all rows since the fit)')

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { blockOfDataset } from '../../data/preprocessing/column-block.ts'
-import { columnPlaces } from '../../data/preprocessing/column-places.ts'
+import { columnPlaces, looseName } from '../../data/preprocessing/column-places.ts'
 import { isSparse } from '../../data/sparse.ts'
 import {
   type Answerer,
@@ -17,11 +17,14 @@ import type { Answers } from '../../nn/inference/prediction.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor, type FileBlock, type FileContext, type FileReading, rowOptions } from './file-reading.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
-import { headerOf } from './kept-columns.ts'
+import { headerOf, columnNames } from './kept-columns.ts'
 import { hasRecords, recordBlocks, hasListsOf } from './record-blocks.ts'
 import { optionsFor, rowBlocks } from './row-blocks.ts'
 import { tableBlocks } from './table-blocks.ts'
 import { textBlocks } from './text-blocks.ts'
+import { meaningOf } from '../../data/preprocessing/table.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import { columnIndex } from '../../data/readers/table-columns.ts'
 
 /** Predicts the rows of a file, block by block. @throws {DataError} naming the file and a bad row */
 export async function* answerFile(
@@ -82,9 +85,9 @@ async function* tableOrNumbers(
   if (isPlain && (inputs.kind === 'columns' || !inputs.isScaled) && (await hasListsOf(file, inputs.width)))
     return yield* recordBlocks(file, inputs, reading, notes, context)
   if (await isTableFor(file, inputs, reading, onGuess)) {
-    const isRecords = inputs.kind === 'columns' && inputs.like.isNamed && (await hasRecords(file))
+    const isRecords = inputs.kind === 'columns' && (await hasNamedRecords(file, inputs, target))
     if (isRecords) return yield* recordBlocks(file, inputs, reading, notes, context)
-    return yield* tableBlocks(file, inputs, { ...options, missingValues: missingValues ?? [] }, context)
+    return yield* tableBlocks(file, inputs, { ...options, missingValues: missingValues ?? [] }, { ...context, notes })
   }
   const blockRows = Math.min(batchSize, Math.max(256, blockRowsFor(inputs.width, batchSize)))
   if (!missingValues) return yield* rowBlocks(file, inputs, blockRows, options, context)
@@ -107,9 +110,34 @@ async function isTableFor(
   }
   if (isRescaled || !inputs.takesCodes) return !isRescaled
   const header = await headerOf(file, rowOptions(reading))
-  if (columnPlaces(header, inputs.like.columns).some((place) => place >= 0)) return true
-  if (header.length > 0) onGuess?.(`${basename(file)}: no column has a name of training, so the columns are matched by position`)
-  return false
+  if (header.length === 0) return false
+  const places = columnPlaces(header, inputs.like.columns)
+  if (places.some((place, at) => place >= 0 && place !== at)) return true
+  const reason = places.includes(-1)
+    ? 'not all columns have their names of training'
+    : (await hasCodes(file, inputs, reading)) && 'the categories are codes'
+  if (reason) onGuess?.(`${basename(file)}: ${reason}, so the columns are read as numbers in the order of training`)
+  return !reason
+}
+
+/** Whether a column whose categories are words starts with numbers. The columns of the file have the order of training. */
+async function hasCodes(file: string, { like }: ColumnInputs, reading: FileReading): Promise<boolean> {
+  const column = like.columns.findIndex(({ words }) => words?.every((word) => Number.isNaN(meaningOf(word, {}))))
+  if (column < 0) return false
+  // If the file cannot be read, the reader of its rows says why.
+  const first = await readFile(file, { ...rowOptions(reading), target: 'none', rows: 1 }).catch(() => undefined)
+  return first !== undefined && !first.categories?.[column] && Number.isInteger(first.features.values[column])
+}
+
+/** Without names in training, the keys must be `x0`, `x1`, … @throws {ConfigError} if the records have no column `target` */
+async function hasNamedRecords(file: string, { like }: ColumnInputs, target: string | undefined): Promise<boolean> {
+  if (!(await hasRecords(file))) return false
+  const isNamedTarget = target !== undefined && !['none', 'first', 'last'].includes(target)
+  if (like.isNamed && !isNamedTarget) return true
+  const names = await columnNames(file, {})
+  if (isNamedTarget) columnIndex('--target', target, names.length, names)
+  const keys = new Set(names.map(looseName))
+  return like.isNamed || like.columns.every(({ name }) => keys.has(name))
 }
 
 /** Preprocessing reads wider tables faster as they are stored. */

@@ -20,10 +20,11 @@ import type { SelectingOptions } from '../../data/readers/table-options.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
-import { blockRowsFor } from './file-reading.ts'
+import { blockRowsFor, type FileContext } from './file-reading.ts'
 import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
-import { isDated, orderOfNew } from '../../data/preprocessing/cell-formats.ts'
+import { isDated, orderOfNew, noteOrder } from '../../data/preprocessing/cell-formats.ts'
 import { usedColumns } from '../../data/preprocessing/column-block.ts'
+import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 
 /**
  * Reads a file in blocks, with each column parsed as in training.
@@ -34,7 +35,7 @@ export async function* tableBlocks(
   path: string,
   inputs: ColumnInputs | NumberInputs,
   { scale: _, shift: __, indexBase, missingValues = [], ignore: kept = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
-  context: ReadContext,
+  { notes, ...context }: FileContext,
 ): AsyncGenerator<Dataset> {
   const like = inputs.kind === 'columns' ? inputs.like : undefined
   const isText = await isSeparatedText(path)
@@ -49,7 +50,7 @@ export async function* tableBlocks(
   const used = inputs.kind === 'columns' && (inputs.like.parts ?? inputs.takesCodes) ? usedColumns(inputs.like) : undefined
   const libsvm = { dims: inputs.width, ...(indexBase !== undefined && { indexBase }) }
   const datasets = isText
-    ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used, kept)) }, context)
+    ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used, kept, notes)) }, context)
     : [
         await ((await findReader(path)).id === 'libsvm'
           ? readForModel(path, libsvm, context)
@@ -147,6 +148,7 @@ async function columnOptions(
   options: CsvOptions,
   used: ReadonlySet<number> | undefined,
   kept: NonNullable<RowOptions['ignore']>,
+  notes: ReadingNotes,
 ): Promise<CsvOptions & SelectingOptions> {
   if (!like) return { categorical: [] }
   const found = await csvColumns(path, options)
@@ -155,7 +157,7 @@ async function columnOptions(
   const isNamed = found.some(({ name }) => name !== undefined) && like.isNamed
   const spare = isNamed ? [] : there.map(({ column }) => column).filter((column) => kept.map(String).includes(String(column)))
   if (spare.length > 0 && there.length - spare.length === like.columns.length)
-    return { ...(await columnOptions(path, like, { ...options, ignore: spare }, used, [])), ignore: spare }
+    return { ...(await columnOptions(path, like, { ...options, ignore: spare }, used, [], notes)), ignore: spare }
   if (!isNamed && there.length === like.columns.length + 1) {
     const what = `predict: ${basename(path)} has one more column than the training data`
     const fix = 'if one is the target, ignore it with --target: last, first, or its number from 0'
@@ -172,6 +174,7 @@ async function columnOptions(
   const words = features.map((column) => column?.words ?? null)
   const dated = features.filter(isDated)
   const orders = await dateOrders(path, options, columnsOf(isDated), dated)
+  if (!options.dates) for (const [at, column] of dated.entries()) noteOrder(column!, orders[at], notes)
   return {
     markers: [...new Set(like.columns.flatMap(({ missing = [] }) => missing))],
     categorical: columnsOf((column) => column?.words !== undefined),

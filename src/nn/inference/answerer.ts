@@ -55,7 +55,7 @@ export interface SeriesInputs {
   datasetOf(records: readonly object[], formats: GivenFormats): Dataset
 }
 
-/** Only a script can give rows to such a model: it has several inputs, or is not fitted. */
+/** Only a script can give rows to such a model: it has several inputs or the user's own preprocessing, or is not fitted. */
 export interface OtherInputs {
   readonly kind: 'other'
   readonly names: readonly string[]

@@ -45,7 +45,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
     // Without preprocessing, a list of numbers is the input of the network.
     const isInput = !preparation && isListOfRows(given)
     if (like && isInput) checkedCells(given, like)
-    const rows = like && !isInput ? checkedRows(given, like) : given
+    const rows = like && !isInput && preparation?.takesBlocks !== false ? checkedRows(given, like) : given
     if (preparation) return preparedRows(rows, preparation)
     if (isColumnBlock(rows)) return featuresFor(model, asScaled(datasetOf(rows, columns!), scaled))
     if (isDataset(rows)) return featuresFor(model, asScaled(columns ? alignColumns(rows, columns) : rows, scaled))
@@ -98,7 +98,7 @@ function isList(rows: InputRows | TableRows): rows is Exclude<TableRows, Dataset
 }
 
 function preparedRows(rows: InputRows | TableRows | ColumnBlock, preparation: Transformer): InputRows {
-  if (isDataset(rows) || isColumnBlock(rows)) return preparation.transformBlock(rows).features.values
+  if (isDataset(rows) || isColumnBlock(rows) || isList(rows)) return preparation.transformBlock(rows).features.values
   const { columns } = preparation.fitted
   const words = columns.find((column) => column.words)
   if (typeof (rows as ArrayLike<number>)?.length !== 'number' || typeof (rows as ArrayLike<number>)[0] !== 'number')

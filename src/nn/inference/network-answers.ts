@@ -50,7 +50,7 @@ function networkInputs({ model, table }: Network): Inputs {
   if (table.text) return { kind: 'texts', column: table.text.column }
   if (table.image) return { kind: 'images', resize: table.image }
   const names = Object.keys(model.inputs)
-  if (names.length !== 1) return { kind: 'other', names }
+  if (names.length !== 1 || table.preparation?.takesBlocks === false) return { kind: 'other', names }
   if (table.preparation) return columnInputs(table.preparation.fitted, table.preparation.fitted.dtype)
   const { shape, dtype } = inputType(model.inputs[names[0]!]!)
   const numbers: NumberInputs = {

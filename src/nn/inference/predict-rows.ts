@@ -21,7 +21,7 @@ export async function predictRowsOf(
   throwIfAborted(options.signal)
   const model = owner[answerer]()
   const isSeries = model.inputs.kind === 'series'
-  const list = (isOneRow(rows) ? [rows] : rows) as readonly unknown[]
+  const list = listOfRows(rows) as readonly unknown[]
   const count = isDataset(list) ? list.rows : list.length
   if (count === 0 && !isSeries) return []
   const notes = notesFor(model)
@@ -47,6 +47,8 @@ function isOwnForm(inputs: Inputs, rows: readonly unknown[]): boolean {
   const isBareNetwork = inputs.kind === 'columns' && !inputs.like.parts && !inputs.takesCodes
   return (inputs.kind === 'texts' || isBareNetwork) && rows.every(isNumberList)
 }
+
+export const listOfRows = (rows: RowsToPredict): RowsToPredict => (isOneRow(rows) ? [rows] : rows)
 
 /** A row is a text or an object with cells, whereas named inputs contain only arrays. */
 function isOneRow(rows: RowsToPredict): boolean {

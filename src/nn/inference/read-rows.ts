@@ -118,7 +118,7 @@ function readSeries({ like, datasetOf }: SeriesInputs, rows: readonly unknown[],
  */
 export function decideDates(like: TrainedColumns, rows: readonly unknown[], formats: CellFormats): boolean {
   const open = [...usedColumns(like)].filter((at) => isDated(like.columns[at]) && !formats.isDecided(at))
-  const cells = open.length > 0 ? checkedCells(rows, like) : []
+  const cells = open.length > 0 ? checkedCells(rows, like, undefined, formats) : []
   for (const at of open) formats.of(at, like.columns[at]!, cells.slice(at * rows.length, (at + 1) * rows.length))
   return open.every((at) => formats.isDecided(at))
 }
@@ -130,7 +130,7 @@ export function inWhole(error: unknown, rowsBefore: number, file?: string): unkn
   const row = rowsBefore + error.details['row']
   const place = file && !error.message.includes(basename(file)) ? ` of ${basename(file)}, counted from 0` : ''
   const pattern = new RegExp(`(?<=(?: in|^\\w+:) row )${error.details['row']}\\b(, column \\d+(?: \\(.*?\\)(?= \\())?)?`)
-  const message = error.message.replace(pattern, (_, column = '') => `${row}${column}${place}`)
+  const message = error.message.replace(pattern, (_, column = '') => `${row}${column}${place}`).replace(/(, counted from 0)(?= \w)/, '$1,')
   const Fault = error instanceof DataError ? DataError : ShapeError
   return new Fault(message, { ...error.details, row, ...(file && { file }) })
 }

@@ -142,7 +142,9 @@ async function scoreAnswers(
       const all = answers.classes ? probabilitiesAt(answers, at) : valuesAt(answers, at)
       const predicted = answers.scores ? mostLikely(all) : answers.classes ? answers.values[at] : all.length === 1 ? all[0] : undefined
       if (predicted === undefined || !Number.isFinite(predicted))
-        throw new DataError(`evaluate: the prediction for row ${row + 1} cannot be scored — expected one class or one finite number`)
+        throw new DataError(
+          `evaluate: the prediction for row ${row}, counted from 0, cannot be scored — expected one class or one finite number`,
+        )
       tally.add(predicted, truth.targets[row]!, truth.weights?.[row] ?? 1)
       if (row === sampled[next]) values.set(all, next++ * all.length)
     }

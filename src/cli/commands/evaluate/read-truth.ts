@@ -59,7 +59,7 @@ export async function readTruth(file: string, model: Answerer, flags: EvaluateFl
       const value = (isAmount(text) ? amountOf : numberOf)(text, point)
       if (value >= least) return value
       throw fault(
-        `an invalid ${kind} in row ${row + 1}`,
+        `an invalid ${kind} in row ${row}, counted from 0`,
         least === 0 ? 'a number of at least 0' : 'a number',
         `'${text}'`,
         `check --${kind}`,

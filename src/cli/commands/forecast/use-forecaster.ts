@@ -25,6 +25,7 @@ import type { RowNotes } from '../../../data/preprocessing/row-notes.ts'
 import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
 import { headerOf } from '../../../estimators/predict/kept-columns.ts'
 import { hasRecords, seriesRecords } from '../../../estimators/predict/record-blocks.ts'
+import { withTableFlagsIn } from '../../options/table-flags.ts'
 
 const accepted = ['output', 'out', 'exact', 'json', 'horizon', 'level', 'chart', 'target', 'decimal', 'missingValues']
 
@@ -32,7 +33,9 @@ async function readHistory(model: Forecaster, file: string, flags: FileReading, 
   const { dates, textKeys } = model.setup
   const { decimal, missingValues } = flags
   if ((flags.target ?? model.setup.target) === model.setup.target && (await hasRecords(file)))
-    return (await seriesRecords(file, model[answerer]().inputs as SeriesInputs, flags, notes)) as Dataset
+    return (await seriesRecords(file, model[answerer]().inputs as SeriesInputs, flags, notes).catch((error: unknown) =>
+      Promise.reject(withTableFlagsIn(error)),
+    )) as Dataset
   // If the header cannot be read, the reader below says why.
   const header = await headerOf(file, {}).catch(() => [])
   const inFile = (name: string): string => header[columnPlaces(header, [{ name }])[0]!]?.name ?? name

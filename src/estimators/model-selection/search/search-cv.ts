@@ -32,6 +32,7 @@ import { makeDataset } from '../../../data/make-dataset.ts'
 import type { FitRun } from '../../../run/fit.ts'
 import type { FoldRun } from '../score-folds.ts'
 import { type Answerer, answerer } from '../../../nn/inference/answerer.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/inference/prediction.ts'
 
 /** The options that all searches have. */
 export interface SearchOptions<Model extends AnyModel = AnyModel> {
@@ -203,6 +204,10 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
   /** The predictions of the best estimator. */
   predict(x: RawRows): ReturnType<Model['predict']> {
     return this.bestEstimator_.predict(x as Rows) as ReturnType<Model['predict']>
+  }
+
+  override async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
+    return this.bestEstimator_.predictRows(rows, options)
   }
 
   /** @internal */
