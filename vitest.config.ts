@@ -13,7 +13,16 @@ process.env.TUTTI_AMQP_URL = ''
 process.env.PYTHONDONTWRITEBYTECODE = ''
 
 /** Tests that import dist/ and leave their process as they found it. */
-const sharing = ['tests/{engine,estimators,golden,released}/*.test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
+const sharing = ['tests/{engine,estimators,golden,released}/!(*.alone).test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
+
+/** Tests of commands, options and agents that do the same. They have other processes, because some of `sharing` count warnings. */
+const sharingCommands = [
+  'tests/cli/*.test.ts',
+  'tests/contracts/{adapters,fold-scores,models,options,padded-categories,forecast-options,system-options}.test.ts',
+  'tests/contracts/{communicator,letters,service,shaping,traffic}.test.ts',
+  'tests/stream/!(interruptions|memory).test.ts',
+  'tests/systems/reinforcement/!(gymnasium|replacement|units).test.ts',
+]
 
 /** Tests that download models or packages. */
 const online = ['tests/{pack,pretrained}/**/*.test.ts']
@@ -62,7 +71,8 @@ export default defineConfig({
     // More would not help, because many tests start several workers of their own.
     maxWorkers: Math.max(2, Math.min(4, availableParallelism())),
     projects: [
-      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...sharing, ...online], ...built }),
+      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...sharing, ...sharingCommands, ...online], ...built }),
+      project({ name: 'dist-commands', include: sharingCommands, isolate: false, ...built }),
       project({ name: 'dist-online', include: online, ...built }),
       project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
       project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),

@@ -66,12 +66,12 @@ export function expect(failures: Failures, what: string, array: NumericArray, wa
   }
 }
 
-/** Reused arrays of the segment, one for each type and name. */
-const pools = new Map<number, Map<string, NumericArray>>()
+/** Reused arrays of the segment, one for each worker, type and name. */
+const pools = new WeakMap<object, Map<string, NumericArray>>()
 export function pooled(env: RankEnvironment<ChecksJob>, dtype: Movable, length: number, name = 'a'): NumericArray {
-  const own = pools.get(env.rank) ?? new Map<string, NumericArray>()
-  pools.set(env.rank, own)
-  const key = `${dtype} ${name}`
+  const own = pools.get(env.segment) ?? new Map<string, NumericArray>()
+  pools.set(env.segment, own)
+  const key = `${env.rank} ${dtype} ${name}`
   const capacity = dtype === 'float32' && name === 'a' ? env.job.long : 8192
   const array = own.get(key) ?? env.allocate(dtype, capacity, key)
   own.set(key, array)

@@ -34,7 +34,9 @@ describe('communicator', () => {
   for (const each of cases) {
     const threads = each.threadsPerProcess === undefined ? '' : `, ${each.threadsPerProcess} per process`
     it(`${each.fabric}, ${each.workers} workers${threads}`, { ...slowUnless(each.workers === 3), timeout: 60_000 }, async () => {
-      const options: LaunchOptions<ChecksJob> = { ...each, module, job: { long: 1_000_003 }, timeoutMs: 20_000 }
+      // MPI processes are not shared, so that they also have to finalise.
+      const keepThreads = each.fabric === 'virtual' || each.fabric === 'threads'
+      const options: LaunchOptions<ChecksJob> = { ...each, module, job: { long: 1_000_003 }, keepThreads, timeoutMs: 20_000 }
       const result = await fabric.launch<ChecksJob, string[]>(options)
       expect(result.error).toBeUndefined()
       expect(result.results).toEqual(Array.from({ length: each.workers }, () => []))

@@ -20,9 +20,10 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
 
 describe('byte messages', () => {
   it.each(cases)('of any length arrive while $workers workers sum, $fabric', { ...slowExcept(1, 6, 9), timeout: 60_000 }, async (each) => {
-    const seeds = each.fabric === 'virtual' || each.fabric === 'threads' ? [1, 2, 3] : [4]
+    const isLocal = each.fabric === 'virtual' || each.fabric === 'threads'
+    const seeds = isLocal ? [1, 2, 3] : [4]
     for (const seed of seeds) {
-      const result = await fabric.launch<LettersJob, string[]>({ ...each, module, job: { seed }, timeoutMs: 20_000 })
+      const result = await fabric.launch<LettersJob, string[]>({ ...each, module, job: { seed }, keepThreads: isLocal, timeoutMs: 20_000 })
       expect(result.error).toBeUndefined()
       expect(result.results).toEqual(Array.from({ length: each.workers }, () => []))
     }
