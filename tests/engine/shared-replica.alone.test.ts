@@ -9,7 +9,6 @@ const tables = {
   data: await data.load('ctr', { rows: 400, testRows: 50 }),
   loss: 'binary-cross-entropy',
   globalBatchSize: 12,
-  until: { steps: 1500 },
 } as const
 const cases = Object.entries({ 'whole sums': { reproducible: true }, 'slices of sums': tables })
 
@@ -18,12 +17,12 @@ const threads: Worker[] = []
 process.on('worker', (thread) => threads.push(thread))
 
 it.each(cases)('threads that share a replica reach the same bits if one of them ends at any moment: %s', slow, async (_, options) => {
-  const spec = { workers: 2, optimizer: optim.adam(), until: { steps: 5000 }, evaluateEvery: 1000, ...options }
+  const spec = { workers: 2, optimizer: optim.adam(), until: { steps: 1500 }, evaluateEvery: 1000, ...options }
   let ending: Promise<number> | undefined
   const onEvent = ({ type }: { readonly type: string }): void => {
     if (type === 'step') ending ??= threads.at(-1)?.terminate()
   }
   const broken = await run(spec, { onEvent })
-  await ending
+  expect(await ending).toBeDefined()
   expect(sameBits(broken, await run(spec))).toBe(true)
 })

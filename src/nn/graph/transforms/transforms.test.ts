@@ -73,10 +73,18 @@ const subjects: readonly Subject[] = [
   { name: 'a perceptron', model: mlp([5, 7, 6, 2]), boundaries: [['d2'], ['d2', 'd3']], classes: 2 },
 ]
 
-/** Reproducible arrays for every input of a training graph. */
-function inputsOf({ model, classes, vocabulary = 1 }: Subject, graph: Graph, rows = batchSize): Arrays {
+const parameters = new Map<Model, Arrays>()
+
+function drawParameters(model: Model): Arrays {
   const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
   initialise(model.parameters, 3, values)
+  parameters.set(model, values)
+  return values
+}
+
+/** Reproducible arrays for every input of a training graph. */
+function inputsOf({ model, classes, vocabulary = 1 }: Subject, graph: Graph, rows = batchSize): Arrays {
+  const values = parameters.get(model) ?? drawParameters(model)
   return Object.fromEntries(
     graph.inputs.map(({ name, shape, dtype }, i) => {
       const array = new (arrayConstructor(dtype))(elementCount(bindShape(shape, rows)))
