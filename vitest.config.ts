@@ -15,10 +15,10 @@ process.env.PYTHONDONTWRITEBYTECODE = ''
 /** Tests that import dist/ and leave their process as they found it. */
 const sharing = ['tests/{engine,estimators,golden,released}/!(*.alone).test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
 
-/** Tests of commands, options and agents that do the same. They have other processes, because some of `sharing` count warnings. */
+/** Tests of commands, options and agents that do the same. They stay apart from `sharing`, whose tests expect warnings. */
 const sharingCommands = [
   'tests/cli/*.test.ts',
-  'tests/contracts/{adapters,fold-scores,models,options,padded-categories,forecast-options,system-options}.test.ts',
+  'tests/contracts/{adapters,models,options,padded-categories,forecast-options,system-options}.test.ts',
   'tests/contracts/{communicator,letters,service,shaping,traffic}.test.ts',
   'tests/stream/!(interruptions|memory).test.ts',
   'tests/systems/reinforcement/!(gymnasium|replacement|units).test.ts',
