@@ -285,7 +285,7 @@ it('rejects bad input in one line', async () => {
   await expect(explain({} as Explainable, rows, { background })).rejects.toThrow('the model cannot be used')
   await expect(explain(new GaussianNB(), rows, { background })).rejects.toThrow('not fitted')
   await expect(explain(model, rows, { background, class: 'hihg' })).rejects.toThrow('did you mean high?')
-  await expect(explain(model, [{ age: 3 }], { background })).rejects.toThrow('lacks columns')
+  await expect(explain(model, [{ other: 3 }], { background })).rejects.toThrow('has no known column')
   await expect(explain(model, rows, { background: [{ age: 3 }] })).rejects.toThrow('lacks columns')
   await expect(partialDependence(model, rows, { columns: ['agee'] })).rejects.toThrow('did you mean age?')
   await expect(explain(model, rows, { background, signal: AbortSignal.abort(new Error('enough')) })).rejects.toThrow('enough')

@@ -20,6 +20,7 @@ import { answerer } from '../../nn/inference/answerer.ts'
 import { askedColumns, datasetOfBlock } from '../../data/preprocessing/column-block.ts'
 import { readColumns } from '../../data/preprocessing/read-columns.ts'
 import { RowNotes } from '../../data/preprocessing/row-notes.ts'
+import { FoundKeys } from '../../data/preprocessing/found-keys.ts'
 
 /** The inputs of the last step of a model. Each has one origin: a column of the table, or the time between two date columns. */
 export interface ModelInputs {
@@ -44,14 +45,20 @@ export function knownColumns(model: Explainable): readonly ColumnInfo[] | undefi
   return inputs.kind === 'columns' && inputs.like.isNamed ? askedColumns(inputs.like).map((at) => inputs.like.columns[at]) : undefined
 }
 
-/** Converts rows to a form that has columns. @throws {ConfigError} if there are no rows */
-export function tableRowsFor(who: string, name: string, model: Explainable, rows: RawRows, notes = new RowNotes()): TableRows {
+/**
+ * Converts rows to a form that has columns.
+ * @param notes - Set for new rows. Other rows stand for the training table, so they must have all its columns.
+ * @throws {ConfigError} if there are no rows
+ */
+export function tableRowsFor(who: string, name: string, model: Explainable, rows: RawRows, notes?: RowNotes): TableRows {
   if (isDataset(rows)) return model instanceof Estimator && model['task'] === 'nothing' ? wholeRows(rows) : rows
   const { inputs } = model[answerer]()
   if (inputs.kind === 'columns' && inputs.like.isNamed && isPlainRows(rows)) {
-    const block = readColumns(rows, inputs.like, { dtype: inputs.dtype, notes })
-    notes.add(block)
-    notes.warn(inputs.like)
+    const keys = new FoundKeys(inputs.like)
+    if (!notes && !keys.add(rows)) keys.requireAll(`the ${name}`)
+    const block = readColumns(rows, inputs.like, { dtype: inputs.dtype, notes: notes ?? new RowNotes() })
+    notes?.add(block)
+    notes?.warn(inputs.like)
     return datasetOfBlock(block, inputs.like)
   }
   if (Array.isArray(rows) && rows.length > 0)

@@ -75,7 +75,7 @@ export async function columnNames(path: string, given: RowOptions, ignore: reado
     if (!(error instanceof DataError)) throw error
     const unreadable = (error.details as Partial<FileFault>).unreadable?.map(String)
     if (unreadable?.some((name) => !ignore.includes(name))) return columnNames(path, given, [...ignore, ...unreadable])
-    // A model reads each record by the rules of training, so it may accept records that do not form a table of their own.
+    // A model reads each record by the rules of training, so it may accept records that the reader of tables refuses.
     if (await hasRecords(path)) for await (const keys of mapRecords(path, sampledRows, {}, keysOf)) return keys
     throw error
   }

@@ -4,9 +4,6 @@ import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { partFiles } from '../../data/files/part-files.ts'
 import { CellFormats, type GivenFormats } from '../../data/preprocessing/cell-formats.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
-import { askedColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
-import { looseName } from '../../data/preprocessing/column-places.ts'
-import { lackingColumns } from '../../data/preprocessing/table.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { recordsOf } from '../../data/readers/json.ts'
@@ -16,6 +13,7 @@ import { decideDates, inWhole, readRows } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor } from './file-reading.ts'
 import { isSeparatedText } from './row-blocks.ts'
 import { readHead } from '../../data/files/byte-stream.ts'
+import { FoundKeys } from '../../data/preprocessing/found-keys.ts'
 
 export const hasRecords = async (path: string): Promise<boolean> => !(await isSeparatedText(path)) && (await findReader(path)).id === 'json'
 
@@ -70,7 +68,7 @@ export function recordBlocks(
     if (isFirst && !isSettledBy(records)) {
       const { onProgress: _, ...silent } = context
       for await (const isSettled of mapRecords(path, blockRows, silent, isSettledBy)) if (isSettled) break
-      keys.requireAll(path)
+      keys.requireAll(basename(path))
     }
     isFirst = false
     return readRows(inputs, records, notes, formats)
@@ -83,43 +81,10 @@ export async function seriesRecords(path: string, inputs: SeriesInputs, given: G
   for await (const records of mapRecords(path, 4096, {}, (some) => some)) all.push(...records)
   const keys = new FoundKeys(inputs.like)
   keys.add(all)
-  keys.requireAll(path)
+  keys.requireAll(basename(path))
   try {
     return readRows(inputs, all, notes, new CellFormats(given))
   } catch (error) {
     throw inWhole(error, 0, path)
-  }
-}
-
-/** An error lists at most this many keys. */
-const mostKeys = 1000
-
-/** Finds the columns that no record has. */
-class FoundKeys {
-  readonly #asked: readonly string[]
-  readonly #lacking: Set<string>
-  readonly #keys = new Set<string>()
-
-  constructor(like: TrainedColumns) {
-    this.#asked = askedColumns(like).map((at) => like.columns[at].name)
-    this.#lacking = new Set(this.#asked.map(looseName))
-  }
-
-  /** @returns whether all columns have been found */
-  add(records: readonly unknown[]): boolean {
-    for (const record of records) {
-      if (typeof record !== 'object' || Array.isArray(record)) this.#lacking.clear()
-      if (this.#lacking.size === 0) break
-      for (const key of Object.keys(record ?? {})) {
-        if (!this.#keys.has(key)) this.#lacking.delete(looseName(key))
-        if (this.#keys.size < mostKeys) this.#keys.add(key)
-      }
-    }
-    return this.#lacking.size === 0
-  }
-
-  requireAll(path: string): void {
-    const absent = this.#asked.filter((name) => this.#lacking.has(looseName(name)))
-    if (absent.length > 0) throw lackingColumns(basename(path), absent, this.#asked, [...this.#keys])
   }
 }
