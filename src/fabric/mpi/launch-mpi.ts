@@ -224,8 +224,7 @@ async function failStart(world: World, how = 'an error'): Promise<void> {
   const hasWorked = lifelines.all.length > 0 || /lost communication|Daemon exit status: 137/.test(mpirun.complaint)
   if (mpirun.lostHost !== undefined && hasWorked && !/tutti: /.test(mpirun.complaint)) return failByMpirun(run, mpirun)
   const { complaint } = mpirun
-  const hasError =
-    mpirun.death !== undefined || [...exits.values()].some((code) => code !== undefined) || /MPI_Init|tutti: /i.test(complaint)
+  const hasError = mpirun.death !== undefined || [...exits.values()].some((code) => code !== undefined) || mpirun.hasStartError
   const killed = [...exits].filter(([, code]) => (code === undefined ? !hasError : code > 128))
   const ranks = killed.flatMap(([index]) => upTo(ranksPerProcess).map((local) => index * ranksPerProcess + local))
   if (ranks.length > 0) return run.lost(ranks, 'its process ended during the start')

@@ -121,6 +121,11 @@ export class Mpirun {
     )
   }
 
+  /** Whether a process has said why it cannot start. Open MPI 4 drops some of its notices, and prints the others in any order. */
+  get hasStartError(): boolean {
+    return /MPI_Init|requested component was not found|tutti: /i.test(this.#notices)
+  }
+
   /** The host whose daemon mpirun has reported as lost. */
   get lostHost(): string | undefined {
     return /(?:Remote daemon: \S+ on node|Remote host:)\s+(\S+)/.exec(this.#notices)?.[1]
