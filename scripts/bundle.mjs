@@ -17,6 +17,7 @@ const inner = [
   'experiments/measure-claims.js',
   'experiments/suite/for-scripts.js',
   'experiments/workloads/run.js',
+  'experiments/workloads/score-run.js',
   'data/rows/batches.js',
   'estimators/index.js',
   'estimators/explain/background.js',

@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { runWhole, runWorkload } from '../../dist/experiments/workloads/run.js'
-import { compare, data, readRun, systems, workloads } from '../../dist/index.js'
+import { compare, data, readRun, workloads } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { hasData } from '../has-data.ts'
 import { slow } from '../slow.ts'
 
 const virtual = { fabric: 'virtual', workers: 2 } as const
@@ -21,34 +20,13 @@ it('every workload has a score, or states why it has none', () => {
   expect(lacking.map(({ id }) => id)).toEqual([])
 })
 
-describe('every system gets the score of its workload', slow, () => {
-  /** The ranges at the size of `quickTest`. A constant prediction is outside of each. */
-  const ranges: Readonly<Record<string, readonly [number, number]>> = {
-    accuracy: [0.7, 1],
-    auc: [0.9, 1],
-    rmse: [0.5, 1],
-    distance: [0.2, 0.4],
-    explainedVariance: [0.64, 0.65],
-    logLikelihood: [-16.5, -15.5],
-    // Per column. The noise of the blobs has a variance of 1.
-    inertiaPerRow: [0.95, 1.6],
-  }
-  for (const system of Object.values(systems)) {
-    const workload =
-      workloads[system.id === 'ad-iforest' ? 'anomalies/blobs' : (system.workloads.find((id) => workloads[id]?.quickTest) ?? '')]
-    if (workload?.kind !== 'statistic' || 'none' in workload.scoring!) continue
-    it(system.id, async ({ skip }) => {
-      skip(!(await hasData(workload.data)), 'its dataset is missing')
-      const { rows, steps = 1, systemOptions = {} } = workload.quickTest!
-      const small = { ...workload, maxSteps: steps, systemOptions: { ...workload.systemOptions, ...systemOptions } }
-      const { summary } = await runWorkload(small, { ...virtual, system, workers: system.exampleWorkers ?? 2, ...(rows && { rows }) })
-      expect(summary.whyUnscored).toBeUndefined()
-      const { name, value } = summary.score!
-      const unit = name === 'inertiaPerRow' ? workload.dataOptions.dims! : 1
-      expect(value / unit).toBeGreaterThan(ranges[name]![0])
-      expect(value / unit).toBeLessThanOrEqual(ranges[name]![1])
-    })
-  }
+// tests/contracts/systems.test.ts checks the scores of all other systems.
+it('ad-iforest gets the score of its workload', async () => {
+  const { rows = 0, steps = 1 } = workloads['anomalies/blobs']!.quickTest!
+  const { summary } = await runWorkload('anomalies/blobs', { ...virtual, system: 'ad-iforest', rows, until: { steps } })
+  expect(summary.score?.name).toBe('auc')
+  expect(summary.score?.value).toBeGreaterThan(0.9)
+  expect(summary.score?.value).toBeLessThanOrEqual(1)
 })
 
 it('scores the test rows, and stores the score and the whole time', async () => {
@@ -155,7 +133,7 @@ describe('compare', () => {
     await expect(compare({ ...network, reach: { metric: 'accuracy', value: 98 } })).rejects.toThrow('from 0 to 1, got 98')
   })
 
-  it.skipIf(!hasMpi)('limits no link between threads', slow, async () => {
+  it.skipIf(!hasMpi())('limits no link between threads', slow, async () => {
     const common = { workload: 'ols/linear-small', system: 'lin-ols', rows: 200, workers: 2 }
     const cases = [
       { ...common, fabric: 'threads' },
