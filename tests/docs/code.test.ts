@@ -12,8 +12,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { data, readRun, workloads } from '../../dist/index.js'
+import { trainSpec } from '../../dist/experiments/workloads/run.js'
+import { data, readRun, type RunOptions, type RunRecord, type TuttiError, workloads } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
+import { rowsOf, smallOf } from '../contracts/systems-runs.ts'
 import { hasData } from '../has-data.ts'
 import { slow } from '../slow.ts'
 import { type Block, blocksOf, pages } from './pages.ts'
@@ -67,35 +69,39 @@ describe('code of the manual', () => {
   it.each(examples.filter(isHowTo))('$name runs', slow, runs)
 })
 
+type StoppedRun = TuttiError & { readonly record?: RunRecord }
+
 describe('the call on the page of each system', () => {
   const textOf = (id: string): string => pages.find(({ path }) => path === join('docs/systems', `${id}.md`))?.text ?? ''
-
-  it.each(Object.keys(systems))('%s', async (id) => {
-    const [, name, options] = /^In code: .*`(train|fit)\((.*)\)`/m.exec(textOf(id)) ?? []
-    const file = join(folder, `call-${id}.ts`)
-    const what = options?.replace('…', '...given').replace(', data,', ', data: digits,')
-    // The signal aborts the call as soon as its options have been checked.
-    writeFileSync(
-      file,
-      `const stop = new AbortController()\nqueueMicrotask(() => stop.abort())\nawait ${name}(${what}, { signal: stop.signal })\n`,
-    )
-    const ended = await import(file).then(
-      () => 'stopped',
-      (error: Error) => error.message,
-    )
-    // Some systems reject these rows or this network, which does not make the call on the page wrong.
-    expect(ended).not.toMatch(/not defined|is not a function|expected train\(|expected a classical system|no option/)
-  })
-
-  const firstCalls = Object.keys(systems).map((id) => ({ id, call: /^In code: `(.*?)`/m.exec(textOf(id))?.[1] as string }))
-  const complete = firstCalls.filter(({ call }) => !call.startsWith('fit(') && !call.includes('…'))
-  const explaining = complete.filter(({ id }) => systems[id]?.family === 'explain')
 
   const resultOf = async (id: string, code: string): Promise<unknown> => {
     const file = join(folder, `run-${id}.ts`)
     writeFileSync(file, code)
     return ((await import(file)) as { result: unknown }).result
   }
+
+  it.for(Object.keys(systems))('plans %s', async (id, { skip }) => {
+    const small = smallOf(systems[id]!)
+    skip(small.isMissing === true, 'its dataset is missing')
+    const workload = workloads[small.workload]!
+    const rows = await rowsOf(systems[id]!)
+    const network = workload.kind === 'deep' && { ...workload, model: small.model ?? workload.model }
+    const spec = network && trainSpec(network, { system: id }, rows)
+    const given = spec && { ...spec, system: undefined, ...(small.rows && small.options.train) }
+
+    const [, name, options] = /^In code: .*`(train|fit)\((.*)\)`/m.exec(textOf(id)) ?? []
+    const code = `export const result = (given, data, listeners) => ${name}(${options?.replace('…', '...given')}, listeners)`
+    const call = (await resultOf(`planned-${id}`, code)) as (...args: unknown[]) => Promise<unknown>
+    // The preflight follows all checks of the options and the rows.
+    const stop = new AbortController()
+    const listeners: RunOptions = { signal: stop.signal, onEvent: ({ type }) => void (type === 'preflight' && stop.abort()) }
+    const { code: ended, message, record } = (await call(given, rows, listeners).catch((error: unknown) => error)) as StoppedRun
+    expect([ended, record?.config.system], message).toEqual(['ABORT', id])
+  })
+
+  const firstCalls = Object.keys(systems).map((id) => ({ id, call: /^In code: `(.*?)`/m.exec(textOf(id))?.[1] as string }))
+  const complete = firstCalls.filter(({ call }) => !call.startsWith('fit(') && !call.includes('…'))
+  const explaining = complete.filter(({ id }) => systems[id]?.family === 'explain')
 
   it.for(complete.filter((each) => !explaining.includes(each)))('runs $id', slow, async ({ id, call }, { skip }) => {
     const { data: own, dataOptions } = workloads[systems[id]!.workloads[0]!]!

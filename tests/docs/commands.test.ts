@@ -1,9 +1,16 @@
-/** Every command line of the manual runs, those of generated pages too: on small files, for a few steps. */
+/**
+ * Every handwritten command of the manual runs: on small files, for a few steps. Of the generated commands on the pages of the systems,
+ * one per family runs. The others are only planned, because tests/contracts/systems.test.ts trains every system.
+ */
+import { parseArgs } from 'node:util'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { planWorkload, workloadData } from '../../dist/experiments/workloads/run.js'
+import { type Dataset, workloads } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
 import { tutti } from '../cli/run-command.ts'
-import { commandLines, commandsIn, pages } from './pages.ts'
-import { enterSandbox, withTinyModels } from './sandbox.ts'
+import { commandsShownOn, lightArguments } from './light-commands.ts'
+import { pages } from './pages.ts'
+import { enterSandbox } from './sandbox.ts'
 
 /** Commands that this test does not run, and why. */
 const elsewhere: readonly (readonly [RegExp, string])[] = [
@@ -25,56 +32,16 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],
 ]
 
-/** Less work, and the files and hosts of this machine. */
-const lighter: readonly (readonly [RegExp, string])[] = [
-  [/ --(epochs|steps|until|repeat) \S+/g, ''],
-  [/^(run|compare) /, '$1 --steps 2 '],
-  [/^(run (?!.*--resume).*--out .*)/, '$1 --force'],
-  [/--steps 2 (--resume)/, '$1'],
-  // A search tries two models, of one kind unless the command names others.
-  [/ --minutes \S+/, ''],
-  [/^(fit (?!.*--estimator [\w-]+( |$))(?!--resume).*)/, '$1 --trials 2'],
-  [/^(fit (?!.*--(estimator|time) ).* --trials 2)$/, '$1 --estimator decision-tree'],
-  [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
-  [/--rows \S+/, '--rows 100,200'],
-  [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|cifar10)) /, '$1 --rows 1k '],
-  [/^(run .*density) /, '$1 --rows 128 '],
-  // After half an epoch, a run would translate all test sentences.
-  [/^(run .*multi30k) /, '$1 --rows 320 '],
-  // One page of a system runs the network of images, the others a small one.
-  [/(--system (?!bsp )\S+ --workload) lenet-5\/mnist/, '$1 mlp/waveform'],
-  [/^(plan .*)(vgg-a-n|resnet-20)\/cifar10(?!.*--planner)/, '$1mlp/waveform'],
-  [/^((?:plan|compare|run(?=.*--system auto)) (?:--steps 2 )?--workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
-  [/--fabrics threads,mpi/, '--fabrics threads'],
-  [/(^compare .*)--systems bsp,\w+,\w+(?=.*--fault crash)/, '$1--systems bsp'],
-  [/--workers 1,2,4/, '--workers 1,2'],
-  [/(^compare .*)--systems bsp,ssp,asp,\S+/, '$1--systems bsp,topk'],
-  [/(^compare .*)--rows 100,200(?=.*--data)/, '$1--rows 40,80'],
-  [/(^compare .*)resnet-20\/cifar10/, '$1mlp/waveform'],
-  // Each case of a comparison starts a process.
-  [/(^compare .*)--workers (1,2|2,8)( |$)/, '$1--workers 2 '],
-  [/--hosts(-from)? \S+/, '--hosts localhost:2'],
-  [/--workers 24 --min-workers 8/, '--workers 2 --min-workers 1'],
-  // A square grid cannot have two workers, and neither can SEED with a server.
-  [/(?<!--system mm-(?:cannon|25d) .*)--workers (16|8|4|"\$SLURM_NTASKS")(?! --set servers)/, '--workers 2'],
-  [/--threads-per-process 8/, '--threads-per-process 1'],
-  [/\/shared\/runs/, 'runs'],
-  [/runs\/\S+ (images|data\/mnist)/, 'mine.onnx $1'],
-  [/mine\.onnx measured/, 'iris.onnx measured'],
-  [/runs\/(…|my-run|2026\S*)/, 'runs/people'],
-  [/^runs runs\/first runs\/second/, 'runs runs/people runs/clients'],
-  [/sequence=64/, 'rows=4'],
-  [/runs\/coin --environment \S+/, 'runs/pole --environment cart-pole'],
-]
-
-const shown = pages.flatMap((page) => {
-  // The README has commands in a table, too.
-  const inCells = page.path === 'README.md' ? Array.from(page.text.matchAll(/\| `(tutti .*?)`/g), ([, line = '']) => line) : []
-  const examples = page.path.endsWith('cli.md') ? [...page.text.matchAll(/^Examples:\n((?: {2}.*\n)+)/gm)] : []
-  const lines = examples.flatMap(([, block = '']) => commandLines(block).map((line) => line.replace(/\s{2,}.*$/, '')))
-  return [...commandsIn(page), ...inCells, ...lines].map((line) => line.replace(/^(npm run -s tutti --|npx tutti) /, 'tutti '))
-})
+const shown = pages.flatMap(commandsShownOn)
 const commands = [...new Set(shown)].filter((line) => !elsewhere.some(([pattern]) => pattern.test(line)))
+
+const firstOfFamily = (family: string) => Object.values(systems).find((system) => system.family === family && system.id !== 'solo')
+const handwritten = pages.filter(({ path }) => !path.startsWith('docs/systems/')).flatMap(commandsShownOn)
+
+function isOnlyPlanned(line: string): boolean {
+  const system = systems[/^tutti run --system (\S+) --workload \S+ --fabric threads( --workers \d+)?$/.exec(line)?.[1] ?? '']
+  return system !== undefined && system !== firstOfFamily(system.family) && !handwritten.includes(line)
+}
 
 beforeAll(async () => {
   await enterSandbox('manual-commands')
@@ -89,10 +56,19 @@ describe('commands of the manual', () => {
     expect(Object.keys(systems).filter((id) => !commands.some((line) => line.includes(`--system ${id} `)))).toEqual([])
   })
 
-  it.each(commands)('%s', async (line) => {
-    const text = lighter.reduce((light, [from, to]) => light.replace(from, to), withTinyModels(line.replace(/^tutti /, '')))
-    const args = Array.from(text.matchAll(/"([^"]*)"|(\S+)/g), ([, quoted, plain]) => quoted ?? plain ?? '')
-    const { exitCode, stderr } = await tutti(...args)
+  it.each(commands.filter((line) => !isOnlyPlanned(line)))('%s', async (line) => {
+    const { exitCode, stderr } = await tutti(...lightArguments(line))
     expect({ exitCode, stderr: exitCode === 0 ? '' : stderr }).toEqual({ exitCode: 0, stderr: '' })
+  })
+
+  const datasets: Record<string, Dataset> = {}
+
+  it.each(commands.filter(isOnlyPlanned))('plans %s', async (line) => {
+    const text = { type: 'string' } as const
+    const options = { system: text, workload: text, fabric: text, workers: text, steps: text, rows: text }
+    const { system = '', workload = '', workers = '1', rows } = parseArgs({ args: lightArguments(line).slice(1), options }).values
+    datasets[workload] ??= await workloadData(workloads[workload]!, rows === undefined ? undefined : Number(rows))
+    const spec = { system, fabric: 'threads', workers: Number(workers) } as const
+    expect(await planWorkload(workload, spec, datasets[workload])).toMatchObject({ ...spec, workload })
   })
 })

@@ -14,7 +14,7 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^(fit (?!.*--(estimator|time) ).* --trials 2)$/, '$1 --estimator decision-tree'],
   [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
-  [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|cifar10)) /, '$1 --rows 1000 '],
+  [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|quest|cifar10)) /, '$1 --rows 1000 '],
   [/^(run .*density) /, '$1 --rows 128 '],
   // After half an epoch, a run would translate all test sentences.
   [/^(run .*multi30k) /, '$1 --rows 320 '],

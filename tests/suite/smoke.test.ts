@@ -8,31 +8,38 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { suiteDocument } from '../../dist/experiments/suite/write-report.js'
 import { systems } from '../../dist/index.js'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
-import { runCommand, startCommand } from '../cli/start-command.ts'
+import { tutti } from '../cli/run-command.ts'
+import { startCommand } from '../cli/start-command.ts'
+import { skipsWithout } from '../skips-without.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-suite-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
 const out = join(home, 'smoke')
 const run = ['suite', 'run', '--preset', 'smoke', '--out', out]
+/** Three families, with a lost worker, two hosts and a simulated network. tests/contracts/systems.test.ts runs all systems. */
+const chosen = ['bsp', 'km-lloyd', 'lin-ols']
+const workloads = 'mlp/waveform,lenet-5/mnist,kmeans/blobs,ols/linear-small,ols/linear'
+const runChosen = [...run, '--systems', chosen.join(), '--workloads', workloads]
 type Results = ReturnType<typeof suiteDocument>
 const json = (...path: string[]): Pick<Results, 'rows'> => JSON.parse(readFileSync(join(...path), 'utf8'))
 
 describe('tutti suite', () => {
   it('is stopped, and then continues with the missing runs', { timeout: 600_000 }, async () => {
-    const first = startCommand(run)
-    await first.says('[3/')
+    const first = startCommand(runChosen)
+    await first.says('km-lloyd · threads ×2')
     first.child.kill('SIGINT')
     expect(await first.ended).toBe(130)
     const early = json(out, 'parts', 'smoke.json').rows
     expect(early.length).toBeGreaterThanOrEqual(3)
 
-    const { exitCode, stdout } = await runCommand([...run, '--json'])
+    const { exitCode, stdout } = await tutti(...runChosen, '--json')
     expect(exitCode).toBe(0)
     const { rows, missing, experiments }: Results = JSON.parse(stdout)
     expect(rows.slice(0, early.length)).toEqual(early)
     expect(rows.filter(({ status, loss }) => status !== 'done' || loss?.isMissed)).toEqual([])
     // Only what this machine lacks may be missing.
-    expect(missing.filter(({ reason }) => !/^(data|mpi|namespaces)/.test(reason))).toEqual([])
+    const wanted = missing.filter(({ system, workload }) => chosen.includes(system) && workloads.split(',').includes(workload))
+    expect(wanted.filter(({ reason }) => !/^(data|mpi|namespaces)/.test(reason))).toEqual([])
     const families = (ids: string[]) => new Set(ids.map((id) => systems[id].family))
     expect(families([...rows, ...missing].map(({ system }) => system))).toEqual(families(Object.keys(systems)))
     expect(experiments.map(({ outcome }) => outcome)).toEqual(Array(11).fill('unclear'))
@@ -48,7 +55,7 @@ describe('tutti suite', () => {
     expect(readFileSync(join(out, 'references.bib'), 'utf8')).toContain('@misc{km-lloyd,')
   })
 
-  it.skipIf(spawnSync('pdflatex', ['--version']).error)('writes LaTeX that compiles', () => {
+  it.skipIf(skipsWithout('pdfLaTeX', !spawnSync('pdflatex', ['--version']).error))('writes LaTeX that compiles', () => {
     const { status, stdout } = spawnSync('pdflatex', ['-interaction=nonstopmode', '-halt-on-error', 'tables.tex'], {
       cwd: out,
       encoding: 'utf8',
@@ -72,26 +79,27 @@ describe('tutti suite', () => {
     const earlier = join(home, 'earlier')
     cpSync(join(out, 'parts'), join(earlier, 'parts'), { recursive: true })
     const before = json(out, 'parts', 'smoke.json').rows
-    expect((await runCommand(['suite', 'run', '--out', out, '--redo', 'lin-ols', '--workloads', 'ols/linear-small'])).exitCode).toBe(0)
+    expect((await tutti('suite', 'run', '--out', out, '--redo', 'lin-ols', '--workloads', 'ols/linear-small')).exitCode).toBe(0)
     const renewed = json(out, 'parts', 'smoke.json').rows.filter(({ id }, at) => id !== before[at].id)
     expect(renewed.map(({ system, workers }) => `${system} ${workers}`)).toEqual(['lin-ols 1', 'lin-ols 2'])
     const against = ['suite', 'report', out, '--against', earlier, '--format', 'csv', '--json']
-    const changes = async () => JSON.parse((await runCommand(against)).stdout).changes
+    const changes = async () => JSON.parse((await tutti(...against)).stdout).changes
     expect(await changes()).toEqual([])
 
     const path = join(earlier, 'parts', 'smoke.json')
-    const rows = before.map((row) => (row.system === 'nb-sums' ? { ...row, bytesPerStep: 2 * row.bytesPerStep } : row))
+    const rows = before.map((row) => (row.workload === 'ols/linear-small' ? { ...row, bytesPerStep: 2 * row.bytesPerStep } : row))
     writeFileSync(path, JSON.stringify({ ...json(path), rows }))
-    expect(await changes()).toMatchObject([{ what: 'bytes per step', run: expect.stringContaining('nb-sums') }])
+    expect(await changes()).toMatchObject([{ what: 'bytes per step', run: expect.stringContaining('lin-ols') }])
   })
 
   it('repeats a noisy run only if asked to', async () => {
-    const path = join(out, 'runs', 'smoke', 'bayes-waveform-nb-sums-threads-1-600-s1', 'summary.json')
-    const idOfRun = () => json(out, 'parts', 'smoke.json').rows.find(({ system, workers }) => system === 'nb-sums' && workers === 1)!.id
+    const path = join(out, 'runs', 'smoke', 'ols-linear-small-lin-ols-threads-1-1000-s1', 'summary.json')
+    const idOfRun = () =>
+      json(out, 'parts', 'smoke.json').rows.find(({ workload, workers }) => workload === 'ols/linear-small' && workers === 1)!.id
     const ids = [idOfRun()]
     writeFileSync(path, JSON.stringify({ ...json(path), slowdown: 2 }))
     for (const flags of [[], ['--retry-noisy']]) {
-      expect((await runCommand([...run, '--systems', 'nb-sums', ...flags])).exitCode).toBe(0)
+      expect((await tutti(...run, '--workloads', 'ols/linear-small', ...flags)).exitCode).toBe(0)
       ids.push(idOfRun())
     }
     expect([ids[1] === ids[0], ids[2] === ids[0]]).toEqual([true, false])
@@ -128,7 +136,7 @@ describe('tutti suite', () => {
     [['report', home], 'has no folder parts/'],
     [['report', out, out], 'two folders have the part smoke'],
   ])('refuses %j in one line', async (args, line) => {
-    const { exitCode, stderr } = await runCommand(['suite', ...args])
+    const { exitCode, stderr } = await tutti('suite', ...args)
     expect([exitCode, stderr.trim().split('\n')]).toEqual([2, [expect.stringContaining(line)]])
   })
 })
