@@ -24,7 +24,7 @@ const sharingCommands = [
   'tests/systems/reinforcement/!(gymnasium|replacement|units).test.ts',
 ]
 
-/** Tests that download models or packages. */
+/** Tests that download models or packages. They share processes, too. */
 const online = ['tests/{pack,pretrained}/**/*.test.ts']
 
 const built = {
@@ -73,7 +73,7 @@ export default defineConfig({
     projects: [
       project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...sharing, ...sharingCommands, ...online], ...built }),
       project({ name: 'dist-commands', include: sharingCommands, isolate: false, ...built }),
-      project({ name: 'dist-online', include: online, ...built }),
+      project({ name: 'dist-online', include: online, isolate: false, ...built }),
       project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
       project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
       project({ name: 'src-shared', include: ['src/**/*.test.ts'], exclude: ['src/**/*.alone.test.ts'], isolate: false }),

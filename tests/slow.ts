@@ -182,6 +182,7 @@ export const slowFiles: readonly string[] = [
   'tests/hosts/own-rows.test.ts',
   'tests/hosts/restarts.test.ts',
   'tests/pack/missing-packages.test.ts',
+  'tests/pack/pack.test.ts',
   'tests/pretrained/fine-tuning.test.ts',
   'tests/pretrained/from-onnx.test.ts',
   'tests/pretrained/generation.test.ts',

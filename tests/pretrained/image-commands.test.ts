@@ -2,14 +2,13 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { loadModel } from '../../dist/index.js'
-import { runCommand } from '../cli/start-command.ts'
+import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
-import { tempFolder } from '../temp-folder.ts'
+import { workingFolder } from '../working-folder.ts'
 import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
 import { largestDifference } from './largest-difference.ts'
 
-const folder = tempFolder('image-commands')
-const tutti = (...args: string[]) => runCommand(args, folder)
+const folder = workingFolder('image-commands')
 const run = (flags: string) => tutti('run', '--model', tinyModel('resnet'), '--data', 'pets', ...flags.split(' '))
 
 beforeAll(async () => {

@@ -2,18 +2,17 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { data, loadModel, loadPretrained, readRun } from '../../dist/index.js'
-import { runCommand } from '../cli/start-command.ts'
+import { tutti } from '../cli/run-command.ts'
 import { hasData } from '../has-data.ts'
 import { hasHubModel } from '../hub.ts'
 import { slow } from '../slow.ts'
-import { tempFolder } from '../temp-folder.ts'
+import { workingFolder } from '../working-folder.ts'
 import { reviews, tinyEncoder } from './tiny-encoders.ts'
 import { tinyGpt2 } from './tiny-gpt2.ts'
 
-const folder = tempFolder('run-pretrained')
+const folder = workingFolder('run-pretrained')
 const lines = reviews(200).map(({ id, text, label }) => [id, text, label === 'good' ? 2000 : 1000, label])
 writeFileSync(join(folder, 'reviews.csv'), `id,text,price,label\n${lines.join('\n')}\n`)
-const tutti = (...args: string[]) => runCommand(args, folder)
 const run = (out: string, ...flags: string[]) => tutti('run', '--model', tinyEncoder(), '--data', 'reviews.csv', '--out', out, ...flags)
 const trainedOf = (out: string): string[] =>
   loadModel(join(folder, out)).model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : name))
