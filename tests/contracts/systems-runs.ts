@@ -9,7 +9,7 @@ import type { AnySystem } from '../../dist/systems/index.js'
 import { hasData } from '../has-data.ts'
 
 /** A small version of a workload, enough to show whether a system works. */
-interface Small {
+export interface Small {
   readonly options: WorkloadOptions
   /** The score to reach. Agents need more steps, so tests/systems/reinforcement checks theirs. */
   readonly reaches?: number
