@@ -35,7 +35,7 @@ test.for(['onnx', 'safetensors'])('a forest that is saved as %s accepts empty fi
 })
 
 test('an SVM has no probabilities, and no rule for missing values', async () => {
-  const model = await load(modelOf('SVC'))
+  const model = await load(modelOf('SVC'), { kind: 'onnx' })
   expect(model).toMatchObject({ hasProbabilities: false, acceptsMissing: false })
   await expect(model.predict([[Number.NaN, 0, 0]])).rejects.toThrow('fill its missing values')
 })
