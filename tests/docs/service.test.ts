@@ -50,7 +50,7 @@ it('returns the predictions as JSON', async () => {
   expect(probabilities.no + probabilities.yes).toBeCloseTo(1, 5)
 })
 
-it.each(['[{"Age": 3}]', '[{"age": [3]}]', '[{', 'null', '{"a": 1}', '7'])('responds with status 400 to %s', async (body) => {
+it.each(['[{"aeg": 3}]', '[{"age": [3]}]', '[{', 'null', '{"a": 1}', '7'])('responds with status 400 to %s', async (body) => {
   expect(await post(body)).toEqual({ status: 400, body: { error: expect.any(String) } })
 })
 
