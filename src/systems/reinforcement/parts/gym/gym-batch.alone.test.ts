@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { pythonProcesses, skipsAtari, skipsGymnasium, useGymnasium } from '../../../../../tests/gymnasium.ts'
-import { slow, slowExcept } from '../../../../../tests/slow.ts'
+import { slow } from '../../../../../tests/slow.ts'
 import { inRunScope } from '../../../../base/memory/run-scope.ts'
 import { rng } from '../../../../base/rng.ts'
 import { type EnvironmentBatch, hasEnded, openEnvironments } from '../environment-batch.ts'
@@ -42,7 +42,7 @@ describe.skipIf(skipsGymnasium)('environments in Python', { timeout: 120_000 }, 
   it.each([
     ['gym:CartPole-v1', cartPole, (seen: number[]) => seen.map((value) => 10 * value + 0.5)],
     ['gym:Pendulum-v1', pendulum, ([cos, sin, spin]: number[]) => [Math.atan2(sin, cos) / (2 * Math.PI) + 0.5, spin / 2 + 0.5]],
-  ] as const)('%s follows the trajectory of our own version', slowExcept(0), async (id, spec, uniforms) => {
+  ] as const)('%s follows the trajectory of our own version', slow, async (id, spec, uniforms) => {
     await withBatch(id, 2, (theirs, info) => {
       expect([info.observation, info.actions, info.bounds]).toEqual([spec.observation, spec.actions, spec.bounds])
       const [width, random] = [spec.observation[0], rng(2)]
