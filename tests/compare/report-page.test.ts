@@ -71,10 +71,11 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
 
   const kinds = ['metric-time', 'metric-epoch', 'throughput', 'efficiency', 'bytes', 'rounds', 'step', 'timeline', 'cpu', 'memory']
 
-  // A theme changes only colours, so each width is drawn in one of them.
   it.each([
     [1200, 'light'],
+    [400, 'light'],
     [400, 'dark'],
+    [1200, 'dark'],
   ] as const)('draws every chart of every case at %i pixels, %s', slowExcept(0), async (width, scheme) => {
     const { page, problems } = await open(defaultComparison({ repeats: 2, cores: 4 }), width, scheme)
     for (let i = 0; i < 4; i++) {
