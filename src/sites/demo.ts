@@ -16,7 +16,7 @@ import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './lo
 import { usualColumns } from './site/join-group.ts'
 import { frequent, readTable } from './site/own-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
-import { most } from './shared/request.ts'
+import { most } from './shared/fields.ts'
 
 const mostDemoSites = 50
 const { leastRows, leastCount } = completeRules({ tables: {} })

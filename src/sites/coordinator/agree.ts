@@ -5,7 +5,8 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import type { TableOptions } from '../group-types.ts'
-import { type AgreedColumn, type Description, most, type Selection } from '../shared/request.ts'
+import { most } from '../shared/fields.ts'
+import type { AgreedColumn, Description, Selection } from '../shared/selection.ts'
 
 export interface Agreement {
   readonly columns: readonly AgreedColumn[]

@@ -4,7 +4,7 @@ import { joinWords } from '../../base/text/format.ts'
 import { mainScore } from '../../estimators/trust/held-out-scores.ts'
 import type { GroupOptions, GroupTable, Group as PublicGroup, TableOptions } from '../group-types.ts'
 import { requireName } from '../link/identity.ts'
-import type { Description } from '../shared/request.ts'
+import type { Description } from '../shared/selection.ts'
 import { agreeOn, doubtsAbout } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
@@ -22,8 +22,8 @@ const tableOptions = {
 
 /** The coordinator of a group. Its broker runs until it is closed. */
 export class Group implements PublicGroup {
-  readonly #hub: Hub
-  readonly #patience: Patience
+  readonly hub: Hub
+  readonly patience: Patience
   #closed: Promise<void> | undefined
 
   static async open(name: string, options: GroupOptions = {}): Promise<Group> {
@@ -33,12 +33,12 @@ export class Group implements PublicGroup {
   }
 
   private constructor(hub: Hub, patience: Patience) {
-    this.#hub = hub
-    this.#patience = patience
+    this.hub = hub
+    this.patience = patience
   }
 
   get sites(): readonly string[] {
-    return siteNames(this.#hub)
+    return siteNames(this.hub)
   }
 
   async table(name: string, options: TableOptions = {}): Promise<GroupTable> {
@@ -57,19 +57,19 @@ export class Group implements PublicGroup {
     if (sites.length < 2)
       throw new ConfigError(`group: it has ${joinWords(sites) || 'no site'} — expected at least two sites (add one with tutti group admit)`)
     const table = requireName('group.table', name)
-    const { results } = await askSites(this.#hub, { task: 'describe', table, target, isPrivate: epsilon !== undefined }, this.#patience)
+    const { results } = await askSites(this.hub, { task: 'describe', table, target, isPrivate: epsilon !== undefined }, this.patience)
     if (results.some(({ description }) => !description)) throw new ProtocolError('sites: a site has not described its table')
     const described = new Map(sites.map((site, rank): [string, Description] => [site, results[rank]!.description!]))
     const { ranges, columns, ...agreed } = agreeOn(described, options)
     const doubts = doubtsAbout(described, [...columns.map((column) => column.name), target ?? ''])
-    for (const doubt of doubts) this.#patience.onNote(doubt)
+    for (const doubt of doubts) this.patience.onNote(doubt)
     const leastCount = Math.max(...[...described.values()].map((each) => each.leastCount))
     const selection = { table, columns: [...columns], ...agreed, heldOut, leastCount, epsilon }
-    return Object.assign(await SiteTable.open(this.#hub, this.#patience, selection, ranges), { doubts })
+    return Object.assign(await SiteTable.open(this.hub, this.patience, selection, ranges), { doubts })
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#hub[Symbol.asyncDispose]()
+    this.#closed ??= this.hub[Symbol.asyncDispose]()
     return this.#closed
   }
 

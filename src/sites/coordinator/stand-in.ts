@@ -16,7 +16,7 @@ import { SimpleImputer } from '../../data/preprocessing/simple-imputer.ts'
 import { StandardScaler } from '../../data/preprocessing/standard-scaler.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import { agreedDataset, type Fill } from '../shared/agreed-dataset.ts'
-import { type AgreedColumn, offeredSteps, type Selection } from '../shared/request.ts'
+import { type AgreedColumn, offeredSteps, type Selection } from '../shared/selection.ts'
 import type { ColumnSummary } from '../shared/summary.ts'
 
 /** @param summary - Of the columns, and then of the target */

@@ -5,7 +5,7 @@ import type { SpreadOptions, TrainSpec } from '../../run/options/spec.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, isOwnSystem } from '../../systems/index.ts'
 import { defaultOptions, offeredSystem } from '../shared/offered.ts'
-import type { Training } from '../shared/request.ts'
+import type { Training } from '../shared/training.ts'
 import type { RecordSpec } from './launch-sites.ts'
 import type { SiteTable } from './site-table.ts'
 

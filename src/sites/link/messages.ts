@@ -5,7 +5,10 @@
  *     each site           ◀─── keys        ◀─── keys        ◀─── term              ◀─── done
  */
 import * as v from 'valibot'
-import { count, description, list, numbers, request, tensors, text } from '../shared/request.ts'
+import { count, list, numbers, tensors, text } from '../shared/fields.ts'
+import { request } from '../shared/request.ts'
+import { description } from '../shared/selection.ts'
+import { ownScores } from '../shared/score-request.ts'
 import { member, mostSites, name, token } from './identity.ts'
 
 const attempt = v.pipe(v.string(), v.regex(/^[\da-f]{16}$/))
@@ -51,6 +54,8 @@ export const fromSite = v.variant('type', [
   message('done', {
     attempt,
     description: v.optional(description),
+    /** Only with the rule `share`. */
+    ownScores: v.optional(ownScores),
     usage: v.optional(usage),
     state: v.optional(tensors),
     /** The epsilon and the noise of this run. */

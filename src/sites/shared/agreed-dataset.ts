@@ -2,7 +2,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import type { DateOrder } from '../../data/dates/date-text.ts'
 import { denseRows, lazyTensor } from '../../data/disk/lazy-tensor.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
-import type { Selection } from './request.ts'
+import type { Selection } from './selection.ts'
 
 /** Writes the rows `[start, end)` when they are needed. */
 export type Fill = Parameters<typeof denseRows>[1]

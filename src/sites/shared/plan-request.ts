@@ -21,7 +21,8 @@ import { assembleModel } from '../../run/train-result.ts'
 import { encode } from '../link/codec.ts'
 import { digestOf } from '../link/identity.ts'
 import { requireOffered } from './offered.ts'
-import type { RequestFor, Training } from './request.ts'
+import type { RequestFor } from './request.ts'
+import type { Training } from './training.ts'
 
 /** The facts that are not in the request. */
 export interface Place {

@@ -2,35 +2,19 @@
 import { errorToJSON } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted, joinWords } from '../../base/text/format.ts'
-import { TrainedModel } from '../../nn/inference/trained-model.ts'
-import type { Done } from '../link/messages.ts'
 import { offeredSystems, requireOffered, requireOfferedEstimator } from '../shared/offered.ts'
-import { asTokens } from '../shared/pretrained.ts'
-import type { Network, Request, RequestFor, Selection } from '../shared/request.ts'
-import { scoringCost, sendScores } from '../shared/scores.ts'
+import type { Request, RequestFor } from '../shared/request.ts'
+import type { Selection } from '../shared/selection.ts'
+import type { Network } from '../shared/training.ts'
 import { summarise } from '../shared/summary.ts'
 import { awaitAnswer, isApproved, type Question, questionOf, shortId, smallestChange, writeQuestion } from './approvals.ts'
-import { requireBudget, spend } from './ledger.ts'
-import { estimatorAt, networkAt, ownNetwork, prepared } from './own-model.ts'
-import type { OwnTable, Selected } from './own-table.ts'
+import type { Selected } from './own-table.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
-import type { SiteAttempt } from './site-attempt.ts'
+import { countAtSite, describeAtSite } from './describe-at-site.ts'
+import { scoreAtSite } from './score-at-site.ts'
+import { selectRows } from './select-rows.ts'
+import type { Outcome, Task } from './task.ts'
 import { trainAtSite } from './train-at-site.ts'
-
-/** A request at a site that trusts its group. */
-export interface Task {
-  readonly attempt: SiteAttempt
-  /** The name of the site. */
-  readonly name: string
-  readonly dir: string
-  readonly rules: Rules
-  readonly table: OwnTable
-  readonly rank: number
-  /** Tells the owner, and writes the log. */
-  note(text: string): void
-  /** Calls `work` if the coordinator reports that the run is complete. */
-  onFinished(work: () => void): void
-}
 
 const modelsOfFamilies: Readonly<Record<string, string>> = {
   ...{ linear: 'a linear model', boosting: 'boosted trees', clustering: 'k-means' },
@@ -54,22 +38,18 @@ export function requestText(request: Request): string {
 }
 
 /** @throws {Refusal} if a rule forbids the request */
-export async function carryOut(task: Task): Promise<Omit<Done, 'type' | 'attempt'>> {
+export async function carryOut(task: Task): Promise<Outcome> {
   const { attempt, rules, table } = task
   const { request } = attempt.start
   const { leastCount } = rules
   const isPrivate = request.task === 'describe' ? request.isPrivate : request.epsilon !== undefined
   refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (pass --epsilon)')
-  if (request.task === 'describe')
-    return { description: isPrivate ? table.describeByRules(request.target, leastCount) : table.describe(request.target, leastCount) }
+  if (request.task === 'describe') return { description: describeAtSite(request, task) }
 
   refuseUnless(request.leastCount >= leastCount, `it describes no fewer than ${leastCount} rows at once`)
-  const { train, test } = await selectRows(request, task)
-  if (request.task === 'count') {
-    for (const text of table.mismatches(request)) task.note(text)
-    return { description: { columns: [], rows: [train.length, test.length], leastCount } }
-  }
-  if (request.task === 'score') return await score(request, task, request.heldOut > 0 ? test : train)
+  const { train, test } = await approvedRows(request, task)
+  if (request.task === 'count') return await countAtSite(request, task, { train, test })
+  if (request.task === 'score') return await score(request, task, { train, test })
   if (request.task === 'summarise') {
     refuseUnless(!isPrivate, 'statistics of the columns have no noise')
     const sum = await attempt.openSums()
@@ -97,18 +77,14 @@ function openly<Result>(check: () => Result): Result {
   }
 }
 
-async function selectRows(request: Selection, task: Task): Promise<Selected> {
+async function approvedRows(request: Selection, task: Task): Promise<Selected> {
   const { dir, table, rules } = task
-  const { train, test } = table.select(request, task.name, task.attempt.secretFor('held-out rows'))
-  const { leastRows, leastCount } = rules
-  refuseUnless(train.length + test.length >= leastRows, `it has fewer than ${leastRows} usable rows in ${request.table}`)
-  const isEnough = train.length >= leastCount && (request.heldOut === 0 || test.length >= leastCount)
-  refuseUnless(isEnough, `it would train on or hold out fewer than ${leastCount} rows (hold out another share)`)
+  const { train, test } = selectRows(request, task)
   const usable = Uint32Array.from([...train, ...test], (row) => table.ids[row]!)
   const change = smallestChange(dir, usable)
   const risk = 'so the difference of the results can reveal them'
   const text = `use rows of ${request.table} that differ from those of an earlier request in only ${counted(change.rows, 'row')}, ${risk}`
-  if (change.rows < leastRows) await ask(task, questionOf(change.id, text))
+  if (change.rows < rules.leastRows) await ask(task, questionOf(change.id, text))
   change.remember()
   return { train, test }
 }
@@ -153,25 +129,12 @@ const allowsNetworks = ({ systems }: Rules): boolean =>
     ({ id, kind, family }) => (kind === 'deep' || family === 'federated') && (systems === 'any' || systems.includes(id)),
   )
 
-async function score(request: RequestFor<'score'>, task: Task, numbers: Int32Array): Promise<object> {
-  const { attempt, dir, rules, table } = task
-  const { model, epsilon, target, columns } = request
+async function score(request: RequestFor<'score'>, task: Task, rows: Selected): Promise<Outcome> {
+  const { rules } = task
+  const { model, epsilon, target } = request
   refuseUnless(epsilon === undefined || target?.classes, 'with differential privacy, it scores only classes')
   if ('estimator' in model) openly(() => requireOfferedEstimator(model.estimator))
   else refuseUnless(allowsNetworks(rules), 'its rules allow no system for networks')
   await ask(task, scoringQuestion(request, 'estimator' in model ? undefined : model.model))
-  const cost = epsilon === undefined ? undefined : scoringCost(epsilon)
-  if (cost) requireBudget(dir, rules, cost)
-  const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
-  await using network = given instanceof TrainedModel ? given : undefined
-  const texts = network?.table.text && table.textsOf(columns[0]?.name ?? '', numbers)
-  refuseUnless(!texts || !request.ranksColumns, 'a model of texts has no columns to rank')
-  const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)
-  // A graph can mix the rows of a batch, but the noise covers only one prediction for each row.
-  const options = { intraOpThreads: rules.cores, ...(cost && { batchSize: 1 }) }
-  const predicting = 'estimator' in model ? estimatorAt(model.estimator, model.bytes, prepare) : networkAt(network!, prepare, options)
-  const sum = await attempt.openSums()
-  if (cost) spend(dir, cost)
-  await sendScores(request, table.rowsOf(request, numbers), predicting, sum)
-  return {}
+  return await scoreAtSite(request, task, rows)
 }

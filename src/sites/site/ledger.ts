@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { formatNumber } from '../../base/text/format.ts'
 import { epsilonOfAll, type NoisySteps } from '../../engine/privacy/accountant.ts'
 import { readChecked, writePrivate } from '../link/private-files.ts'
-import { count } from '../shared/request.ts'
+import { count } from '../shared/fields.ts'
 import { refuseUnless, type Rules } from './rules.ts'
 
 const ledger = v.array(v.strictObject({ noise: v.number(), sampleRate: v.number(), steps: count }))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Selection } from '../shared/request.ts'
+import type { Selection } from '../shared/selection.ts'
 import { OwnTable } from './own-table.ts'
 
 const table = await OwnTable.open({ file: 'examples/customers.csv', columns: ['age'], ranges: {}, read: {} })

@@ -12,7 +12,8 @@ import { type Column, type Table, tableOf } from '../../data/preprocessing/table
 import { findReader } from '../../data/readers/find-reader.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { agreedDataset } from '../shared/agreed-dataset.ts'
-import { type AgreedColumn, type Description, most, type Selection } from '../shared/request.ts'
+import { most } from '../shared/fields.ts'
+import type { AgreedColumn, Description, Selection } from '../shared/selection.ts'
 import { Refusal, refuseUnless, type TableRules } from './rules.ts'
 
 /** As in the readers, a target with at most this many different integers has classes. */

@@ -6,7 +6,7 @@ import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { name } from '../link/identity.ts'
 import { readChecked } from '../link/private-files.ts'
 import { offeredSystems } from '../shared/offered.ts'
-import { count, label, list, most } from '../shared/request.ts'
+import { count, label, list, most } from '../shared/fields.ts'
 
 const atLeast = (least: number, usual: number) => v.optional(v.pipe(count, v.minValue(least)), usual)
 const bounds = v.pipe(
@@ -33,6 +33,8 @@ const rules = v.strictObject({
   leastRows: atLeast(1, 100),
   leastCount: atLeast(1, 10),
   approve: v.optional(v.boolean(), true),
+  /** Whether the coordinator may see the scores of this site, and which of its columns differ from the group's. */
+  share: v.optional(v.boolean(), false),
   /** The budget for differential privacy. If it is set, the site accepts only private requests. */
   epsilon: v.nullish(v.pipe(v.number(), v.gtValue(0)), null),
   delta: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), 1e-5),

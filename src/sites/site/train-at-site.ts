@@ -21,7 +21,7 @@ import { hashOfRequest, planRequest } from '../shared/plan-request.ts'
 import { asTokens } from '../shared/pretrained.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { scoringCost } from '../shared/scores.ts'
-import type { Task } from './carry-out.ts'
+import type { Outcome, Task } from './task.ts'
 import { requireBudget, spend } from './ledger.ts'
 import { ownNetwork, prepared } from './own-model.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
@@ -33,7 +33,7 @@ const rowClip = 1
 /** The file beside a checkpoint with the hash of the totals that it has learned from. */
 const historyFile = 'totals.hash'
 
-export async function trainAtSite(request: RequestFor<'train'>, task: Task, numbers: Int32Array): Promise<Omit<Done, 'type' | 'attempt'>> {
+export async function trainAtSite(request: RequestFor<'train'>, task: Task, numbers: Int32Array): Promise<Outcome> {
   const { attempt, dir, rules, table, rank } = task
   const { members, run = '', step } = attempt.start
   const given = request.training.job
