@@ -20,13 +20,13 @@ export interface Reading {
   readonly ifNull?: Readonly<Record<string, unknown>>
 }
 
-/** Checks the options of a constructor, and adds the defaults. Also returns all aliases. @throws {ConfigError} for an invalid option */
+/** Checks the options of a constructor, and adds the defaults. `chosen` has no defaults. @throws {ConfigError} for an invalid option */
 export function readOptions<Options extends object>(
   who: string,
   defaults: Options,
   given: object,
   { known = {}, aliases = {}, ifNull = {} }: Reading,
-): { readonly options: Options; readonly aliases: Readonly<Record<string, string>> } {
+): { readonly options: Options; readonly chosen: object; readonly aliases: Readonly<Record<string, string>> } {
   const all = { ...aliases, ...('seed' in defaults && { randomState: 'seed' }) } as Readonly<Record<string, string>>
   const kindOf = (name: string) => known[name] ?? true
   const kindsOf = [...Object.keys(defaults).map((name) => [name, name]), ...Object.entries(all)].map(([name, own]) => [name, kindOf(own)])
@@ -45,7 +45,8 @@ export function readOptions<Options extends object>(
   const set = plain.flatMap(([name, value]) => (value === undefined ? [] : [[all[name] ?? name, value] as const]))
   const twice = set.find(([name], at) => set.findIndex(([other]) => other === name) < at)
   if (twice) throw new ConfigError(`${who}: ${twice[0]} is set twice, under different names — expected only one of them`)
-  return { options: { ...defaults, ...Object.fromEntries(set) }, aliases: all }
+  const chosen = Object.fromEntries(set)
+  return { options: { ...defaults, ...chosen }, chosen, aliases: all }
 }
 
 /** Splits a table with the default and the check of each option. An option without a check accepts any value. */

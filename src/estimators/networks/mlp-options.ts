@@ -51,6 +51,9 @@ export interface MLPOptions {
   readonly seed?: number
 }
 
+/** The rows of a batch if `batchSize` is `auto`. */
+export const autoBatchSize = 200
+
 const belowOne: Kind = { expected: 'a number of at least 0 and below 1', fits: (value) => kinds.share.fits(value) && value !== 1 }
 const properFraction: Kind = { expected: 'a number above 0 and below 1', fits: (value) => belowOne.fits(value) && value !== 0 }
 const countOrAuto: Kind = { expected: 'a positive integer or "auto"', fits: (value) => value === 'auto' || kinds.count.fits(value) }

@@ -20,7 +20,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { perceptron } from '../../nn/models/perceptron.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { mlpDefaults, mlpKinds, type MLPOptions, planMlp } from './mlp-options.ts'
+import { autoBatchSize, mlpDefaults, mlpKinds, type MLPOptions, planMlp } from './mlp-options.ts'
 import { forGradientSteps, type UnitLimits } from '../warn-of-units.ts'
 
 /** Options of {@link MLPRegressor}. */
@@ -221,7 +221,7 @@ async function learnFederated(
   const { hiddenLayerSizes, activation, dropout, alpha, weightDecay, learningRateInit, beta1, beta2, epsilon, ...more } = estimator.options
   const classes = data.classes?.length ?? 0
   const shape = { features: widthOf(data), hidden: [hiddenLayerSizes].flat(), outputs: classes > 2 ? classes : 1, activation, dropout }
-  const batchSize = Math.min(more.batchSize === 'auto' ? 200 : more.batchSize, data.rows)
+  const batchSize = Math.min(more.batchSize === 'auto' ? autoBatchSize : more.batchSize, data.rows)
   // The estimators halve the squared error, as scikit-learn does, but clients do not.
   const halved = classes > 0 ? 1 : 2
   const adam = { learningRate: learningRateInit, beta1, beta2, epsilon }

@@ -10,16 +10,14 @@ import type { RunOptions } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
 import { isRefusal } from './gather.ts'
 import { scoreModel } from './score-model.ts'
+import { workloadAtSites } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
-import { defaultNetworkSystem, leastBatch } from './train-network.ts'
+import { defaultNetworkSystem } from './train-network.ts'
 
 /** Rows from which a workload can take its head and its defaults. They count as divided already. */
 export async function rowsForWorkload(table: SiteTable): Promise<Dataset> {
   return changeDataset((await table.prepare([], 'scaled')).rows, { test: table.dataset('test') })
 }
-
-/** A federated system makes this many rounds, unless the user sets their number. */
-const rounds = 10
 
 /** @param note - Receives a line if the model cannot be scored, or a file cannot be written */
 export async function runGroupNetwork(
@@ -30,11 +28,8 @@ export async function runGroupNetwork(
   note: (text: string) => void,
 ): Promise<RunRecord> {
   const system = findSystem(options.system ?? defaultNetworkSystem(table))
-  const globalBatchSize = Math.max(workload.recipe.globalBatchSize ?? 0, leastBatch(table, system))
-  const epochs = system.kind === 'roles' ? Math.min(rounds, workload.epochs) : workload.epochs
   const data = table.dataset()
-  const fitting = { ...workload, epochs, recipe: { ...workload.recipe, globalBatchSize } }
-  const { evaluateEvery: _, ...spec } = trainSpec(fitting, { ...options, system }, data)
+  const { evaluateEvery: _, ...spec } = trainSpec(workloadAtSites(table, workload, system), { ...options, system }, data)
   const { model, ...record } = await table.train(spec, { ...run, workload: workload.id })
   describeRows(options.out, data, note)
   if (record.summary.status !== 'done') return record

@@ -24,6 +24,7 @@ import type { Agreement } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
 import { runAtSites } from './launch-sites.ts'
+import { estimatorDefaults } from './site-defaults.ts'
 import { automaticAtSites, needsQuantiles, requireOfferedStep, standIn, summaryOfRanges } from './stand-in.ts'
 import { trainNetwork } from './train-network.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
@@ -140,7 +141,7 @@ export class SiteTable implements EstimatorDelegate {
     const prepared = await this.prepare(steps, last.takes, how.signal)
     const system = how.system ?? (isPrivate ? 'fl-secagg' : offeredEstimators[name])
     const delegate = { fit: (spec: FitSpec, options: RunOptions) => this.#fit(prepared, spec, options), train: this.train }
-    await last.fit(this.#marked(prepared.rows, delegate), { ...how, ...present({ system }) })
+    await last.fitWithDefaults(estimatorDefaults(this, name), this.#marked(prepared.rows, delegate), { ...how, ...present({ system }) })
     if (last.lastRun?.config.fabric !== 'sites') throw new ConfigError(`sites: ${name} cannot use the rows of sites with these options`)
     return prepared.steps
   }

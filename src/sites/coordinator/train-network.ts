@@ -9,20 +9,16 @@ import { checkTrainSpec } from '../../run/options/check-train-spec.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
 import { inUnitsOf, preprocess } from '../../run/prepare/preprocess.ts'
 import { type TrainRun, trainRunOf } from '../../run/train-result.ts'
-import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import { asTokens, pretrainedHash } from '../shared/pretrained.ts'
 import type { AgreedColumn } from '../shared/selection.ts'
 import type { Network, Training } from '../shared/training.ts'
 import { runAtSites } from './launch-sites.ts'
+import { defaultBatch } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 
 export const defaultNetworkSystem = ({ selection }: SiteTable): string => (selection.epsilon === undefined ? 'local' : 'fl-secagg')
-
-/** The smallest global batch that the sites accept. A federated system takes that number as the batch of each site, and sums whole rounds. */
-export const leastBatch = ({ selection, sizes }: SiteTable, { kind }: AnySystem): number =>
-  kind === 'deep' ? selection.leastCount * sizes.length : 0
 
 export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
   checkTrainSpec(spec)
@@ -39,7 +35,7 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
     metric,
     gradClipNorm,
     gradClipValue,
-    globalBatchSize: spec.globalBatchSize ?? Math.max(64, leastBatch(table, findSystem(system))),
+    globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64),
   }
   const job = { kind: 'train', network: networkOf(network), until, ...present(settings) } as unknown as Training['job']
   const request = { ...table.trainingRequest(steps, { ...common, job }), ...(columns && { columns }) }

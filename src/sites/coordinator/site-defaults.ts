@@ -1,0 +1,48 @@
+/** The defaults of a training that differ between sites. An option that the user has set always wins. */
+import { sumOf } from '../../base/sums.ts'
+import { autoBatchSize } from '../../estimators/networks/mlp-options.ts'
+import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import type { OfferedName } from '../shared/offered.ts'
+import type { SiteTable } from './site-table.ts'
+
+/**
+ * With differential privacy, each round needs more noise in all the others, so a run is short. Adam divides a step by the size of its
+ * noise, so one learning rate suits any epsilon and any table, as long as the number of steps is the same.
+ */
+const withNoise = { rounds: 10, stepsPerRound: 16, learningRate: 0.02 } as const
+
+const isPrivate = ({ selection }: SiteTable): boolean => selection.epsilon !== undefined
+
+/** The batch of a federated system is that of one site. With this one, an epoch has as many steps as with pooled rows. */
+const batchOfSite = ({ sizes }: SiteTable, pooledBatch: number): number => Math.ceil(pooledBatch / sizes.length)
+
+/** The batch with which the site of an average row takes `stepsPerRound` steps. */
+function privateBatch({ sizes }: SiteTable): number {
+  const rows = sizes.map(([train]) => train)
+  return Math.ceil(sumOf(rows.map((count) => count ** 2)) / sumOf(rows) / withNoise.stepsPerRound)
+}
+
+/** The default of `globalBatchSize`. @param pooledBatch - Its default for rows in one place */
+export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number): number {
+  if (system.kind === 'deep') return Math.max(pooledBatch, table.selection.leastCount * table.sizes.length)
+  return isPrivate(table) ? Math.min(pooledBatch, privateBatch(table)) : batchOfSite(table, pooledBatch)
+}
+
+/** Adapts the workload of `tutti run` to the sites. A model that is trained already keeps its small learning rate. */
+export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system: AnySystem): OwnWorkload {
+  const { recipe } = workload
+  if (!isPrivate(table) || workload.model(table.dataset()) instanceof TrainedModel)
+    return { ...workload, recipe: { ...recipe, globalBatchSize: defaultBatch(table, system, recipe.globalBatchSize) } }
+  const optimizer = { ...recipe.optimizer, learningRate: withNoise.learningRate }
+  return { ...workload, epochs: withNoise.rounds, recipe: { ...recipe, optimizer, globalBatchSize: privateBatch(table) } }
+}
+
+/** The options of an estimator whose defaults differ. */
+export function estimatorDefaults(table: SiteTable, name: OfferedName): object {
+  const { rounds: maxIter, learningRate: learningRateInit } = withNoise
+  if (!name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
+  if (!isPrivate(table)) return { batchSize: batchOfSite(table, autoBatchSize) }
+  return { maxIter, learningRateInit, learningRate: 'cosine', batchSize: privateBatch(table) }
+}
