@@ -91,6 +91,8 @@ export interface Dataset {
   readonly missingTexts?: readonly string[]
   /** The decimal separator of the file, if it is a comma. */
   readonly decimal?: ','
+  /** Whether a model of these rows matches categories and classes in any case, as the sites of a group do (default: false). */
+  readonly ignoresCase?: boolean
   /** Number of feature values that are NaN because they are missing in the file (default: 0). */
   readonly missingValues?: number
   /** The assumptions that the reader made because the file is ambiguous. */

@@ -26,9 +26,9 @@ export function makeDataset(given: GivenParts, knownHash?: string): Dataset {
 /** Copies a dataset with some fields replaced; `undefined` removes a field. Unlike a spread, this does not compute the old hash. */
 export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, knownHash?: string): Dataset {
   const { name, features, target, classes, featureNames, vocabulary, table, edges, order, categories, missingValues, normalize } = dataset
-  const { source, test, assumed, scaled, targetName, dates, amounts, missingTexts, decimal, columnNumbers } = dataset
+  const { source, test, assumed, scaled, targetName, dates, amounts, missingTexts, decimal, columnNumbers, ignoresCase } = dataset
   const names = { name, targetName, classes, featureNames, columnNumbers, vocabulary, categories, dates, amounts, missingTexts, assumed }
-  const own = { ...names, decimal, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
+  const own = { ...names, decimal, ignoresCase, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
   // The declared types do not apply to new columns.
   const declared = 'featureNames' in changes && 'features' in changes ? undefined : dataset.declared
   const changed = makeDataset({ ...own, declared, ...changes }, knownHash)

@@ -44,3 +44,13 @@ export function truthOf(word: string): number | undefined {
   const place = truths.findIndex((spellings) => spellings.includes(word))
   return place < 0 ? undefined : place
 }
+
+/** A form that is the same for a word in any case. It passes through upper case, in which `ß` is `SS`. */
+export const foldCase = (word: string): string => word.toUpperCase().toLowerCase().normalize()
+
+/** Returns a function that gives the position of a word in any case, or −1. An exact match takes precedence. */
+export function anyCaseFinder(words: readonly string[]): (word: string) => number {
+  const exact = new Map(words.map((word, at) => [word, at]))
+  const folded = new Map(words.map((word, at) => [foldCase(word), at]))
+  return (word) => exact.get(word) ?? folded.get(foldCase(word)) ?? -1
+}

@@ -1,4 +1,5 @@
-import { alignClasses } from '../data/rows/align-classes.ts'
+import { ignoresCase } from '../data/preprocessing/table.ts'
+import { alignClasses, withCaseOf } from '../data/rows/align-classes.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { storedValues, tensorBlocks } from '../data/disk/blocks.ts'
 import { changeDataset } from '../data/make-dataset.ts'
@@ -46,7 +47,8 @@ export abstract class Classifier<Options extends object, Model> extends Estimato
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
-    return shareRight(this.bestClasses(x), this.classes_, data, y !== undefined, scoreOptions(this, weighted))
+    const truth = ignoresCase(this.seen.columns) ? withCaseOf(data, this.classes_.map(String)) : data
+    return shareRight(this.bestClasses(x), this.classes_, truth, y !== undefined, scoreOptions(this, weighted))
   }
 
   /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */

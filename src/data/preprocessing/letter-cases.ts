@@ -16,6 +16,12 @@ export function spelledInCases(word: string): readonly string[] {
   return [...new Set(forms.map(lowerEnglish))].filter((form) => form.toLowerCase().normalize() === word)
 }
 
+/** A word in lower case, in upper case, with a capital, and with a capital in each of its parts. */
+export function usualCases(word: string): readonly string[] {
+  const lower = word.toLowerCase()
+  return [lower, upper(word), capitalised(lower), lower.replace(/\p{L}+/gu, capitalised)]
+}
+
 function inAllCases(word: string, letters: number): string[] {
   return Array.from({ length: 2 ** letters }, (_, choice) => {
     let at = 0

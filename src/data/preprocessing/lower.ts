@@ -11,6 +11,7 @@ import { ConfigError } from '../../base/errors.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import { applySteps, areInOrder } from './apply-steps.ts'
 import type { Fitted } from './fitted.ts'
+import { usualCases } from './letter-cases.ts'
 import { elementKinds, type Part, type Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { type ColumnInfo, missingTexts, numbersIn } from './table.ts'
@@ -49,6 +50,9 @@ export function lowerPreparation(
     const codes = new Map(missingTexts([column]).map((text) => [text, Number.NaN]))
     for (const [code, word] of words.entries())
       for (const spelling of spellingsOf(word)) if (spelling === word || !known.has(spelling)) codes.set(spelling, code)
+    // ONNX has no portable way to ignore case, so the graph lists the usual forms.
+    if (column.ignoresCase)
+      for (const [code, word] of words.entries()) for (const form of usualCases(word)) if (!codes.has(form)) codes.set(form, code)
     const attributes = { keys_strings: [...codes.keys()], values_floats: { floats: [...codes.values()] }, default_float: { float: -1 } }
     const code = onnx.emit('LabelEncoder', [inputs[at]], attributes, 'ai.onnx.ml')
     return dtype === 'float32' ? code : onnx.emit('Cast', [code], { to: elementKinds[dtype] })

@@ -9,7 +9,7 @@ import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
 import { warnOnce } from '../../base/warn.ts'
-import { findCategory, findSpelling, truthOf } from '../spellings.ts'
+import { anyCaseFinder, findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
 import { faultText, listed, shownText, brief } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
@@ -34,7 +34,12 @@ export interface ColumnInfo {
   readonly missing?: readonly string[]
   /** The type that the user gave to the column. It overrides every guess. */
   readonly declared?: DeclaredType
+  /** Whether categories match in any case. All columns of a table have the same value, which also holds for its classes. */
+  readonly ignoresCase?: boolean
 }
+
+/** Whether a model with these training columns matches classes in any case. */
+export const ignoresCase = (columns: readonly ColumnInfo[] = []): boolean => columns[0]?.ignoresCase === true
 
 /** A column with the values of some rows. A missing value is NaN. */
 export interface Column extends ColumnInfo {
@@ -92,12 +97,12 @@ function tableOfDataset(dataset: Dataset): Table {
   const width = widthOf({ features })
   const { scale, shift } = normalize
   const lazy = lazyOf(features)
-  const arePlain = !(categories ?? dates ?? amounts ?? missing ?? decimal ?? dataset.declared)
+  const arePlain = !(categories ?? dates ?? amounts ?? missing ?? decimal ?? dataset.declared ?? dataset.ignoresCase)
   const names = featureNames ? uniqueNames(featureNames) : placeNames(width)
   const described = (column: string, at: number): ColumnInfo => {
     const [words, date, isAmount, declared] = [categories?.[at], dates?.[at], amounts?.[at], dataset.declared?.[at]]
     const ofNumbers = { ...(isAmount && { isAmount }), ...(decimal && !words && !date && { decimal }) }
-    const given = { ...(missing && { missing }), ...(declared && { declared }) }
+    const given = { ...(missing && { missing }), ...(declared && { declared }), ...(dataset.ignoresCase && { ignoresCase: true }) }
     return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...given }
   }
   const columns = arePlain ? plainColumns(names) : names.map(described)
@@ -285,6 +290,8 @@ const paddedWords = remembered(
   (words: readonly string[]) => new Map(words.filter((word) => word !== word.trim()).map((word) => [word.trim(), word])),
 )
 
+const finderOf = remembered(anyCaseFinder)
+
 /** Finds the codes of new values in a text column of training. It adds new categories to `words`, after the known ones. */
 export function categoryCoder(column: ColumnInfo) {
   const known = column.words!
@@ -296,9 +303,10 @@ export function categoryCoder(column: ColumnInfo) {
   // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
   const isListed = known.length > 0
   const isKnown = (word: string): boolean => isListed && (numbers.has(word) || missing.includes(word))
+  const inAnyCase = (word: string): string | undefined => (column.ignoresCase ? known[finderOf(known)(word)] : undefined)
   const ofText = (given: string): number => {
     const word = withZeros(given, known, isKnown)
-    const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim())
+    const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim()) ?? inAnyCase(word)
     if (spelling !== undefined) return numbers.get(spelling) ?? others.get(spelling)!
     if (isListed && word !== word.trim()) return ofText(word.trim())
     others.set(word, words.push(word) - 1)

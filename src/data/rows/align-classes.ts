@@ -2,7 +2,7 @@ import { DataError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { changeDataset } from '../make-dataset.ts'
-import { findSpelling } from '../spellings.ts'
+import { anyCaseFinder, findSpelling } from '../spellings.ts'
 
 /**
  * Renumbers the classes of `rows` by name, so that they match those of another dataset. The numbers differ if a dataset lacks a class or
@@ -23,4 +23,10 @@ export function alignClasses(rows: Dataset, { name, classes }: Pick<Dataset, 'na
   }
   const values = target.values.map((number) => (number < 0 ? number : numbers[number]))
   return changeDataset(rows, { target: { ...target, values } as typeof target, classes, source: undefined })
+}
+
+/** Gives the classes of `rows` the case that they have in `known`. Several may then have the same name. */
+export function withCaseOf(rows: Dataset, known: readonly string[]): Dataset {
+  const find = anyCaseFinder(known)
+  return changeDataset(rows, { classes: rows.classes?.map((name) => known[find(name)] ?? name) })
 }

@@ -2,13 +2,13 @@
 import { basename } from 'node:path'
 import { DataError } from '../../../base/errors.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
-import { missingTexts } from '../../../data/preprocessing/table.ts'
+import { ignoresCase, missingTexts } from '../../../data/preprocessing/table.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { amountOf, findPoint, isAmount, numberOf } from '../../../data/readers/number-text.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex, missingLabels } from '../../../data/readers/table-columns.ts'
-import { findCategory, truthOf } from '../../../data/spellings.ts'
+import { anyCaseFinder, findCategory, truthOf } from '../../../data/spellings.ts'
 import { columnNames, keptRows } from '../../../estimators/predict/kept-columns.ts'
 import { isSeparatedText } from '../../../estimators/predict/row-blocks.ts'
 import type { EvaluateFlags } from './evaluate.ts'
@@ -68,8 +68,10 @@ export async function readTruth(file: string, model: Answerer, flags: EvaluateFl
   }
   const classes = [...classNames]
   const codes = new Map<string, number>()
+  const findInAnyCase = anyCaseFinder(ignoresCase(features) ? classNames : [])
+  const codeOf = (text: string): number => findClass(classNames[findInAnyCase(text)] ?? text, classNames) ?? classes.push(text) - 1
   const classOf = (text: string, row: number): number => {
-    if (!codes.has(text)) codes.set(text, isMissing(row) ? Number.NaN : (findClass(text, classNames) ?? classes.push(text) - 1))
+    if (!codes.has(text)) codes.set(text, isMissing(row) ? Number.NaN : codeOf(text))
     return codes.get(text)!
   }
   const targets = classes.length > 0 ? Float64Array.from(texts[0]!, classOf) : numbersOf(texts[0]!, 'target', Number.NEGATIVE_INFINITY)
