@@ -10,12 +10,15 @@ import { didYouMean } from '../base/nearest-name.ts'
 import { listed, shownText } from '../base/text/fault-text.ts'
 import { formatCount } from '../base/text/format.ts'
 import { upTo } from '../base/up-to.ts'
-import { CsvCells } from '../data/cell-text.ts'
+import { textOfDays } from '../data/dates/day-count.ts'
+import { isDated } from '../data/preprocessing/cell-formats.ts'
 import type { Column, Table } from '../data/preprocessing/table.ts'
 import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './local-group.ts'
-import { usualColumns } from './site/join-group.ts'
-import { frequent, readTable } from './site/own-table.ts'
+import { frequentWords } from './site/frequent-words.ts'
+import { columnAt, readTable } from './site/read-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
+import { cellOf, csvOf } from './site/table-csv.ts'
+import { usualColumns, usualPerson } from './site/usual-columns.ts'
 import { most } from './shared/fields.ts'
 
 const mostDemoSites = 50
@@ -47,9 +50,12 @@ export interface Demo extends LocalGroup, SiteProcesses {
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { file, read, signal, note } = options
   const table = nameFrom(options.name)
-  const whole = await readTable(file, read)
+  const whole = await readTable({ file, read }, signal)
   const { columns, sites } = divide(whole, options)
-  const offered = tableRules(columns, usualColumns(whole, note), options)
+  const features = columns.filter(({ name }) => name !== options.target)
+  const judged: Table = { ...whole, columns: features, read: (at, start, end) => features[at]!.values.subarray(start, end) }
+  const parts = sites.map(({ rows }) => rows)
+  const offered = { ...tableRules(columns, usualColumns(judged, note), options), ...usualPerson(judged, parts, leastRows, note) }
   const root = mkdtempSync(join(tmpdir(), 'tutti-group-'))
   let running: SiteProcesses | undefined
   const remove = (): void => {
@@ -79,7 +85,7 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
 
 /** Divides the rows by the values of one column, which is then left out. */
 function divide(whole: Table, { by, note }: DemoOptions): { columns: Column[]; sites: { name: string; rows: number[] }[] } {
-  const all = whole.columns.map((column, at) => ({ ...column, values: whole.read(at, 0, whole.rows) }))
+  const all = whole.columns.map((_, at) => columnAt(whole, at))
   const names = all.map(({ name }) => name)
   const divider = all.find(({ name }) => name === by)
   if (!divider)
@@ -107,18 +113,6 @@ const nameFrom = (text: string): string =>
     .replace(/^-|-$/g, '')
     .slice(0, 32) || 'none'
 
-function cellOf({ values, words, date }: Column, row: number): string {
-  const value = values[row]!
-  if (Number.isNaN(value)) return ''
-  return words?.[value] ?? (date ? new Date(Math.round(value * 86_400_000)).toISOString() : String(value))
-}
-
-function csvOf(columns: readonly Column[], rows: readonly number[]): string {
-  const { text } = new CsvCells({ exact: true })
-  const lines = [columns.map(({ name }) => name), ...rows.map((row) => columns.map((column) => cellOf(column, row)))]
-  return `${lines.map((cells) => cells.map(text).join()).join('\n')}\n`
-}
-
 /** The types of the whole file apply to every part of it. Real owners would write the ranges from what they know, not from their rows. */
 function tableRules(
   all: readonly Column[],
@@ -126,12 +120,13 @@ function tableRules(
   { isPrivate, target }: DemoOptions,
 ): Omit<GivenRules['tables'][string], 'file'> {
   const columns = all.filter(({ name }) => offered.includes(name) || name === target)
-  const rangeOf = ({ name, words, values }: Column): [string, string[] | [number, number]] => {
+  const rangeOf = (column: Column): [string, string[] | [number, number]] => {
+    const { name, words, values } = column
     const distinct = [...new Set(values)].filter(Number.isFinite).sort((a, b) => a - b)
-    if (words || (name === target && distinct.length <= 20))
-      return [name, frequent(values, (value) => words?.[value] ?? String(value), leastCount, most.categories)]
+    if (words || (name === target && distinct.length <= 20)) return [name, frequentWords(column, leastCount, most.categories)]
     const [low = 0] = distinct
-    return [name, [low, Math.max(distinct.at(-1) ?? 0, low + 1e-6)]]
+    const high = Math.max(distinct.at(-1) ?? 0, low + 1e-6)
+    return [name, isDated(column) ? [textOfDays(low, false), textOfDays(high, false)] : [low, high]]
   }
   return {
     columns: columns.map(({ name }) => name),

@@ -10,7 +10,7 @@ export interface GroupOptions {
   readonly home?: string | undefined
   /** The longest wait for a site that is not connected, in ms (default: 600000). */
   readonly timeoutMs?: number | undefined
-  /** Receives a line for each wait, each refused message and each doubt about a column (default: a warning). */
+  /** Receives a line for each wait, each refused message, each doubt about a column, and rows that are left out (default: a warning). */
   readonly onNote?: ((text: string) => void) | undefined
   /** Ends all waits for the sites. */
   readonly signal?: AbortSignal | undefined
@@ -28,7 +28,7 @@ export interface TableOptions {
   readonly target?: string | undefined
   /** Whether the target has classes or values (default: classes for text, and for at most 20 different integers). */
   readonly task?: 'classes' | 'values' | undefined
-  /** Columns to leave out. */
+  /** Columns to leave out. The sites do not describe them. */
   readonly ignore?: readonly string[] | undefined
   /** The fraction of its rows that each site holds out for scoring: 0, 0.1, … or 0.9 (default: 0.2, or 0 without a target). */
   readonly test?: number | undefined

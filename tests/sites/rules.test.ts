@@ -71,7 +71,7 @@ describe('the rules of an owner', slow, () => {
         changed((word) => word.toUpperCase()),
       )
       expect(await table({ target: 'stroke', test: 0 })).toMatchObject({ rows: 900, classes: ['no', 'yes'] })
-      expect(now.sites.notes[1].at(-1)).toMatch(/^warning: 300 rows have a word such as '(YES|NO)' in the column stroke/)
+      expect(now.sites.notes[1].join()).not.toContain('the model will know only')
     }
     using _ = offer(
       1,

@@ -1,102 +1,118 @@
 /** Finds the columns and classes that all sites have, from their descriptions. */
-import { ConfigError, DataError } from '../../base/errors.ts'
+import { DataError } from '../../base/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { didYouMean } from '../../base/nearest-name.ts'
-import { listed, shownText } from '../../base/text/fault-text.ts'
+import { shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
+import { foldCase } from '../../data/spellings.ts'
 import type { TableOptions } from '../group-types.ts'
 import { most } from '../shared/fields.ts'
 import type { AgreedColumn, Description, Selection } from '../shared/selection.ts'
+import { type ColumnAtSite, matchNames, unknownIgnored } from './match-names.ts'
+import { categoryDoubts, classDoubts } from './word-doubts.ts'
 
 export interface Agreement {
-  readonly columns: readonly AgreedColumn[]
+  readonly columns: AgreedColumn[]
   readonly target: Selection['target']
   /** With differential privacy: the range of each column of numbers, by name. */
   readonly ranges: ReadonlyMap<string, readonly [number, number]>
+  /** The columns whose words an owner has declared. Some of those words may be rare in the whole group. */
+  readonly declared: readonly string[]
+  /** Lines for the coordinator, such as that the sites may mean the same with different words. */
+  readonly doubts: readonly string[]
 }
 
-type Described = Description['columns'][number]
+type Target = NonNullable<Selection['target']>
 
-/** @param sites - By name @throws {DataError} with the site and the column, if the sites disagree */
-export function agreeOn(sites: ReadonlyMap<string, Description>, { target, task, ignore = [] }: TableOptions): Agreement {
-  const byName = [...sites].map(([site, { columns }]) => ({ site, columns: new Map(columns.map((column) => [column.name, column])) }))
-  const names = [...new Set(byName.flatMap(({ columns }) => [...columns.keys()]))]
-  for (const name of [...ignore, ...(target === undefined ? [] : [target])])
-    if (!names.includes(name))
-      throw new ConfigError(
-        shownText(`sites: no site offers the column '${name}'${didYouMean(name, names) || ` — expected one of ${listed(names)}`}`),
-      )
+export const declareAdvice =
+  'to use a class that is rare at each site, the owners must list all classes as texts under ranges in their rules'
+export const classesAdvice = 'if it has classes, each owner must list them as texts under ranges in the rules, such as ["0", "1"]'
+
+/**
+ * @param sites - By name
+ * @param spellings - Names of columns that keep this case (default: the case of the first site)
+ * @throws {DataError} with the `columns` in its details, if the sites disagree
+ */
+export function agreeOn(sites: ReadonlyMap<string, Description>, options: TableOptions, spellings: readonly string[] = []): Agreement {
+  const matched = matchNames(sites, options.target, spellings)
+  const ofIgnored = unknownIgnored(sites, options.ignore ?? [])
+  const all = [...matched].map(([name, found]) => ({ name, found: found.filter(({ isEmpty }) => !isEmpty) }))
+  requireSameTypes(all, options.epsilon !== undefined)
+  const features = all.filter(({ name }) => name !== options.target)
+  if (features.length === 0) throw new DataError('sites: no column is left — expected at least one besides the target')
 
   const ranges = new Map<string, readonly [number, number]>()
-  function agreed(name: string): AgreedColumn {
-    const lacking = byName.find(({ columns }) => !columns.has(name))
-    const fix = name === target ? 'its owner must offer it' : 'its owner must offer it, or else leave it out with --ignore'
-    if (lacking) throw new DataError(shownText(`site ${lacking.site} does not offer the column ${name}, but others do (${fix})`))
-    const found = byName.map(({ site, columns }) => ({ site, ...columns.get(name)! })).filter(({ isEmpty }) => !isEmpty)
-    const odd = found.find((each) => typeOf(each) !== typeOf(found[0]!))
-    if (odd) {
-      const types = `site ${odd.site} has ${typeOf(odd)} in the column ${name}, but ${found[0]!.site} has ${typeOf(found[0]!)}`
-      throw new DataError(shownText(`${types} (an owner must list it under read in the rules, as categorical or numeric)`))
-    }
+  for (const { name, found } of all) {
     const bounds = found.flatMap(({ range = [] }) => range)
     if (bounds.length > 0) ranges.set(name, [Math.min(...bounds), Math.max(...bounds)])
-    const { words, date } = found[0] ?? {}
-    const lists = found.map((each) => each.words ?? [])
-    return { name, ...(words && { words: commonWords(lists, most.categories) }), ...(date && { date }) }
   }
-
-  const columns = names.filter((name) => name !== target && !ignore.includes(name)).map(agreed)
-  if (columns.length === 0) throw new DataError('sites: no column is left — expected at least one besides the target')
-  return { columns, ranges, target: target === undefined ? undefined : targetOf(agreed(target), [...sites.values()], task) }
+  const ofTarget = all.find(({ name }) => name === options.target)
+  const target = ofTarget && targetOf(agreedColumn(ofTarget), [...sites.values()], options)
+  const doubts = [...ofIgnored, ...features.flatMap(({ name, found }) => categoryDoubts(name, found))]
+  const classes = [...sites].map(([site, { classes: words }]) => ({ site, words }))
+  if (target?.classes) doubts.push(...classDoubts(target.name, classes))
+  const [low, high] = (target && ranges.get(target.name)) ?? []
+  if (options.task === undefined && Number.isInteger(low) && high === low! + 1)
+    doubts.push(`the target ${options.target} is learned as a number from ${low} to ${high} (${classesAdvice})`)
+  const declared = all.filter(({ found }) => found.some(({ isDeclared }) => isDeclared)).map(({ name }) => name)
+  return { columns: features.map(agreedColumn), target, ranges, declared, doubts: doubts.map(shownText) }
 }
 
-/** A line for each column whose categories at one site occur at no other, as with m and f against male and female. */
-export function doubtsAbout(sites: ReadonlyMap<string, Description>, used: readonly string[]): string[] {
-  const all = [...sites].flatMap(([site, { columns }]) =>
-    columns.flatMap(({ name, words }) => (words?.length ? { site, name, words } : [])),
-  )
-  return groupBy(all, ({ name }) => name).flatMap((named) => {
-    const counts = new Map<string, number>()
-    for (const word of named.flatMap(({ words }) => words.map(lowerCase))) counts.set(word, (counts.get(word) ?? 0) + 1)
-    const odd = named.findLast(({ words }) => words.every((word) => counts.get(lowerCase(word)) === 1))
-    if (!odd || named.length < 2 || !used.includes(odd.name)) return []
-    const problem = `site ${odd.site} has ${listed(odd.words)} in the column ${odd.name}, but no other site has any of them`
-    return shownText(`${problem} (if the owners mean the same, they must use the same words)`)
+/** A column, with its description by each site at which it has values. */
+interface Matched {
+  readonly name: string
+  readonly found: readonly ColumnAtSite[]
+}
+
+function typeOf({ words, date }: ColumnAtSite): string {
+  if (date) return date === 'time' ? 'times' : 'dates'
+  return words ? 'text' : 'numbers'
+}
+
+function requireSameTypes(all: readonly Matched[], isPrivate: boolean): void {
+  const problems = all.flatMap(({ name, found: [first, ...others] }) => {
+    const odd = first && others.find((each) => typeOf(each) !== typeOf(first))
+    return odd ? { name, text: `site ${odd.site} has ${typeOf(odd)} in the column ${name}, but ${first.site} has ${typeOf(first)}` } : []
   })
+  if (problems.length === 0) return
+  const fix = isPrivate
+    ? 'the owners must write the same kind of ranges: [0, 1] for numbers, or ["0", "1"] for categories and classes'
+    : 'an owner must replace its codes with the rule words, or set categorical, numeric or dates under read'
+  throw new DataError(shownText(`${problems.map(({ text }) => text).join('; ')} (${fix})`), { columns: problems.map(({ name }) => name) })
 }
 
-const typeOf = ({ words, date }: Described): string => (words ? 'text' : date ? 'dates' : 'numbers')
+function agreedColumn({ name, found }: Matched): AgreedColumn {
+  const { words, date } = found[0] ?? {}
+  // With the order `year`, a model refuses to guess what 01/12/1930 means.
+  if (date) return { name, date: found.every((each) => each.date === date) ? date : 'year' }
+  const named = found.flatMap((each) => each.words ?? [])
+  return words ? { name, words: commonWords(named, most.categories) } : { name }
+}
 
-const lowerCase = (word: string): string => word.toLowerCase()
-
-/** The words that most sites have named, in sorted order. Sites may differ in upper and lower case, unless one of them has both forms. */
-function commonWords(lists: readonly (readonly string[])[], size: number): string[] {
-  const isCaseUsed = lists.some((words) => new Set(words.map(lowerCase)).size < words.length)
-  const counts = new Map<string, number>()
-  for (const forms of groupBy(lists.flat(), isCaseUsed ? String : lowerCase).sort(([a], [b]) => (a < b ? -1 : 1)))
-    counts.set(forms[0], forms.length)
-  return [...counts.keys()]
-    .sort((a, b) => counts.get(b)! - counts.get(a)!)
+/** The words that most sites have named, in sorted order. Each has the case of the first site. */
+function commonWords(named: readonly string[], size: number): string[] {
+  return groupBy(named, foldCase)
+    .sort((a, b) => b.length - a.length || (a[0] < b[0] ? -1 : 1))
     .slice(0, size)
+    .map(([first]) => first)
     .sort()
 }
 
-function targetOf({ name, words }: AgreedColumn, sites: readonly Description[], task: TableOptions['task']): Selection['target'] {
+function targetOf({ name, words }: AgreedColumn, sites: readonly Description[], { task, epsilon }: TableOptions): Target {
   const hasClasses = sites.every(({ classes }) => classes)
-  if (task === 'values' ? words : task === 'classes' && !hasClasses)
-    throw new DataError(
-      shownText(`sites: the target ${name} has no ${task} — it has ${words ? 'text' : 'many different numbers'} (leave out the task)`),
-    )
+  if (task === 'values' && words)
+    throw new DataError(shownText(`sites: the target ${name} has no values — it has text (leave out the task)`))
+  if (task === 'classes' && !hasClasses) {
+    const found = epsilon === undefined ? 'many different numbers' : 'a range of numbers'
+    throw new DataError(shownText(`sites: the target ${name} has no classes — it has ${found} (${classesAdvice})`))
+  }
   if (task === 'values' || !hasClasses) return { name }
-  const classes = commonWords(
-    sites.map((each) => each.classes ?? []),
-    most.classes,
-  )
-  if (classes.length < 2)
-    throw new DataError(
-      shownText(
-        `sites: the target ${name} has fewer than two frequent classes (a site names a class only if it has leastCount rows of it)`,
-      ),
-    )
+  const named = sites.flatMap((each) => each.classes ?? [])
+  const classes = commonWords(named, most.classes)
+  requireTwoClasses({ name, classes }, declareAdvice)
   return { name, classes: classes.every(isNumber) ? classes.sort((a, b) => Number(a) - Number(b)) : classes }
+}
+
+export function requireTwoClasses({ name, classes }: Target, advice: string): void {
+  if (classes && classes.length < 2)
+    throw new DataError(shownText(`sites: the target ${name} has fewer than two frequent classes (${advice})`))
 }

@@ -5,12 +5,13 @@ import { mainScore } from '../../estimators/trust/held-out-scores.ts'
 import type { GroupOptions, GroupTable, Group as PublicGroup, TableOptions } from '../group-types.ts'
 import { requireName } from '../link/identity.ts'
 import type { Description } from '../shared/selection.ts'
-import { agreeOn, doubtsAbout } from './agree.ts'
+import { agreeOn } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
 import { Hub } from './hub.ts'
 import { scoreModel } from './score-model.ts'
 import { SiteTable } from './site-table.ts'
+import { tallyWords } from './tally-words.ts'
 
 const tableOptions = {
   target: kinds.text,
@@ -47,7 +48,8 @@ export class Group implements PublicGroup {
     return Object.assign(table.dataset(), { score })
   }
 
-  async siteTable(name: string, options: TableOptions): Promise<SiteTable> {
+  /** @param only - The columns to use besides the target (default: all that are not ignored) */
+  async siteTable(name: string, options: TableOptions, only?: readonly string[]): Promise<SiteTable> {
     requireOptions('group.table', options, tableOptions)
     const { target, epsilon, test = target === undefined ? 0 : 0.2 } = options
     const heldOut = Math.round(10 * test)
@@ -57,15 +59,20 @@ export class Group implements PublicGroup {
     if (sites.length < 2)
       throw new ConfigError(`group: it has ${joinWords(sites) || 'no site'} — expected at least two sites (add one with tutti group admit)`)
     const table = requireName('group.table', name)
-    const { results } = await askSites(this.hub, { task: 'describe', table, target, isPrivate: epsilon !== undefined }, this.patience)
+    const ignore = options.ignore?.map(String)
+    const request = { task: 'describe' as const, table, target, ignore, only: only?.slice(), isPrivate: epsilon !== undefined }
+    const { results } = await askSites(this.hub, request, this.patience)
     if (results.some(({ description }) => !description)) throw new ProtocolError('sites: a site has not described its table')
     const described = new Map(sites.map((site, rank): [string, Description] => [site, results[rank]!.description!]))
-    const { ranges, columns, ...agreed } = agreeOn(described, options)
-    const doubts = doubtsAbout(described, [...columns.map((column) => column.name), target ?? ''])
-    for (const doubt of doubts) this.patience.onNote(doubt)
+    const agreed = agreeOn(described, { ...options, ignore }, only)
+    // These lines may explain why a site refuses the next request.
+    for (const doubt of agreed.doubts) this.patience.onNote(doubt)
     const leastCount = Math.max(...[...described.values()].map((each) => each.leastCount))
-    const selection = { table, columns: [...columns], ...agreed, heldOut, leastCount, epsilon }
-    return Object.assign(await SiteTable.open(this.hub, this.patience, selection, ranges), { doubts })
+    const proposed = { table, columns: agreed.columns, target: agreed.target, heldOut, leastCount, epsilon }
+    const { selection, doubts: leftOut } = await tallyWords(this.hub, this.patience, proposed, agreed.declared)
+    for (const doubt of leftOut) this.patience.onNote(doubt)
+    const doubts = [...agreed.doubts, ...leftOut]
+    return Object.assign(await SiteTable.open(this.hub, this.patience, selection, agreed.ranges), { doubts })
   }
 
   close(): Promise<void> {

@@ -16,13 +16,16 @@ import { SimpleImputer } from '../../data/preprocessing/simple-imputer.ts'
 import { StandardScaler } from '../../data/preprocessing/standard-scaler.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import { agreedDataset, type Fill } from '../shared/agreed-dataset.ts'
-import { type AgreedColumn, offeredSteps, type Selection } from '../shared/selection.ts'
+import { type AgreedColumn, columnsAndTarget, offeredSteps, type Selection } from '../shared/selection.ts'
 import type { ColumnSummary } from '../shared/summary.ts'
 
 /** @param summary - Of the columns, and then of the target */
 export function standIn(selection: Selection, rows: number, summary: readonly ColumnSummary[]): Dataset {
-  const { columns, target } = selection
-  const values = summary.map((each, at) => valuesOf(each, (at < columns.length ? columns[at]!.words : target?.classes) !== undefined))
+  const { columns } = selection
+  // The target needs its exact mean and standard deviation, which its ranges would not give.
+  const values = columnsAndTarget(selection).map(({ words }, at) =>
+    valuesOf(at < columns.length ? summary[at]! : { ...summary[at]!, ranges: undefined }, words !== undefined),
+  )
   const fill =
     (some: typeof values): Fill =>
     (start, end, into) => {
@@ -58,11 +61,11 @@ function aroundMean(size: number, mean: number, deviation: number): { value: num
 
 /** With differential privacy, the statistics are those of the ranges in the rules. Two standard deviations reach from the middle to an end. */
 export function summaryOfRanges(
-  { columns, target }: Selection,
+  selection: Selection,
   rows: number,
   ranges: ReadonlyMap<string, readonly [number, number]>,
 ): ColumnSummary[] {
-  return [...columns, ...(target ? [{ name: target.name, words: target.classes }] : [])].map(({ name, words }) => {
+  return columnsAndTarget(selection).map(({ name, words }) => {
     const [low, high] = ranges.get(name) ?? [0, 0]
     const counts = words?.map((_, at) => Math.floor((rows + at) / words.length)) ?? [rows]
     return { counts, mean: (low + high) / 2, deviation: (high - low) / 4 }

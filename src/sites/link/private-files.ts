@@ -33,7 +33,11 @@ export function writePrivate(path: string, content: object): void {
 }
 
 /** @throws {ConfigError} with the field that is wrong, but never with its value */
-export function readChecked<Schema extends v.GenericSchema>(schema: Schema, path: string): v.InferOutput<Schema> {
+export function readChecked<Schema extends v.GenericSchema>(
+  schema: Schema,
+  path: string,
+  adviceFor?: (issue: v.BaseIssue<unknown>) => string,
+): v.InferOutput<Schema> {
   let [text, content]: [string, unknown] = ['', undefined]
   try {
     text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
@@ -47,7 +51,7 @@ export function readChecked<Schema extends v.GenericSchema>(schema: Schema, path
   }
   const result = v.safeParse(schema, content, { abortEarly: true })
   if (result.success) return result.output
-  throw new ConfigError(`${path}: ${issueText(result.issues[0])}`)
+  throw new ConfigError(`${path}: ${issueText(result.issues[0])}${adviceFor?.(result.issues[0]) ?? ''}`)
 }
 
 /** The secrets of a member. `login` is the password of a site at the built-in broker, and `tls` the private key of that broker. */

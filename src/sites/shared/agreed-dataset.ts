@@ -31,6 +31,7 @@ export function agreedDataset(
     featureNames: columns.map(({ name }) => name),
     categories: columns.some(({ words }) => words) ? columns.map(({ words }) => words ?? null) : undefined,
     dates: columns.some(({ date }) => date) ? columns.map(({ date }) => (date as DateOrder | undefined) ?? null) : undefined,
+    ignoresCase: true,
     normalize: { scale: 1, shift: 0 },
   }
   return makeDataset(parts, knownHash)

@@ -14,6 +14,8 @@ export const description = v.strictObject({
       ...column.entries,
       /** The column has no values, so its type is unknown. */
       isEmpty: v.optional(v.boolean()),
+      /** Its categories or classes include those in the owner's rules, which may be rare. */
+      isDeclared: v.optional(v.boolean()),
       /** With differential privacy, the lowest and the highest number in the owner's rules. */
       range: v.optional(v.tuple([finite, finite])),
     }),
@@ -21,6 +23,8 @@ export const description = v.strictObject({
   ),
   /** The frequent values of the target, unless it has too many numbers. */
   classes: v.optional(list(label, most.classes)),
+  /** For each column that the request ignores: whether the site offers it. */
+  offersIgnored: v.optional(list(v.boolean(), most.columns)),
   /** For the rows that a request selects: how many the site trains on, and how many it holds out. */
   rows: v.optional(v.tuple([count, count])),
   leastCount: count,
@@ -41,6 +45,10 @@ export const selection = {
 }
 export type Selection = v.InferOutput<v.StrictObjectSchema<typeof selection, undefined>>
 
+/** The columns of a request, and then its target. */
+export const columnsAndTarget = ({ columns, target }: Selection): AgreedColumn[] =>
+  target ? [...columns, { name: target.name, words: target.classes }] : columns
+
 /** The steps of preprocessing that treat each column separately, and need only its distribution. */
 export const offeredSteps = [
   ...(['SimpleImputer', 'StandardScaler', 'OneHotEncoder', 'OrdinalEncoder'] as const),
@@ -51,7 +59,7 @@ const preparation = v.strictObject({
   format: v.literal('tutti-preparation'),
   version: v.literal(1),
   sparseThreshold: finite,
-  columns: list(column, most.columns),
+  columns: list(v.strictObject({ ...column.entries, ignoresCase: v.optional(v.boolean()) }), most.columns),
   isNamed: v.literal(true),
   dtype: v.picklist(['float32', 'float64']),
   parts: list(
@@ -73,6 +81,15 @@ export const describeRequest = v.strictObject({
   task: v.literal('describe'),
   table: name,
   target: v.optional(label),
+  /** The site does not describe these columns. */
+  ignore: v.optional(list(label, most.columns)),
+  /** The site describes only these columns and the target (default: all). */
+  only: v.optional(list(label, most.columns)),
   isPrivate: v.boolean(),
 })
-export const countRequest = v.strictObject({ task: v.literal('count'), ...selection })
+export const countRequest = v.strictObject({
+  task: v.literal('count'),
+  ...selection,
+  /** If present, the site sends only masked counts: of the words of these columns, and of the rows that are left out. */
+  tally: v.optional(list(label, most.columns)),
+})

@@ -3,6 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { pooledQuantiles, type ValueRange } from '../../systems/shared/pooled-quantiles.ts'
 import type { Summed } from './fixed-point.ts'
 import type { RequestFor } from './request.ts'
+import { columnsAndTarget } from './selection.ts'
 
 /** One column over the training rows of all sites. Missing values are not counted. */
 export interface ColumnSummary {
@@ -16,17 +17,22 @@ export interface ColumnSummary {
 /**
  * Yields the terms of a site, which the caller must replace by their totals. The coordinator has no rows, and gets the same result from
  * the totals.
+ * @param persons - The person of each row (default: each row is one)
  * @returns the columns, and then the target
  */
-export function* summarise(request: RequestFor<'summarise'>, own: Dataset | undefined): Generator<Summed, ColumnSummary[], void> {
-  const { columns, target, rows, leastCount } = request
-  const words = [...columns.map((column) => column.words), ...(target ? [target.classes] : [])]
+export function* summarise(
+  request: RequestFor<'summarise'>,
+  own: Dataset | undefined,
+  persons?: Uint32Array,
+): Generator<Summed, ColumnSummary[], void> {
+  const { columns, rows, leastCount } = request
+  const words = columnsAndTarget(request).map((column) => column.words)
   const width = columns.length
-  function eachValue(visit: (column: number, value: number) => void): void {
+  function eachValue(visit: (column: number, value: number, row: number) => void): void {
     for (let row = 0; row < (own?.rows ?? 0); row++)
       for (let j = 0; j < words.length; j++) {
         const value = j < width ? own!.features.values[row * width + j]! : own!.target!.values[row]!
-        if (!Number.isNaN(value)) visit(j, value)
+        if (!Number.isNaN(value)) visit(j, value, row)
       }
   }
 
@@ -36,8 +42,14 @@ export function* summarise(request: RequestFor<'summarise'>, own: Dataset | unde
   eachValue((j, value) => counts[starts[j]! + (words[j] ? value : 0)]!++)
   yield counts
 
-  // The mean of a few values would reveal them, so such a column counts as empty.
-  const sizes = words.map((each, j) => (each || counts[starts[j]!]! < leastCount ? 0 : counts[starts[j]!]!))
+  // The mean of a few persons would reveal them, so such a column counts as empty.
+  const seen = words.map(() => new Set<number>())
+  eachValue((j, _, row) => {
+    if (seen[j]!.size < leastCount) seen[j]!.add(persons?.[row] ?? row)
+  })
+  const numPersons = Int32Array.from(seen, ({ size }) => size)
+  yield numPersons
+  const sizes = words.map((each, j) => (each || numPersons[j]! < leastCount ? 0 : counts[starts[j]!]!))
   const means = new Float64Array(words.length)
   eachValue((j, value) => (means[j]! += sizes[j] ? value / sizes[j] : 0))
   yield means
@@ -45,9 +57,14 @@ export function* summarise(request: RequestFor<'summarise'>, own: Dataset | unde
   eachValue((j, value) => (variances[j]! += sizes[j] ? (value - means[j]!) ** 2 / sizes[j] : 0))
   yield variances
 
-  const values =
-    request.hasQuantiles && Float32Array.from(own?.features.values ?? [], (value, at) => (sizes[at % width] ? value : Number.NaN))
-  const ranges = values ? yield* pooledQuantiles(values, { width, rows, leastCount }) as Generator<Summed, ValueRange[][], void> : []
+  let ranges: ValueRange[][] = []
+  if (request.hasQuantiles) {
+    const values = new Float32Array((own?.rows ?? 0) * words.length).fill(Number.NaN)
+    eachValue((j, value, row) => {
+      if (sizes[j]) values[row * words.length + j] = value
+    })
+    ranges = yield* pooledQuantiles(values, { width: words.length, rows, leastCount })
+  }
   return words.map((each, j) => ({
     counts: each ? [...counts.subarray(starts[j], starts[j + 1])] : [sizes[j]!],
     mean: means[j]!,

@@ -5,28 +5,35 @@ import { AbortError, ConfigError } from '../../base/errors.ts'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
-import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
-import type { Table } from '../../data/preprocessing/table.ts'
+import { upTo } from '../../base/up-to.ts'
+import { requireQuery } from '../../data/remote/local-copy.ts'
+import { remoteKind } from '../../data/remote/remote-source.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText, digestOf, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
 import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
-import { readTable } from './own-table.ts'
+import { readTable, type TableSource } from './read-table.ts'
 import { completeRules, type GivenRules, readRules, rulesPath } from './rules.ts'
 import { aborted } from './serve-site.ts'
 import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
+import { usualColumns, usualPerson } from './usual-columns.ts'
 
 export interface JoinOptions {
   readonly name: string
-  /** The file of each table. */
+  /** The file or the address of each table. */
   readonly tables: Readonly<Record<string, string>>
+  /** The SQL for a table in a database. */
+  readonly query?: string | undefined
   readonly home?: string | undefined
   note(text: string): void
 }
 
 /** Writes the folder of a site. An existing site keeps its key and its rules, and only gets the given tables. @returns the folder */
-export async function setUpSite(invitation: string, { name, tables, home, note }: JoinOptions): Promise<string> {
-  for (const file of Object.values(tables)) requireLocalPath('--table', file)
+export async function setUpSite(invitation: string, { name, tables, query, home, note }: JoinOptions): Promise<string> {
+  const files = Object.values(tables)
+  if (files.includes('-')) throw new ConfigError('--table: a site cannot read standard input — expected a file or an address')
+  for (const file of files) if (!remoteKind(file)) requireLocalPath('--table', file)
+  requireQuery(files, query, '--query')
   const { secret, ...contact } = parseInvitation(invitation)
   const dir = siteFolder(contact.group, home)
   requireName('--name', name)
@@ -35,12 +42,13 @@ export async function setUpSite(invitation: string, { name, tables, home, note }
     throw new ConfigError(`site join: ${dir} belongs to another group with the same name (move that folder, or set TUTTI_HOME)`)
   const hasJoined = known?.usedInvitation === digestOf(secret)
   if (hasJoined && known.name !== name) throw joinedAs(known.name)
-  const rules: GivenRules = existsSync(rulesPath(dir)) ? readRules(dir) : { tables: {} }
-  for (const [table, file] of Object.entries(tables))
-    rules.tables[requireName('--table', table)] = {
-      ...(rules.tables[table] ?? { columns: await columnsToOffer(table, file, note) }),
-      file: resolve(file),
-    }
+  const before = existsSync(rulesPath(dir)) ? readRules(dir) : completeRules({ tables: {} })
+  const rules: GivenRules = before
+  for (const [table, file] of Object.entries(tables)) {
+    const old = rules.tables[requireName('--table', table)]
+    const source = { file: remoteKind(file) ? file : resolve(file), query: remoteKind(file) === 'postgres' ? query : undefined }
+    rules.tables[table] = { ...(old ?? (await usualRules(table, source, before.leastRows, note))), ...source }
+  }
   makePrivateFolder(dir)
   if (!known) writeSecrets(dir, new KeyPair(), { login: newToken() })
   writePrivate(rulesPath(dir), completeRules(rules))
@@ -52,20 +60,12 @@ export async function setUpSite(invitation: string, { name, tables, home, note }
 const joinedAs = (name: string): ConfigError =>
   new ConfigError(`site join: this site is a member already, with the name ${name} (run tutti site run)`)
 
-async function columnsToOffer(table: string, file: string, note: (text: string) => void): Promise<string[]> {
-  const read = await readTable(file)
-  const columns = usualColumns(read, note)
-  note(shownText(`${table} has ${read.rows} rows, and offers the columns ${columns.join(', ')}`))
-  return columns
-}
-
-/** All columns, except those that identify rows or have free text. */
-export function usualColumns(table: Table, note: (text: string) => void): string[] {
-  const kinds = columnKinds(table)
-  const leftOut = kinds.filter(({ kind, name }) => kind === 'id' || kind === 'text' || name.length > 200)
-  if (leftOut.length > 0)
-    note(shownText(`not offered, because they identify rows or have free text: ${leftOut.map(({ name }) => name).join(', ')}`))
-  return kinds.filter((each) => !leftOut.includes(each)).map(({ name }) => name)
+/** The first rules of a table. */
+async function usualRules(table: string, source: TableSource, leastRows: number, note: JoinOptions['note']) {
+  const file = await readTable(source)
+  const columns = usualColumns(file, note)
+  note(shownText(`${table} has ${file.rows} rows, and offers the columns ${columns.join(', ')}`))
+  return { columns, ...usualPerson(file, [upTo(file.rows)], leastRows, note) }
 }
 
 /** Waits until the coordinator has admitted the site. @throws if the invitation is refused */

@@ -6,7 +6,7 @@ import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { name } from '../link/identity.ts'
 import { readChecked } from '../link/private-files.ts'
 import { offeredSystems } from '../shared/offered.ts'
-import { count, label, list, most } from '../shared/fields.ts'
+import { count, finite, label, list, most } from '../shared/fields.ts'
 
 const atLeast = (least: number, usual: number) => v.optional(v.pipe(count, v.minValue(least)), usual)
 const bounds = v.pipe(
@@ -14,15 +14,52 @@ const bounds = v.pipe(
   v.check(([low, high]) => low < high),
 )
 
+const factor = v.pipe(finite, v.notValue(0))
+const scale = v.union([factor, v.strictObject({ factor: v.optional(factor), offset: v.optional(finite) })])
+
+/** `v.record` alone would take a list for an object with the keys 0, 1, … */
+const byName = <Entry extends v.GenericSchema>(entry: Entry) =>
+  v.pipe(
+    v.custom<Record<string, v.InferInput<Entry>>>((given) => !Array.isArray(given)),
+    v.record(label, entry),
+  )
+
 const table = v.strictObject({
-  file: v.string(),
+  /** A path or an address. A site reads its table many times, so it cannot use standard input. */
+  file: v.pipe(v.string(), v.notValue('-')),
+  /** The SQL whose result is the table, if `file` is the address of a database. */
+  query: v.optional(v.string()),
   /** The columns that may be used. */
   columns: list(label, most.columns),
+  /** The column that names the person of each row. It never leaves. */
+  person: v.optional(label),
+  /** The name that the group has for a column of the file. */
+  rename: v.optional(byName(v.pipe(label, v.nonEmpty()))),
+  /** By column: the word or number that the group has for one in the file. Null is a missing value. */
+  words: v.optional(byName(byName(v.union([label, finite, v.null()])))),
+  /** By column: the number of the group is that in the file times `factor`, plus `offset`. */
+  scale: v.optional(byName(scale)),
   /** Options of the reader, such as `categorical`. */
   read: v.optional(v.looseObject({}), {}),
-  /** For differential privacy: the usual range of each column of numbers, and the categories of the others. */
+  /** The categories or classes of a column, also the rare ones. Differential privacy also needs the usual range of each column of numbers. */
   ranges: v.optional(v.record(label, v.union([bounds, list(label, most.categories)])), {}),
 })
+
+/** An error about one of these rules of a table shows its form. */
+const examples: Readonly<Record<string, string>> = {
+  file: '"/data/patients.csv"',
+  person: '"patient_id"',
+  rename: '{ "AGE_YEARS": "age" }',
+  words: '{ "sex": { "1": "male", "9": null } }',
+  scale: '{ "age": 0.00274, "fever": { "factor": 1.8, "offset": 32 } }',
+  ranges: '{ "age": [18, 90], "stage": ["0", "1", "2"] }',
+}
+
+function adviceFor({ path }: v.BaseIssue<unknown>): string {
+  const [first = '', , third = ''] = path?.map(({ key }) => String(key)) ?? []
+  if (Object.hasOwn(table.entries, first)) return '; move it into the rules of a table, beside its file'
+  return Object.hasOwn(examples, third) ? `; write it like "${third}": ${examples[third]}` : ''
+}
 
 const rules = v.strictObject({
   tables: v.record(name, table),
@@ -56,7 +93,7 @@ export const rulesPath = (dir: string): string => join(dir, 'rules.json')
 
 /** @throws {ConfigError} with the field that is wrong */
 export function readRules(dir: string): Rules {
-  const read = readChecked(rules, rulesPath(dir))
+  const read = readChecked(rules, rulesPath(dir), adviceFor)
   const ids = offeredSystems().map(({ id }) => id)
   const unknown = read.systems === 'any' ? undefined : read.systems.find((id) => !ids.includes(id))
   if (unknown === undefined) return read

@@ -1,0 +1,174 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
+import { upTo } from '../../base/up-to.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import type { Selection } from '../shared/selection.ts'
+import { summarise } from '../shared/summary.ts'
+import { describeAtSite } from './describe-at-site.ts'
+import { OwnTable } from './own-table.ts'
+import { readRules, rulesPath } from './rules.ts'
+import { selectRows } from './select-rows.ts'
+import { convertedCsv } from './table-csv.ts'
+import type { Task } from './task.ts'
+import { usualColumns, usualPerson } from './usual-columns.ts'
+
+const dir = tempFolder('table-rules')
+type Row = Record<string, string | number>
+
+/** The task of a site that offers these rows. */
+async function siteWith(rows: readonly Row[], given: object = {}, more: object = {}): Promise<Task> {
+  const [file, columns] = [join(dir, 'rows.csv'), Object.keys(rows[0]!)]
+  writeFileSync(file, `${[columns, ...rows.map(Object.values)].join('\n')}\n`)
+  writeFileSync(rulesPath(dir), JSON.stringify({ tables: { t: { file, columns, ...given } }, ...more }))
+  const rules = readRules(dir)
+  const attempt = { secretFor: (_: string): Uint8Array => new Uint8Array(32) }
+  return { dir, name: 'north', rules, attempt, table: await OwnTable.open(rules.tables['t']!) } as Task
+}
+
+const selection: Selection = { table: 't', columns: [], heldOut: 3, leastCount: 10 }
+const described = (site: Task, more = {}) => describeAtSite({ task: 'describe', table: 't', isPrivate: false, ...more }, site)
+
+describe('the dictionary', () => {
+  const rows = [
+    { DAYS: 730, sex: '1.0', ill: 'Ja', dose: 0.1 },
+    { DAYS: -9, sex: '2.0', ill: 'NEIN', dose: 5 },
+  ]
+
+  it.each(['DAYS', 'age', 'Age'])('converts names, words and units, with the name %s in the rules', async (name) => {
+    const words = { [name]: { '-9': null }, sex: { 1: 'male', 2: 'female' }, ill: { ja: 1, nein: 0 }, dose: { 0.1: 5, 5: '2' } }
+    const scale = { [name]: 1 / 365, dose: { factor: 2, offset: 1 } }
+    const { table, rules } = await siteWith(rows, {
+      columns: [name, 'dose'],
+      rename: { DAYS: 'age' },
+      words,
+      scale,
+      ranges: { [name]: [0, 9] },
+    })
+    expect(table.columns).toMatchObject([
+      { name: 'age', values: Float64Array.of(2, Number.NaN), range: [0, 9] },
+      { values: Float64Array.of(11, 5) },
+    ])
+    expect(await convertedCsv(rules.tables['t']!, undefined, () => {})).toBe('age,sex,ill,dose\n2,male,1,11\n,female,0,5\n')
+  })
+
+  it.each([
+    [{ rename: { age: 'DAYS' } }, "rename names the column 'age', but the file has none"],
+    [{ rename: { DAYS: 'sex' } }, 'two columns have the name sex'],
+    [{ rename: { DAYS: 'age' }, scale: { DAYS: 2, age: 3 } }, 'scale has two entries'],
+    [{ person: 'dos' }, 'did you mean dose?'],
+    [{ scale: { ill: 2 } }, 'the column ill has text'],
+    [{ scale: { DAYS: '1/365' } }, 'write it like "scale": {'],
+    [{ words: { sex: ['male', 'female'] } }, 'write it like "words": {'],
+    [{ words: { ill: { ja: 1 } } }, "no number for 'NEIN'"],
+    [{ query: 'select 1' }, 'query applies only to a database'],
+    [{ file: '-' }, 'file is not valid'],
+  ])('refuses %j', async (rules, message) => {
+    await expect(siteWith(rows, rules)).rejects.toThrow(message)
+  })
+
+  it('warns of rules without an effect', async () => {
+    const { table } = await siteWith(rows, { words: { sex: { male: 1 }, ill: { None: 'no' } }, ranges: { doze: [0, 1] } })
+    expect(table.warnings.join()).toMatch(/ranges names the column 'doze'.*changes nothing in sex.*cannot replace 'None'/)
+  })
+
+  it('is a part of the hash of a checkpoint', async () => {
+    const hashed = new Set<string>()
+    for (const rules of [
+      {},
+      { scale: { dose: 2 } },
+      { words: { sex: { 1: 0 } } },
+      { rename: { sex: 'dose', dose: 'sex' } },
+      { person: 'sex' },
+    ])
+      hashed.add((await siteWith(rows, rules)).table.contents(Int32Array.of(0, 1)).join())
+    expect(hashed.size).toBe(5)
+  })
+})
+
+/** Twelve visits of each patient. Only the first patient has the town Aach, and a dose. */
+const visits = (patients: number): Row[] =>
+  upTo(12 * patients).map((row) => {
+    const at = row % patients
+    return { patient: `P${at}`, town: at ? 'Bonn' : 'Aach', age: 20 + (at % 60), pulse: row % 47, dose: at ? '' : 7 }
+  })
+
+describe('persons', () => {
+  const rules = { person: 'patient' }
+
+  it('never leave, and neither do the words and the means of a few of them', async () => {
+    const site = await siteWith(visits(100), rules)
+    expect(JSON.stringify(described(site, { target: 'patient' }))).not.toMatch(/patient|P1|Aach/)
+    expect(() => site.table.textsOf('Patient', Int32Array.of(0))).toThrow('do not offer')
+    const request = { ...selection, task: 'summarise' as const, columns: [{ name: 'dose' }], rows: 1200, hasQuantiles: false }
+    const terms = [...summarise(request, site.table.rowsOf(request, Int32Array.from(upTo(1200))), site.table.persons)]
+    expect(terms.map(([first]) => first)).toEqual([12, 1, 0, 0])
+  })
+
+  it.each([undefined, 1])('are held out as a whole, with the epsilon %s', async (epsilon) => {
+    const { test } = selectRows({ ...selection, epsilon }, await siteWith(visits(100), rules))
+    expect(12 * new Set(test.map((row) => row % 100)).size).toBe(test.length)
+  })
+
+  it('count for leastRows and leastCount', async () => {
+    const [few, allowed] = [await siteWith(visits(15), rules), await siteWith(visits(15), rules, { leastRows: 15 })]
+    expect(() => selectRows(selection, few)).toThrow('fewer than 100 usable persons')
+    expect(() => selectRows(selection, allowed)).toThrow('fewer than 10 persons')
+  })
+
+  it('are told apart by long numbers', async () => {
+    const rows = upTo(200).map((row) => ({ patient: 9_434_765_000 + (row % 150), age: row % 50 }))
+    expect((await siteWith(rows, rules)).table.countPersons(upTo(200))).toBe(150)
+  })
+
+  it.each([
+    ['patient', 100, { person: 'patient' }],
+    ['patient', 10, {}],
+    ['Kranker', 100, {}],
+  ])('are not offered in the column %s, if they are %i', (name, patients, rule) => {
+    const table = tableOf(visits(patients).map(({ patient, ...row }) => ({ [name]: patient, ...row })))
+    const notes: string[] = []
+    expect(usualColumns(table, () => {})).toEqual(['town', 'age', 'pulse', 'dose'])
+    expect(usualPerson(table, [upTo(table.rows)], 100, (text) => notes.push(text))).toEqual(rule)
+    expect(notes.join()).toContain(name)
+  })
+})
+
+it('does not describe ignored columns', async () => {
+  const site = await siteWith(visits(10))
+  for (const more of [{ ignore: ['patient'] }, { only: ['age'] }]) expect(JSON.stringify(described(site, more))).not.toMatch(/patient|P1/)
+  expect(described(await siteWith(visits(10), { ranges: { age: [0, 9] } }), { only: ['age'], isPrivate: true }).columns).toHaveLength(1)
+})
+
+describe('held-out rows', () => {
+  const rows = upTo(300).map((row) => ({ weight: 50 + row / 8, age: row % 61, sex: row % 2 }))
+  const columns = ['weight', 'age', 'sex']
+  const exported = (some: readonly Row[], day: number): Row[] => some.map((row, at) => ({ ...row, line: at, day: `2026-01-0${day}` }))
+  const again = exported([{ weight: 1, age: 1, sex: 1 }, ...rows.toReversed()], 2)
+
+  async function heldOut(table: string, some: readonly Row[], offered: string[]): Promise<Set<unknown>> {
+    const { test } = selectRows({ ...selection, table }, await siteWith(some, { columns: offered }))
+    return new Set(Array.from(test, (row) => some[row]!['weight']).filter((weight) => weight !== 1))
+  }
+
+  it.each([
+    ['a time stamp and a running number', again, columns, columns],
+    ['offered stamps', again, [...columns, 'line', 'day'], [...columns, 'line', 'day']],
+    ['other offered columns', again, ['weight'], ['age', 'sex']],
+    ['a new and a lost column', again.map(({ sex: _, ...row }) => ({ ...row, ward: 3 })), columns, ['weight', 'ward']],
+  ])('stay the same despite %s', async (table, later, before, after) => {
+    expect(await heldOut(table, exported(rows, 1), before)).toEqual(await heldOut(table, later, after))
+  })
+
+  it('stay the same after an incomplete export', async () => {
+    const first = await heldOut('cut', exported(rows, 1), columns)
+    await heldOut('cut', exported(rows.slice(0, 120), 3), columns)
+    expect(await heldOut('cut', again, columns)).toEqual(first)
+  })
+
+  it('are at first those of version 0.4.0', async () => {
+    const site = await siteWith(rows, { file: 'examples/customers.csv', columns: ['age'] })
+    expect([...selectRows({ ...selection, table: 'old' }, site).test.subarray(0, 10)]).toEqual([0, 2, 3, 5, 7, 12, 15, 17, 26, 29])
+  })
+})
