@@ -34,9 +34,20 @@ function hashOf({ features, target }: Dataset, row: number, columns: readonly nu
 const hashes = (data: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array =>
   new Int32Array(data.rows).map((_, row) => hashOf(data, row, columns, orders))
 
-/** Warns if many held-out rows are copies of training rows. @param columns - The positions of the features to compare */
-export function duplicateWarnings(train: Dataset, test: Dataset, columns: readonly number[]): Warning[] {
-  if (columns.length === 0) return []
+/** The counts of several tables can be added. */
+export interface Copies {
+  /** The held-out rows that were compared. */
+  readonly rows: number
+  /** Those that occur among the training rows, and the same count after shuffling each column. */
+  readonly copies: number
+  readonly byChance: number
+  /** The rows that were not compared. */
+  readonly skippedTrain: number
+  readonly skippedTest: number
+}
+
+/** @param columns - The positions of the features to compare */
+export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
   const some = evenSample(test, sampledRows)
   const real = hashes(some, columns)
   const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
@@ -49,8 +60,18 @@ export function duplicateWarnings(train: Dataset, test: Dataset, columns: readon
   for (const { block } of datasetBlocks(compared < train.rows ? take(train, compared) : train))
     for (let row = 0; row < block.rows; row++) if (mayMatch[hashOf(block, row, head) >>> 14]) unseen.delete(hashOf(block, row, columns))
   const [copies, byChance] = [real, shuffled].map((rows) => rows.filter((hash) => !unseen.has(hash)).length)
-  if (copies < Math.max(fewestCopies, smallestShare * some.rows, aboveChance * byChance)) return []
-  const share = `${compared < train.rows ? 'At least' : some.rows < test.rows ? 'About' : ''} ${formatShare(copies / some.rows)}`.trim()
-  const message = `${share} of the held-out rows also occur among the training rows, so the score may be too good for new rows. Remove the duplicates, or keep related rows together with --split by:COLUMN.`
+  return { rows: some.rows, copies, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - some.rows }
+}
+
+/** Warns if many held-out rows are copies of training rows. @param means - The option that keeps related rows together */
+export function warningsOfCopies({ rows, copies, byChance, skippedTrain, skippedTest }: Copies, means: string): Warning[] {
+  if (copies < Math.max(fewestCopies, smallestShare * rows, aboveChance * byChance)) return []
+  const share = `${skippedTrain > 0 ? 'At least' : skippedTest > 0 ? 'About' : ''} ${formatShare(copies / rows)}`.trim()
+  const message = `${share} of the held-out rows also occur among the training rows, so the score may be too good for new rows. Remove the duplicates, or keep related rows together with ${means}.`
   return [{ code: 'duplicates', message }]
+}
+
+/** {@link warningsOfCopies} for one table. */
+export function duplicateWarnings(train: Dataset, test: Dataset, columns: readonly number[]): Warning[] {
+  return columns.length === 0 ? [] : warningsOfCopies(countCopies(train, test, columns), '--split by:COLUMN')
 }

@@ -5,6 +5,7 @@
 import { shellWord } from '../../base/text/shell-word.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { datePairs } from '../../data/dates/date-parts.ts'
+import type { Column } from '../../data/preprocessing/table.ts'
 import type { SampledColumn } from './sample.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
@@ -28,7 +29,6 @@ interface Errors {
   between(row: number, before: number, after: number): number
   /** The error of the constant prediction for one row. */
   alone(row: number): number
-  isSmall(error: number): boolean
 }
 
 function classErrors(target: ArrayLike<number>, classes: number): Errors {
@@ -50,8 +50,6 @@ function classErrors(target: ArrayLike<number>, classes: number): Errors {
     },
     between: (row, before, after) => Number(target[row] !== target[before] && target[row] !== target[after]),
     alone: (row) => Number(target[row] !== usual.label),
-    // The upper end of the error's interval is used, so that small and easy tables are not reported.
-    isSmall: (error) => (error === 0 ? baseline >= fewest.others : (Math.sqrt(error) + 1) ** 2 <= largestError.classes * baseline),
   }
 }
 
@@ -60,7 +58,7 @@ function valueErrors(target: ArrayLike<number>): Errors {
   const ranks = new Float64Array(target.length)
   let below = 0
   for (const rows of equalRows(Float64Array.from(target))) {
-    for (const row of rows) ranks[row] = below + (rows.length - target.length) / 2
+    for (const row of rows) ranks[row] = (below + rows.length / 2) / target.length - 0.5
     below += rows.length
   }
   const baseline = ranks.reduce((sum, rank) => sum + rank ** 2, 0)
@@ -72,7 +70,6 @@ function valueErrors(target: ArrayLike<number>): Errors {
     },
     between: (row, before, after) => (ranks[row] - (ranks[before] + ranks[after]) / 2) ** 2,
     alone: (row) => ranks[row] ** 2,
-    isSmall: (error) => baseline > 0 && error <= largestError.values * baseline,
   }
 }
 
@@ -91,59 +88,105 @@ function equalRows(values: Float64Array): Int32Array[] {
   return groups
 }
 
-/** Returns undefined unless the column predicts the target. `areGroups` means that only equal values have equal targets. */
-function judgeColumn({ values, words }: SampledColumn, errors: Errors): { error: number; areGroups: boolean } | undefined {
+/** How well a column predicts the target. The measures of several tables can be added. */
+export interface LeakMeasure {
+  readonly rows: number
+  readonly error: number
+  /** The error of the best constant prediction. */
+  readonly baseline: number
+  /** 1 if the error is small, but only equal values have equal targets. */
+  readonly groups: number
+  /** For the time between two dates: −1 if the first is usually the later one, and otherwise 1. */
+  readonly sign: number
+}
+
+interface Target {
+  readonly classes?: readonly string[] | undefined
+  readonly targetName?: string | undefined
+}
+
+function isSmall(error: number, baseline: number, { classes }: Target): boolean {
+  if (!classes) return baseline > 0 && error <= largestError.values * baseline
+  // The upper end of the error's interval is used, so that small and easy tables are not reported.
+  return error === 0 ? baseline >= fewest.others : (Math.sqrt(error) + 1) ** 2 <= largestError.classes * baseline
+}
+
+function judgeColumn({ values, words }: Column, errors: Errors, data: Target): { error: number; areGroups: boolean } {
   const groups = equalRows(values)
   const fromNeighbours = (at: number): number =>
     errors.between(groups[at][0], (groups[at - 1] ?? groups[at + 1]).at(-1)!, (groups[at + 1] ?? groups[at - 1])[0])
-  let error = 0
-  for (const [at, rows] of groups.entries())
-    error += rows.length > 1 ? errors.within(rows) : words ? errors.alone(rows[0]) : fromNeighbours(at)
-  if (!errors.isSmall(error)) return undefined
-  if (groups.length < fewestGroups) return { error, areGroups: false }
-  // Numbers are names of groups if their order says little about the target.
   const total = (errorOf: (at: number) => number): number => groups.reduce((sum, _, at) => sum + errorOf(at), 0)
-  return { error, areGroups: words !== undefined || total(fromNeighbours) > 0.25 * total((at) => errors.alone(groups[at][0])) }
+  const alone = (at: number): number => errors.alone(groups[at][0])
+  const error = total((at) => (groups[at].length > 1 ? errors.within(groups[at]) : words ? alone(at) : fromNeighbours(at)))
+  if (!isSmall(error, errors.baseline, data))
+    return { error: words ? Math.min(error, errorOfGaps(values, errors)) : error, areGroups: false }
+  if (groups.length < fewestGroups) return { error, areGroups: false }
+  // A column with one category per class is a copy of the target under other names.
+  if (words) return { error, areGroups: words.length > (data.classes?.length ?? 0) }
+  // Numbers are names of groups if their order says little about the target.
+  return { error, areGroups: total(fromNeighbours) > 0.25 * total(alone) }
 }
 
 /** A text that only some rows have, such as the reason for a cancellation, can give the target away although no value repeats. */
-function judgeGaps(column: SampledColumn, errors: Errors): ReturnType<typeof judgeColumn> {
-  return column.words && judgeColumn({ ...column, values: column.values.map((code) => Number(Number.isNaN(code))) }, errors)
+function errorOfGaps(codes: Float64Array, errors: Errors): number {
+  const groups = equalRows(codes.map((code) => Number(Number.isNaN(code))))
+  return groups.reduce((sum, rows) => sum + (rows.length > 1 ? errors.within(rows) : errors.alone(rows[0])), 0)
 }
 
-/** Automatic preprocessing adds these columns. Their `key` is that of the later date, which is more likely to be unknown. */
-function timesBetween(columns: readonly SampledColumn[]): SampledColumn[] {
-  return datePairs(columns).map((pair) => {
-    const [first, second] = pair.map((at) => columns[at])
-    const values = second.values.map((days, row) => days - first.values[row])
-    const { at, key } = values.reduce((sum, days) => sum + (days || 0), 0) < 0 ? first : second
-    return { name: '', at, key, values, label: `The time between ${first.label} and ${second.label}` }
-  })
-}
-
-/** Warns about the columns that give the target away. @param target - The targets of the sampled rows */
-export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], target: ArrayLike<number>): Warning[] {
-  if (target.length < fewest.rows || columns.length < 2) return []
-  const { classes, targetName = 'the target' } = data
-  const errors = classes ? classErrors(target, classes.length) : valueErrors(target)
-  const found = [...columns, ...timesBetween(columns)].flatMap((column) => {
+/** Measures each column, and then the times between dates, which automatic preprocessing adds. */
+export function measureLeaks(data: Target, columns: readonly Column[], target: ArrayLike<number>): LeakMeasure[] {
+  const errors = data.classes ? classErrors(target, data.classes.length) : valueErrors(target)
+  const { baseline } = errors
+  function measure(column: Column, sign = 1): LeakMeasure {
     // A smooth series is predicted well by its time. The warning about the order of the rows covers that case.
-    const judged = timeDirection(column) === 0 ? (judgeColumn(column, errors) ?? judgeGaps(column, errors)) : undefined
-    return judged ? [{ ...column, ...judged }] : []
+    const judged = baseline > 0 && timeDirection(column) === 0 ? judgeColumn(column, errors, data) : undefined
+    return { rows: target.length, baseline, error: judged?.error ?? baseline, groups: judged?.areGroups ? 1 : 0, sign }
+  }
+  const ofTimes = datePairs(columns).map(([first, second]) => {
+    const values = columns[second].values.map((days, row) => days - columns[first].values[row])
+    return measure({ name: '', values }, values.reduce((sum, days) => sum + (days || 0), 0) < 0 ? -1 : 1)
   })
-  const distinct = found.filter((column, i) => found.findIndex(({ at }) => at === column.at) === i)
+  return [...columns.map((column) => measure(column)), ...ofTimes]
+}
+
+/** @param fix - A sentence */
+export const groupsMessage = (label: string, { classes }: Target, fix: string): string =>
+  `Rows with the same ${label} nearly always have the same ${classes ? 'class' : 'target'}, so the model can memorise them. ${fix}`
+
+/**
+ * Warns about the columns that give the target away.
+ * @param groupsFix - Replaces the advice to use `--split`
+ */
+export function warningsOfLeaks(
+  data: Target,
+  columns: readonly Pick<SampledColumn, 'label' | 'key' | 'date'>[],
+  measures: readonly LeakMeasure[],
+  groupsFix?: string,
+): Warning[] {
+  if (columns.length < 2) return []
+  const pairs = datePairs(columns)
+  const found = measures.flatMap((measure, at) => {
+    if (measure.rows < fewest.rows || !isSmall(measure.error, measure.baseline, data)) return []
+    if (at < columns.length) return { ...measure, column: columns[at], label: columns[at].label }
+    // The later date is more likely to be unknown.
+    const [first, second] = pairs[at - columns.length].map((each) => columns[each])
+    return { ...measure, column: measure.sign < 0 ? first : second, label: `The time between ${first.label} and ${second.label}` }
+  })
+  const distinct = found.filter((each, i) => found.findIndex(({ column }) => column === each.column) === i)
   const worst = distinct.sort((a, b) => a.error - b.error).slice(0, mostWarnings)
-  return worst.map(({ at, label, key, words, error, areGroups }): Warning => {
-    const ignore = `leave it out with --ignore ${shellWord(key)}`
-    // A column with one category per class is a copy of the target under other names.
-    if (areGroups && (words?.length ?? Number.POSITIVE_INFINITY) > (classes?.length ?? 0)) {
-      const message = `Rows with the same ${label} nearly always have the same ${classes ? 'class' : 'target'}, so the model can memorise them. If new rows will have other values of ${label}, use --split ${shellWord(`by:${key}`)}.`
-      return { code: 'groups', column: label, message }
+  return worst.map(({ column, label, rows, error, baseline, groups }): Warning => {
+    if (groups > 0) {
+      const fix = groupsFix ?? `If new rows will have other values of ${label}, use --split ${shellWord(`by:${column.key}`)}.`
+      return { code: 'groups', column: label, message: groupsMessage(label, data, fix) }
     }
-    const measure = classes
-      ? `${formatShare(1 - error / target.length)} of the rows`
-      : `R² of the ranks ${(1 - error / errors.baseline).toFixed(3)}`
-    const message = `${label} alone predicts ${targetName} almost perfectly (${measure}), so it may contain the answer. If it is not known at the time of a prediction, ${ignore}.`
-    return { code: 'leak', column: columns.find((column) => column.at === at)!.label, message }
+    const { classes, targetName = 'the target' } = data
+    const measure = classes ? `${formatShare(1 - error / rows)} of the rows` : `R² of the ranks ${(1 - error / baseline).toFixed(3)}`
+    const message = `${label} alone predicts ${targetName} almost perfectly (${measure}), so it may contain the answer. If it is not known at the time of a prediction, leave it out with --ignore ${shellWord(column.key)}.`
+    return { code: 'leak', column: column.label, message }
   })
+}
+
+/** {@link warningsOfLeaks} for one table. @param target - The targets of the sampled rows */
+export function leakWarnings(data: Dataset, columns: readonly SampledColumn[], target: ArrayLike<number>): Warning[] {
+  return warningsOfLeaks(data, columns, measureLeaks(data, columns, target))
 }

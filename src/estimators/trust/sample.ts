@@ -38,6 +38,9 @@ export interface SampledColumn extends Column {
 
 const [mostColumns, mostValues, fewestRows, mostRows] = [2000, 2 ** 18, 500, 5000]
 
+/** The number of rows that the checks sample from a table with `width` columns. */
+export const checkedRows = (width: number): number => Math.max(fewestRows, Math.min(mostRows, Math.floor(mostValues / width)))
+
 /** Whether the columns of a dataset can be checked. Images, token ids, sparse rows and very wide tables cannot. */
 export function isCheckable({ features }: Dataset): boolean {
   return features.shape.length === 2 && features.dtype !== 'int32' && !isSparse(features) && features.shape[1] <= mostColumns
@@ -46,7 +49,7 @@ export function isCheckable({ features }: Dataset): boolean {
 /** Samples the rows of a table, and returns their targets and all columns except those that only identify the rows. */
 export function sampleColumns(data: Dataset): { readonly columns: readonly SampledColumn[]; readonly target?: ArrayLike<number> } {
   if (!isCheckable(data)) return { columns: [] }
-  const some = evenSample(data, Math.max(fewestRows, Math.min(mostRows, Math.floor(mostValues / widthOf(data)))))
+  const some = evenSample(data, checkedRows(widthOf(data)))
   const table = tableOf(some)
   const kinds = columnKinds(tableOf(data))
   const columns = table.columns.flatMap((column, at) => {

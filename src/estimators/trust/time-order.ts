@@ -49,8 +49,12 @@ export function timeOrderWarnings(columns: readonly SampledColumn[], { kind }: S
   const [rising, falling] = [1, -1].map((direction) => columns.find((_, at) => directions[at] === direction))
   const ordered = rising ?? falling
   if (!ordered || (rising && kind === 'last')) return []
-  const effect = kind === 'last' ? 'the oldest rows were held out' : 'the model was fitted on rows that are later than the held-out rows'
   const fix = rising ? 'use --split last:20%' : 'sort the oldest rows first and use --split last:20%'
-  const message = `The rows are ordered by time (${ordered.label} ${rising ? 'rises' : 'falls'}), and ${effect}. To score predictions of the future, ${fix}.`
-  return [{ code: 'time-order', column: ordered.label, message }]
+  return [timeOrderWarning(ordered.label, rising !== undefined, kind, fix)]
+}
+
+export function timeOrderWarning(column: string, rises: boolean, split: SplitRule['kind'], fix: string): Warning {
+  const effect = split === 'last' ? 'the oldest rows were held out' : 'the model was fitted on rows that are later than the held-out rows'
+  const message = `The rows are ordered by time (${column} ${rises ? 'rises' : 'falls'}), and ${effect}. To score predictions of the future, ${fix}.`
+  return { code: 'time-order', column, message }
 }

@@ -13,6 +13,7 @@ export interface Warning {
     | 'no-signal'
     | 'score-gap'
     | 'new-class'
+    | 'sites'
   /** The feature column that the warning is about, if there is one. */
   readonly column?: string
   /** The problem and its fix. It may contain names from the data, so escape it for pages and terminals. */
