@@ -26,6 +26,8 @@ export interface Patience {
 }
 
 export interface GatherOptions extends Patience {
+  /** Only for a request without sums: the sites that get it (default: all). */
+  readonly sites?: readonly string[]
   readonly run?: string
   readonly step?: number
   onProgress?(progress: OfType<FromSite, 'progress'>['progress']): void
@@ -40,17 +42,21 @@ const quietMs = 3000
 
 export const siteNames = (hub: Hub): string[] => hub.group.members.map(({ name }) => name)
 
-/** Resolves when all sites are connected. @throws {ConfigError} if one has another version or a wrong clock */
-async function awaitSites(hub: Hub, { signal, timeoutMs, onNote }: Patience): Promise<void> {
-  const missing = (): string[] => siteNames(hub).filter((name) => !hub.stateOf(name).isThere)
+/** Resolves when all sites are connected. @throws {ConfigError} if they must be `fit`, but one has another version or a wrong clock */
+export async function awaitSites(
+  hub: Hub,
+  { signal, timeoutMs, onNote, sites = siteNames(hub) }: GatherOptions,
+  need: 'connected' | 'fit' = 'fit',
+): Promise<void> {
+  const missing = (): string[] => sites.filter((name) => !hub.stateOf(name).isThere)
   const timers: NodeJS.Timeout[] = []
   const ended = new AbortController()
   await new Promise<void>((resolve, reject) => {
     const check = (): void => {
-      const unfit = siteNames(hub).find((name) => hub.stateOf(name).problem)
+      const unfit = sites.find((name) => hub.stateOf(name).problem)
       if (signal?.aborted) reject(new AbortError('interrupted while waiting for the sites'))
       else if (hub.isClosed) reject(closed())
-      else if (unfit) reject(new ConfigError(`site ${unfit} ${hub.stateOf(unfit).problem}`, { site: unfit }))
+      else if (unfit && need === 'fit') reject(new ConfigError(`site ${unfit} ${hub.stateOf(unfit).problem}`, { site: unfit }))
       else if (missing().length === 0) resolve()
     }
     const giveUp = (): void =>
@@ -91,7 +97,7 @@ const closed = (): Error => new AbortError('sites: the group is closed')
 
 async function runAttempt(hub: Hub, request: Request, options: GatherOptions): Promise<Done[]> {
   const { signal, run, step = 0 } = options
-  const [names, attempt, ended] = [siteNames(hub), randomBytes(8).toString('hex'), new AbortController()]
+  const [names, attempt, ended] = [options.sites ?? siteNames(hub), randomBytes(8).toString('hex'), new AbortController()]
   /** The sites take their turns together, so each has at most one message here. */
   const turns = new Map<string, { readonly message: Turn; readonly bytes: number }>()
   const saved = new Map<number, Set<string>>()

@@ -5,7 +5,8 @@
  *     each site           ◀─── keys        ◀─── keys        ◀─── term              ◀─── done
  */
 import * as v from 'valibot'
-import { count, list, numbers, tensors, text } from '../shared/fields.ts'
+import { count, label, list, most, numbers, tensors, text } from '../shared/fields.ts'
+import { overview } from '../shared/overview.ts'
 import { request } from '../shared/request.ts'
 import { description } from '../shared/selection.ts'
 import { ownScores } from '../shared/score-request.ts'
@@ -56,10 +57,15 @@ export const fromSite = v.variant('type', [
     description: v.optional(description),
     /** Only with the rule `share`. */
     ownScores: v.optional(ownScores),
+    /** Only with the rule `share`: the columns in which the site differs from the others. */
+    oddColumns: v.optional(list(label, most.columns + 1)),
+    overview: v.optional(overview),
     usage: v.optional(usage),
     state: v.optional(tensors),
     /** The epsilon and the noise of this run. */
-    privacy: v.optional(v.strictObject({ epsilon: seconds, delta: seconds, noise: seconds })),
+    privacy: v.optional(
+      v.strictObject({ epsilon: seconds, delta: seconds, noise: seconds, unit: v.optional(v.picklist(['row', 'person'])) }),
+    ),
   }),
 ])
 

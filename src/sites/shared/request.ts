@@ -5,6 +5,8 @@
 import * as v from 'valibot'
 import { mostSites } from '../link/identity.ts'
 import { count, list } from './fields.ts'
+import { overviewRequest } from './overview.ts'
+import { profileRequest } from './profile.ts'
 import { scoreRequest } from './score-request.ts'
 import { countRequest, describeRequest, prepared, selection } from './selection.ts'
 import { training } from './training.ts'
@@ -15,6 +17,8 @@ export const request = v.variant('task', [
   v.strictObject({ task: v.literal('summarise'), ...selection, rows: count, hasQuantiles: v.boolean() }),
   v.strictObject({ task: v.literal('train'), ...prepared, rows: list(count, mostSites), training }),
   scoreRequest,
+  profileRequest,
+  overviewRequest,
 ])
 
 export type Request = v.InferOutput<typeof request>

@@ -11,6 +11,7 @@ import { awaitAnswer, isApproved, type Question, questionOf, shortId, smallestCh
 import type { Selected } from './own-table.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
 import { countAtSite, describeAtSite } from './describe-at-site.ts'
+import { profileAtSite } from './profile/profile-at-site.ts'
 import { scoreAtSite } from './score-at-site.ts'
 import { selectRows } from './select-rows.ts'
 import type { Outcome, Task } from './task.ts'
@@ -28,19 +29,20 @@ function modelText(id: string): string {
 
 /** Describes a request to the owner. */
 export function requestText(request: Request): string {
+  if (request.task === 'overview') return 'list the tables and the budget'
   const { table } = request
   if (request.task === 'describe') return `describe the columns of ${table}`
   const goal = request.target ? ` to predict ${request.target.name}` : ''
   const privacy = request.epsilon === undefined ? '' : `, with differential privacy at epsilon ${request.epsilon}`
   if (request.task === 'train') return `train ${modelText(request.training.system)} on ${table}${goal}${privacy}`
   if (request.task === 'score') return `score a model on ${table}${goal}${privacy}`
+  if (request.task === 'profile') return `check the columns of ${table}${goal}`
   return request.task === 'count' ? `count the rows of ${table}` : `sum statistics of the columns of ${table}`
 }
 
 /** @throws {Refusal} if a rule forbids the request */
-export async function carryOut(task: Task): Promise<Outcome> {
+export async function carryOut(request: Exclude<Request, { task: 'overview' }>, task: Task): Promise<Outcome> {
   const { attempt, rules, table } = task
-  const { request } = attempt.start
   const { leastCount } = rules
   const isPrivate = request.task === 'describe' ? request.isPrivate : request.epsilon !== undefined
   refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (pass --epsilon)')
@@ -49,6 +51,7 @@ export async function carryOut(task: Task): Promise<Outcome> {
   refuseUnless(request.leastCount >= leastCount, `it describes no fewer than ${leastCount} rows at once`)
   const { train, test } = await approvedRows(request, task)
   if (request.task === 'count') return await countAtSite(request, task, { train, test })
+  if (request.task === 'profile') return await profileAtSite(request, task, { train, test })
   if (request.task === 'score') return await score(request, task, { train, test })
   if (request.task === 'summarise') {
     refuseUnless(!isPrivate, 'statistics of the columns have no noise')

@@ -10,6 +10,7 @@ import { asText, fingerprintOf, type Member, parseFingerprint } from '../link/id
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
 import { carryOut, requestText } from './carry-out.ts'
 import { Line } from './line.ts'
+import { overviewAtSite } from './overview-at-site.ts'
 import { tooMuchMemory } from './own-model.ts'
 import { OwnTable } from './own-table.ts'
 import { readRules, Refusal, refuseUnless, type TableRules } from './rules.ts'
@@ -138,13 +139,14 @@ class SiteServer implements AsyncDisposable {
     refuseUnless(isTrusted, 'it trusts another fingerprint (its owner must run tutti site run --trust with the one of tutti group show)')
     const rules = readRules(this.#dir)
     refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
+    if (request.task === 'overview') return { overview: overviewAtSite(this.#dir, rules) }
     const offered = Object.keys(rules.tables)
     refuseUnless(offered.includes(request.table), `it offers no table ${request.table} — expected ${offered.join(', ') || 'none'}`)
     const table = await this.#open(rules.tables[request.table]!)
     const onFinished = (work: () => void): void => {
       this.#onFinished = work
     }
-    return await carryOut({ attempt, name, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
+    return await carryOut(request, { attempt, name, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
   }
 
   async #open(rules: TableRules): Promise<OwnTable> {

@@ -46,7 +46,9 @@ export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time
     case 'refused':
       return entry(`the notice "${message.reason}"`)
     case 'done': {
-      const { description, usage, privacy, state } = message
+      const { description, usage, privacy, state, overview, oddColumns } = message
+      if (overview) return entry('the names of the offered tables and columns, and the budget that is left', overview)
+      if (oddColumns) return entry('the names of the columns that differ from those of the other sites', { oddColumns })
       if (description?.rows) return entry(`the numbers of training and held-out rows, ${description.rows.join(' and ')}`)
       if (description)
         return entry('the names and types of the columns, and their common categories or their ranges in the rules', description)

@@ -1,6 +1,10 @@
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { ConfigError } from '../../../base/errors.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { admitSites } from '../../../sites/coordinator/admit.ts'
+import { describeGroup } from '../../../sites/coordinator/describe-group.ts'
+import { Group } from '../../../sites/coordinator/group.ts'
 import * as folder from '../../../sites/coordinator/group-folder.ts'
 import { startDemo } from '../../../sites/demo.ts'
 import { nameOfData, readerOptions } from '../../files/load-data.ts'
@@ -10,6 +14,7 @@ import type { Output } from '../../terminal/output.ts'
 import { formatFacts } from '../../terminal/table.ts'
 import { type FitFlags, shared } from '../fit/fit-flags.ts'
 import { fitAtSites } from '../fit/fit-group.ts'
+import { descriptionText } from './description-text.ts'
 
 interface Flags extends folder.CreateOptions {
   readonly group?: string
@@ -60,6 +65,23 @@ function printGroup(state: folder.GroupState, output: Output): void {
   ])
   const advice = 'The fingerprint changes with the sites. Owners compare it with each other, and pass it to tutti site run --trust.'
   output.result({ group, address, sites, invitations, fingerprint }, () => `${facts}\n\n${advice}`)
+}
+
+interface DescribeFlags extends Pick<Flags, 'group'> {
+  readonly target?: string
+  readonly ignore?: string[][]
+  readonly timeoutMs: number
+}
+
+export async function describe(table: string | undefined, flags: DescribeFlags, context: CommandContext): Promise<void> {
+  const { target, ignore, timeoutMs } = flags
+  if (table === undefined && (target ?? ignore) !== undefined)
+    throw new ConfigError(`${ignore ? '--ignore' : '--target'}: it needs a table (run tutti group describe TABLE)`)
+  using stop = context.interrupts().listen()
+  const onNote = (text: string): void => context.output.note(text)
+  await using group = await Group.open(basename(folder.findGroup(flags.group)), { timeoutMs, signal: stop.signal, onNote })
+  const described = await describeGroup(group, table, { target, ignore: ignore?.flat() })
+  context.output.result(described, () => descriptionText(described))
 }
 
 export async function demo({ by, ...flags }: FitFlags & { readonly by: string }, context: CommandContext): Promise<void> {

@@ -1,7 +1,7 @@
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathOption } from '../../files/declared-paths.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { integerIn } from '../../terminal/parse.ts'
+import { integerIn, parseCells, repeatable } from '../../terminal/parse.ts'
 import { addGroupFitFlags } from '../fit/fit.ts'
 
 const examples = `
@@ -9,6 +9,7 @@ Examples:
   tutti group demo --data people.csv --by region --target income --estimator hist-gradient-boosting
   tutti group create clinics --address hub.example.org:443
   tutti group admit north
+  tutti group describe patients --target stroke
   tutti fit --group clinics --data patients --target stroke --estimator hist-gradient-boosting
 
 The broker runs while a command of the coordinator needs it. Keys and members are in TUTTI_HOME (default: ~/.tutti).`
@@ -78,4 +79,14 @@ export const addGroup: AddCommand = (program, context) => {
     .option(...groupFlag)
     .option('--json', 'print one JSON document')
     .action(async (flags) => (await actions()).show(flags, context))
+  group
+    .command('describe')
+    .description('Lists the sites that are online, their tables and budgets. For a table, it adds pooled statistics and warnings.')
+    .argument('[table]', 'the name under which the sites offer a table')
+    .option('--target <column>', 'the column to predict; the sites then also compare the effects of the other columns')
+    .option('--ignore <a,b>', 'columns to leave out', repeatable(parseCells))
+    .option('--timeout-ms <ms>', 'the longest wait for a site to connect', integerIn({ min: 1 }), 5000)
+    .option(...groupFlag)
+    .option('--json', 'print one JSON document')
+    .action(async (table: string | undefined, flags) => (await actions()).describe(table, flags, context))
 }

@@ -1,0 +1,134 @@
+/** Carries out a profile. The owner gets the details, and the coordinator only masked sums. */
+import { isIdName } from '../../../data/row-id.ts'
+import { type Column, tableOf } from '../../../data/preprocessing/table.ts'
+import { countCopies } from '../../../estimators/trust/duplicates.ts'
+import { groupsMessage, measureLeaks } from '../../../estimators/trust/leaks.ts'
+import { checkedRows, evenRows, sampleColumns } from '../../../estimators/trust/sample.ts'
+import { timeDirection } from '../../../estimators/trust/time-order.ts'
+import { differenceKinds, type Findings, termsOfFindings, warningsOfFindings } from '../../shared/profile.ts'
+import type { RequestFor } from '../../shared/request.ts'
+import type { Selection } from '../../shared/selection.ts'
+import type { OwnTable, Selected } from '../own-table.ts'
+import type { Outcome, Task } from '../task.ts'
+import { compareCodes } from './compare-codes.ts'
+import { compareEffects } from './compare-effects.ts'
+import { compareMarkers, withoutMarkers } from './compare-markers.ts'
+import { compareUnits } from './compare-units.ts'
+import { type Comparison, countValues, type Difference } from './comparison.ts'
+
+/** Some rows in their agreed form. */
+interface Sample {
+  /** Their numbers in the file. */
+  readonly rows: Int32Array
+  readonly columns: readonly Column[]
+  readonly target: Column | undefined
+}
+
+export async function profileAtSite(request: RequestFor<'profile'>, task: Task, selected: Selected): Promise<Outcome> {
+  const { attempt, table, rules } = task
+  const warn = (text: string): void => task.note(`warning: ${text}`)
+  const sample = sampleOf(request, table, selected)
+  const checks = checkRows(request, table, selected, sample)
+  const person = likelyPerson(table, sample)
+  if (person !== undefined) {
+    const fix = `If ${person} identifies persons, add the rule "person": ${JSON.stringify(person)}.`
+    warn(groupsMessage(person, { classes: request.target?.classes }, fix))
+  }
+  for (const { code, message } of warningsOfFindings(request, { ...checks, repeats: [] }))
+    if (code !== 'groups' || person === undefined) warn(message)
+  for (const text of lackingColumns(request, task)) warn(text)
+  // The findings have no noise.
+  if (request.epsilon !== undefined) return {}
+
+  const sum = await attempt.openSums()
+  const found = await compareWithOthers(sample, { sum, leastCount: request.leastCount })
+  const odd = found.filter((each) => each !== undefined)
+  for (const { text } of odd) warn(text)
+  const differences = found.map((each) => Object.fromEntries(differenceKinds.map((kind) => [kind, Number(kind === each?.kind)])))
+  const findings = { ...checks, differences, repeats: [{ sites: Number(person !== undefined) }] } as Findings
+  for (const term of termsOfFindings(findings)) await sum(term)
+  return rules.share ? { oddColumns: odd.map(({ column }) => column) } : {}
+}
+
+/** It has one row of each person, so that all counts are counts of persons. */
+function sampleOf(request: Selection, table: OwnTable, { train, test }: Selected): Sample {
+  const { ids, persons } = table
+  // The order of the ids is random, whereas the last row of a person is often special.
+  const shuffled = (): number[] => [...train, ...test].sort((a, b) => ids[a]! - ids[b]!)
+  const usable = Int32Array.from(persons ? new Map(shuffled().map((row) => [persons[row], row])).values() : [...train, ...test]).sort()
+  const rows = evenRows(usable.length, checkedRows(request.columns.length)).map((at) => usable[at]!)
+  const data = table.rowsOf(request, rows)
+  const { columns, read } = tableOf(data)
+  const { target } = request
+  return {
+    rows,
+    columns: columns.map((column, at) => ({ ...column, values: read(at, 0, rows.length) })),
+    target: target && {
+      name: target.name,
+      values: Float64Array.from(data.target!.values),
+      ...(target.classes && { words: target.classes }),
+    },
+  }
+}
+
+/** Runs the checks of `tutti fit`. */
+function checkRows(
+  request: Selection,
+  table: OwnTable,
+  selected: Selected,
+  { columns, target }: Sample,
+): Pick<Findings, 'leaks' | 'times' | 'copies'> {
+  if (!target) return { leaks: [], times: [], copies: [] }
+  // With the rule `person`, the owner has said already which rows belong together.
+  const leaks = measureLeaks({ classes: target.words }, columns, target.values).map((measure) =>
+    table.persons && measure.groups > 0 ? { ...measure, groups: 0, error: measure.baseline } : measure,
+  )
+  if (request.heldOut === 0) return { leaks, times: [], copies: [] }
+  const times = columns.map(timeDirection).map((direction) => ({ sites: 1, rising: Number(direction > 0), falling: Number(direction < 0) }))
+  const [train, test] = [table.rowsOf(request, selected.train), table.rowsOf(request, selected.test)]
+  const places = sampleColumns(train).columns.map(({ at }) => at)
+  return { leaks, times, copies: [countCopies(train, test, places)] }
+}
+
+/** No person has a larger share of the rows. A column such as the cause of death has one value, or none, for a whole class. */
+const largestPerson = 0.2
+
+/** The column of the file, offered or not, whose many small groups each have one target. Its name must not leave. */
+function likelyPerson({ file, persons }: OwnTable, { rows, target }: Sample): string | undefined {
+  if (persons || !target) return undefined
+  const candidates = file.columns.flatMap((column, at) => {
+    const all = file.read(at, 0, file.rows)
+    const values = Float64Array.from(rows, (row) => all[row]!)
+    const counts = countValues(values)
+    const isFine = counts.size >= 2 * (target.words?.length ?? 1) && Math.max(...counts.values()) <= largestPerson * rows.length
+    return isFine ? { ...column, values, size: counts.size } : []
+  })
+  const measures = measureLeaks({ classes: target.words }, candidates, target.values)
+  // Two persons may share a weight, but not an id.
+  const isName = ({ words, name }: Column): number => Number(words !== undefined || isIdName(name))
+  return candidates.filter((_, at) => measures[at]!.groups > 0).sort((a, b) => isName(b) - isName(a) || b.size - a.size)[0]?.name
+}
+
+function lackingColumns({ table, wanted = [] }: RequestFor<'profile'>, { rules }: Task): string[] {
+  const offered = new Set(rules.tables[table]!.columns.map((name) => name.toLowerCase()))
+  return wanted
+    .filter((name) => !offered.has(name.toLowerCase()))
+    .map(
+      (name) =>
+        `Other sites offer the column ${name}, but yours does not. If it has another name in your file, add the rule "rename": ${JSON.stringify({ YOURS: name })}.`,
+    )
+}
+
+/** @returns for each column, and then the target, the first difference. It usually explains any others. */
+async function compareWithOthers({ columns, target }: Sample, comparison: Comparison): Promise<(Difference | undefined)[]> {
+  const all = target ? [...columns, target] : columns
+  const clean = all.map(withoutMarkers)
+  const found = [
+    ...(await compareMarkers(all, comparison)),
+    ...(await compareCodes(clean, comparison)),
+    ...(await compareUnits(clean, comparison)),
+  ]
+  const effects = target ? await compareEffects(clean.slice(0, -1), clean.at(-1)!, comparison) : []
+  if (!found.some(({ column }) => column === target?.name)) found.push(...effects)
+  return all.map(({ name }) => found.find(({ column }) => column === name))
+}
