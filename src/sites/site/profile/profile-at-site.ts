@@ -10,11 +10,8 @@ import type { RequestFor } from '../../shared/request.ts'
 import type { Selection } from '../../shared/selection.ts'
 import type { OwnTable, Selected } from '../own-table.ts'
 import type { Outcome, Task } from '../task.ts'
-import { compareCodes } from './compare-codes.ts'
-import { compareEffects } from './compare-effects.ts'
-import { compareMarkers, withoutMarkers } from './compare-markers.ts'
-import { compareUnits } from './compare-units.ts'
-import { type Comparison, countValues, type Difference } from './comparison.ts'
+import { compareColumns } from './compare-columns.ts'
+import { countValues } from './comparison.ts'
 
 /** Some rows in their agreed form. */
 interface Sample {
@@ -41,7 +38,7 @@ export async function profileAtSite(request: RequestFor<'profile'>, task: Task, 
   if (request.epsilon !== undefined) return {}
 
   const sum = await attempt.openSums()
-  const found = await compareWithOthers(sample, { sum, leastCount: request.leastCount })
+  const found = await compareColumns(sample.columns, sample.target, { sum, leastCount: request.leastCount })
   const odd = found.filter((each) => each !== undefined)
   for (const { text } of odd) warn(text)
   const differences = found.map((each) => Object.fromEntries(differenceKinds.map((kind) => [kind, Number(kind === each?.kind)])))
@@ -117,18 +114,4 @@ function lackingColumns({ table, wanted = [] }: RequestFor<'profile'>, { rules }
       (name) =>
         `Other sites offer the column ${name}, but yours does not. If it has another name in your file, add the rule "rename": ${JSON.stringify({ YOURS: name })}.`,
     )
-}
-
-/** @returns for each column, and then the target, the first difference. It usually explains any others. */
-async function compareWithOthers({ columns, target }: Sample, comparison: Comparison): Promise<(Difference | undefined)[]> {
-  const all = target ? [...columns, target] : columns
-  const clean = all.map(withoutMarkers)
-  const found = [
-    ...(await compareMarkers(all, comparison)),
-    ...(await compareCodes(clean, comparison)),
-    ...(await compareUnits(clean, comparison)),
-  ]
-  const effects = target ? await compareEffects(clean.slice(0, -1), clean.at(-1)!, comparison) : []
-  if (!found.some(({ column }) => column === target?.name)) found.push(...effects)
-  return all.map(({ name }) => found.find(({ column }) => column === name))
 }
