@@ -4,9 +4,11 @@ import { groupBy } from '../../base/group-by.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
+import { looseName } from '../../data/preprocessing/column-places.ts'
 import type { Warning } from '../../estimators/trust/warning.ts'
 import type { TableOptions } from '../group-types.ts'
 import type { Overview } from '../shared/overview.ts'
+import { columnsAndTarget } from '../shared/selection.ts'
 import { type ColumnStatistics, columnStatistics } from './column-statistics.ts'
 import { awaitSites, gather, isRefusal } from './gather.ts'
 import type { Group } from './group.ts'
@@ -84,23 +86,21 @@ async function describeTable(group: Group, sites: readonly SiteState[], name: st
   return described
 }
 
-const lowerCase = (name: string): string => name.toLowerCase()
-
 function offeredColumns(sites: readonly SiteState[], table: string, { target, ignore = [] }: Choice): TableDescription['offered'] {
   const tables = sites.flatMap((site) => (site.tables ?? []).map((each) => ({ ...each, site: site.name })))
   const offers = tables.filter(({ name }) => name === table).flatMap(({ site, columns }) => columns.map((name) => ({ name, site })))
   // A site that has not answered may offer any name.
   if (sites.length > 0 && sites.every((site) => site.tables)) {
     requireOffered('table', table, tables)
-    for (const name of target === undefined ? ignore : [target, ...ignore]) requireOffered('column', name, offers)
+    if (target !== undefined) requireOffered('column', target, offers)
   }
-  const kept = offers.filter(({ name }) => !ignore.map(lowerCase).includes(lowerCase(name)))
-  return groupBy(kept, ({ name }) => lowerCase(name)).map((same) => ({ name: same[0].name, sites: same.map(({ site }) => site) }))
+  const kept = offers.filter(({ name }) => !ignore.map(looseName).includes(looseName(name)))
+  return groupBy(kept, ({ name }) => looseName(name)).map((same) => ({ name: same[0].name, sites: same.map(({ site }) => site) }))
 }
 
 function requireOffered(kind: string, name: string, offers: readonly { readonly name: string }[]): void {
   const names = [...new Set(offers.map((offer) => offer.name))]
-  if (names.map(lowerCase).includes(lowerCase(name))) return
+  if (names.map(looseName).includes(looseName(name))) return
   const hint = didYouMean(name, names) || ` — expected one of ${listed(names)}`
   throw new ConfigError(shownText(`group describe: no site offers the ${kind} '${name}'${hint}`))
 }
@@ -129,8 +129,7 @@ async function commonTable(group: Group, name: string, { target, ignore = [] }: 
 }
 
 async function statisticsOf(table: SiteTable): Promise<ColumnStatistics[]> {
-  const { columns, target, leastCount } = table.selection
-  const all = target ? [...columns, { name: target.name, words: target.classes }] : columns
+  const { leastCount } = table.selection
   const [summary, { rows }] = [await table.summary(true), table.dataset()]
-  return all.map((column, at) => columnStatistics(column, summary[at]!, rows, leastCount))
+  return columnsAndTarget(table.selection).map((column, at) => columnStatistics(column, summary[at]!, rows, leastCount))
 }

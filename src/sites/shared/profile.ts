@@ -21,8 +21,9 @@ export const profileRequest = v.strictObject({
 })
 
 /** The ways in which a column of one site can differ from that of the others. */
-export const differenceKinds = ['marker', 'codes', 'unit', 'effect', 'reversed'] as const
-export type DifferenceKind = (typeof differenceKinds)[number]
+export const noDifference = { marker: 0, codes: 0, unit: 0, effect: 0, reversed: 0 }
+export type DifferenceKind = keyof typeof noDifference
+export const differenceKinds = Object.keys(noDifference) as DifferenceKind[]
 
 /** Each part of the findings is one sum. It is a list of records with these fields. */
 const fields = {

@@ -1,17 +1,19 @@
 /** Carries out a profile. The owner gets the details, and the coordinator only masked sums. */
+import { formatShare } from '../../../base/text/format.ts'
 import { isIdName } from '../../../data/row-id.ts'
 import { type Column, tableOf } from '../../../data/preprocessing/table.ts'
+import { looseName } from '../../../data/preprocessing/column-places.ts'
 import { countCopies } from '../../../estimators/trust/duplicates.ts'
 import { groupsMessage, measureLeaks } from '../../../estimators/trust/leaks.ts'
 import { checkedRows, evenRows, sampleColumns } from '../../../estimators/trust/sample.ts'
 import { timeDirection } from '../../../estimators/trust/time-order.ts'
-import { differenceKinds, type Findings, termsOfFindings, warningsOfFindings } from '../../shared/profile.ts'
+import { type Findings, noDifference, termsOfFindings, warningsOfFindings } from '../../shared/profile.ts'
 import type { RequestFor } from '../../shared/request.ts'
 import type { Selection } from '../../shared/selection.ts'
 import type { OwnTable, Selected } from '../own-table.ts'
 import type { Outcome, Task } from '../task.ts'
 import { compareColumns } from './compare-columns.ts'
-import { countValues } from './comparison.ts'
+import { countValues, withoutGaps } from './comparison.ts'
 
 /** Some rows in their agreed form. */
 interface Sample {
@@ -26,14 +28,14 @@ export async function profileAtSite(request: RequestFor<'profile'>, task: Task, 
   const warn = (text: string): void => task.note(`warning: ${text}`)
   const sample = sampleOf(request, table, selected)
   const checks = checkRows(request, table, selected, sample)
-  const person = likelyPerson(table, sample)
+  const person = groupingColumn(table, sample)
   if (person !== undefined) {
     const fix = `If ${person} identifies persons, add the rule "person": ${JSON.stringify(person)}.`
     warn(groupsMessage(person, { classes: request.target?.classes }, fix))
   }
   for (const { code, message } of warningsOfFindings(request, { ...checks, repeats: [] }))
     if (code !== 'groups' || person === undefined) warn(message)
-  for (const text of lackingColumns(request, task)) warn(text)
+  for (const text of [...lackingColumns(request, table), ...outsideRanges(sample, table)]) warn(text)
   // The findings have no noise.
   if (request.epsilon !== undefined) return {}
 
@@ -41,8 +43,8 @@ export async function profileAtSite(request: RequestFor<'profile'>, task: Task, 
   const found = await compareColumns(sample.columns, sample.target, { sum, leastCount: request.leastCount })
   const odd = found.filter((each) => each !== undefined)
   for (const { text } of odd) warn(text)
-  const differences = found.map((each) => Object.fromEntries(differenceKinds.map((kind) => [kind, Number(kind === each?.kind)])))
-  const findings = { ...checks, differences, repeats: [{ sites: Number(person !== undefined) }] } as Findings
+  const differences = found.map((each) => ({ ...noDifference, ...(each && { [each.kind]: 1 }) }))
+  const findings = { ...checks, differences, repeats: [{ sites: Number(person !== undefined) }] }
   for (const term of termsOfFindings(findings)) await sum(term)
   return rules.share ? { oddColumns: odd.map(({ column }) => column) } : {}
 }
@@ -91,7 +93,7 @@ function checkRows(
 const largestPerson = 0.2
 
 /** The column of the file, offered or not, whose many small groups each have one target. Its name must not leave. */
-function likelyPerson({ file, persons }: OwnTable, { rows, target }: Sample): string | undefined {
+function groupingColumn({ file, persons }: OwnTable, { rows, target }: Sample): string | undefined {
   if (persons || !target) return undefined
   const candidates = file.columns.flatMap((column, at) => {
     const all = file.read(at, 0, file.rows)
@@ -106,12 +108,26 @@ function likelyPerson({ file, persons }: OwnTable, { rows, target }: Sample): st
   return candidates.filter((_, at) => measures[at]!.groups > 0).sort((a, b) => isName(b) - isName(a) || b.size - a.size)[0]?.name
 }
 
-function lackingColumns({ table, wanted = [] }: RequestFor<'profile'>, { rules }: Task): string[] {
-  const offered = new Set(rules.tables[table]!.columns.map((name) => name.toLowerCase()))
+function lackingColumns({ wanted = [] }: RequestFor<'profile'>, { columns }: OwnTable): string[] {
+  const offered = new Set(columns.map(({ name }) => looseName(name)))
   return wanted
-    .filter((name) => !offered.has(name.toLowerCase()))
+    .filter((name) => !offered.has(looseName(name)))
     .map(
       (name) =>
         `Other sites offer the column ${name}, but yours does not. If it has another name in your file, add the rule "rename": ${JSON.stringify({ YOURS: name })}.`,
     )
+}
+
+/** A range in the rules has the usual values, so this share may be outside it. */
+const mostOutside = 0.1
+
+/** With differential privacy, there are no totals, so a site can compare its numbers only with its ranges. */
+function outsideRanges({ columns, target }: Sample, table: OwnTable): string[] {
+  return [...columns, ...(target ? [target] : [])].flatMap(({ name, words, values }) => {
+    const [low, high] = table.column(name).range ?? []
+    if (words || typeof low !== 'number' || typeof high !== 'number') return []
+    const share = values.filter((value) => value < Math.fround(low) || value > Math.fround(high)).length / withoutGaps(values).length
+    const found = `${name} is outside its range from ${low} to ${high} in ${formatShare(share)} of your rows`
+    return share > mostOutside ? `${found}. Use the rule scale for another unit, or the rule words for other codes and missing values.` : []
+  })
 }
