@@ -41,6 +41,8 @@ const inner = [
   'engine/program/overlay.js',
   'engine/dry-run/simulate.js',
   'engine/parameter-server/store.js',
+  'sites/coordinator/describe-group.js',
+  'sites/coordinator/site-warnings.js',
   'sites/local-group.js',
   'sites/coordinator/hub.js',
   'sites/site/serve-site.js',

@@ -78,3 +78,13 @@ it('casts no vote about fewer than leastCount rows', async () => {
   })
   expect(new Set(left)).toEqual(new Set([0]))
 })
+
+it('does not blame a site that shares some columns only with the odd one', async () => {
+  const sites = [patients(1, 300, ({ sex }) => ({ sex: 1 - sex })), patients(2, 300), patients(3, 300, () => ({ sex: Number.NaN }))]
+  expect((await compare(sites))[1]).toBe('')
+})
+
+it('does not blame honest sites that differ a little from each other', async () => {
+  const sites = [0.8, 0.25, 1, 1].map((factor, site) => patients(site, 300, ({ weight }) => ({ weight: factor * weight })))
+  expect(await compare(sites)).toEqual(['', 'weight unit', '', ''])
+})

@@ -57,8 +57,8 @@ function effectsOf(column: Column, target: Column, leastCount: number): Effect[]
 const voteOf = ({ strength, mayVote }: Effect): number => (mayVote && Math.abs(strength) > leastErrors.vote ? Math.sign(strength) : 0)
 
 /** The direction that more than half of the other sites see, or 0. */
-function usualDirection(own: Effect, [voters = 0, rising = 0, falling = 0]: readonly number[]): number {
-  const half = (voters - Number(own.mayVote)) / 2
+function usualDirection(own: Effect, [voters = 0, rising = 0, falling = 0]: readonly number[], leastVotes: number): number {
+  const half = Math.max(leastVotes - 1, (voters - Number(own.mayVote)) / 2)
   if (rising - Number(voteOf(own) > 0) > half) return 1
   return falling - Number(voteOf(own) < 0) > half ? -1 : 0
 }
@@ -95,8 +95,10 @@ export async function compareEffects(columns: readonly Column[], target: Column,
     sum,
     effects.map((effect) => [effect.mayVote, voteOf(effect) > 0, voteOf(effect) < 0]),
   )
+  // If one site contradicts another, either may be wrong. So a single vote counts only if no third site votes on anything.
+  const leastVotes = totals.some(([voters = 0]) => voters > 2) ? 2 : 1
   const agreements = effects
-    .map((effect, at) => ({ ...effect, strength: effect.strength * usualDirection(effect, totals[at]!) }))
+    .map((effect, at) => ({ ...effect, strength: effect.strength * usualDirection(effect, totals[at]!, leastVotes) }))
     .filter(({ strength }) => strength !== 0)
 
   const fix = (name: string): string =>

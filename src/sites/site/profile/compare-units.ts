@@ -31,18 +31,20 @@ export async function compareUnits(columns: readonly Column[], { sum, leastCount
     const [voters = 0, levels = 0, spreads = 0] = totals[at]!
     const limit = Math.max(Math.log(leastFactor) / step, (leastDeviations * spreads) / voters)
     const distance = size ? size.level - levels / voters : 0
-    return { voters, limit, distance, side: Math.abs(distance) > limit / 2 ? Math.sign(distance) : 0 }
+    return { voters, limit, distance, isFar: Math.abs(distance) > limit / 2 }
   })
   const sides = await sumVotes(
     sum,
-    places.map(({ side }) => [side < 0, side > 0]),
+    places.map(({ distance, isFar }) => [distance < 0, distance > 0].flatMap((isOnSide) => [isOnSide, isOnSide && isFar])),
   )
   return numeric.flatMap(({ name }, at) => {
-    const { voters, limit, distance, side } = places[at]!
-    const alike = sides[at]![side < 0 ? 0 : 1]!
+    const { voters, limit, distance, isFar } = places[at]!
+    const [onSide = 0, alike = 0] = sides[at]!.slice(distance < 0 ? 0 : 2)
+    // Among many sites, an odd one hardly moves the centre, so half of the others are on its side.
+    const isMinority = onSide <= voters / 2 || alike < voters / 5
     // The centre includes the sites on this side, so the others are further away than it.
     const shift = (distance * voters) / (voters - alike)
-    if (side === 0 || alike > voters / 2 || Math.abs(shift) <= limit) return []
+    if (!isFar || !isMinority || Math.abs(shift) <= limit) return []
     const shown = (steps: number): string => formatShort(Number(Math.exp(steps * step).toPrecision(2)))
     const { level } = sizes[at]!
     const found = `${name} is typically ${shown(level)} at your site, but ${shown(level - shift)} at the others`
