@@ -115,7 +115,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
     ]
     const history = [0.4, 0.32, 0.3].map((score, seconds) => ({ seconds, score }))
     const search = { leaderboard, metric: { name: 'logLoss', better: 'lower' }, history } as const
-    const own = model as unknown as FitReport['model']
+    const own = model as unknown as NonNullable<FitReport['model']>
     const scores = await scoreRows(own, parts.test!, parts.train)
     const sample = await predictSample(own, parts.test!)
     const path = join(folder, 'search.html')

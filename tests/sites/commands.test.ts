@@ -130,9 +130,12 @@ it.each([
   [['run', '--group', 'clinics', '--data', 'patients', '--fabric', 'mpi'], /--fabric: it does not apply with --group/],
   [['group', 'admit', 'north'], /has no group \(start with tutti group create/],
   [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=b.csv'], /the invitation is damaged/],
-  [['site', 'join', 'tutti-eyJ', '--name', 'north', '--table', 'a=postgres://db/shop'], /--table: this address is not supported/],
   [['site', 'run'], /has no site \(start with tutti site join/],
   [['fit', '--group', 'clinics', '--data', 'patients', '--workers', '2'], /--workers: it does not apply with --group/],
+  [['fit', '--group', 'clinics', '--data', 'patients', '--split', 'by:name'], /--split: .* in the rule person/],
+  [['evaluate', root, '--group', 'clinics', '--weight', 'age'], /--weight: it does not apply with --group/],
+  [['evaluate', root, table[1], '--epsilon', '1'], /--epsilon: it applies only to the rows of a group/],
+  [['evaluate', root], /expected a file after the model, or --group/],
   [['fit', ...table, '--epsilon', '1'], /--epsilon: privacy for rows needs sites/],
 ])('%j fails with one line', async (args, message) => {
   useHome(join(root, 'empty'))

@@ -30,6 +30,10 @@ export function refuseEpsilon({ epsilon }: GroupFlags): void {
 export function refuseAtSites(given: readonly string[], applying: readonly string[]): void {
   const foreign = given.find((name) => !applying.includes(name))
   if (foreign === undefined) return
+  if (foreign === 'split')
+    throw new ConfigError(
+      '--split: it does not apply with --group, because each site chooses its held-out rows (to keep the rows of a person together, each owner names that column in the rule person)',
+    )
   const why = 'the sites are the workers, and their owners decide how their tables are read'
   throw new ConfigError(`${flagOf(foreign)}: it does not apply with --group, because ${why} (leave it out)`)
 }

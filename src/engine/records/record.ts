@@ -207,6 +207,10 @@ export interface Score {
   readonly value: number
   /** The number of scored rows, for classical workloads. */
   readonly rows?: number
+  /** Present if the value has the noise of differential privacy, with this standard deviation. */
+  readonly noise?: { readonly epsilon: number; readonly deviation: number }
+  /** The 95 % interval of a value with noise. */
+  readonly interval?: readonly [low: number, high: number]
   /** The scores after fewer steps, if a classical run has reached the target of its comparison. */
   readonly earlier?: readonly CurvePoint[]
 }

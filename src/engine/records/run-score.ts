@@ -28,9 +28,15 @@ export function scoreTitle({ on, name }: Pick<Score, 'on' | 'name'>): string {
   return `${on} ${metricTitle(name)}`
 }
 
+/** `61 % to 88 %`. It is rounded outwards, so that the two ends never meet. */
+export function intervalText([low, high]: readonly [number, number]): string {
+  return `${Math.floor(100 * low)} % to ${Math.ceil(100 * high)} %`
+}
+
 /** `test accuracy 81.00 %`. */
 export function scoreText(score: Score): string {
-  return `${scoreTitle(score)} ${formatMetric(score.name, score.value)}`
+  const value = score.noise && score.interval ? `${intervalText(score.interval)} (with noise)` : formatMetric(score.name, score.value)
+  return `${scoreTitle(score)} ${value}`
 }
 
 /** The figure of a system, such as its training objective: `self-reported error 0.4740`. */

@@ -4,13 +4,14 @@ import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
-import { counted, formatPercent } from '../../base/text/format.ts'
+import { formatPercent } from '../../base/text/format.ts'
 import { mainScore, scoreRows, type Scores } from './held-out-scores.ts'
 import { leakWarnings } from './leaks.ts'
 import { profileOf } from './profile.ts'
 import { rareClassWarnings } from './rare-classes.ts'
 import { sampleColumns } from './sample.ts'
 import { timeOrderWarnings } from './time-order.ts'
+import { sizeText } from './verdict.ts'
 import type { Warning } from './warning.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
@@ -66,15 +67,15 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
 
 /** Warns if so few rows were held out that the score is uncertain. */
 export function fewRowsWarnings(scores: Scores, fix = 'add rows, or hold out more of them'): Warning[] {
-  const { rows, interval } = scores
-  const [low, high] = interval
+  const rows = scores.persons ?? scores.rows
+  const [low, high] = scores.interval
   if (rows >= fewRows.ifWide || (rows >= fewRows.always && !(high - low > widestInterval))) return []
   const { name, shown } = mainMetrics[scores.task]
   const range =
     high > low && shown(high) !== shown(low)
       ? `: the true ${name} is probably between ${shown(low)} and ${shown(high)} (95 % interval)`
       : ''
-  const message = `The score is based on only ${counted(rows, 'row')}${range}. For a more certain score, ${fix}.`
+  const message = `The score is based on only ${sizeText(scores)}${range}. For a more certain score, ${fix}.`
   return [{ code: 'few-rows', message }]
 }
 

@@ -13,6 +13,13 @@ interface Scored {
   readonly interval: readonly [low: number, high: number]
   /** By how many standard errors the model is better than the baseline on the same rows. It is negative if the model is worse. */
   readonly lead: number
+  /** The number of persons, if some have several of the rows. `interval` and `lead` allow for that. */
+  readonly persons?: number | undefined
+  /**
+   * Present if the accuracy has the noise of differential privacy, with this standard deviation. `interval` and `lead` include it.
+   * The lists `cells`, `support` and `hits` are then empty.
+   */
+  readonly noise?: { readonly epsilon: number; readonly deviation: number }
 }
 
 /** The scores of a classifier. If the rows have weights, `cells`, `support` and `hits` are sums of weights. */
@@ -93,7 +100,9 @@ export const mainScore = (scores: Scores): number => (scores.task === 'classes' 
 
 /** The main score, in the form of a run record. */
 export function recordedScore(scores: Scores): Score {
-  return { name: scores.task === 'classes' ? 'accuracy' : 'r2', better: 'higher', on: 'test', value: mainScore(scores), rows: scores.rows }
+  const { task, rows, noise, interval } = scores
+  const name = task === 'classes' ? 'accuracy' : 'r2'
+  return { name, better: 'higher', on: 'test', value: mainScore(scores), rows, ...(noise && { noise, interval }) }
 }
 
 /** A classifier computes a score for each row and class, so it gets only enough rows at once for this many scores. */

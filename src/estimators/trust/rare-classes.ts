@@ -1,6 +1,6 @@
 import type { Search } from '../charts/leaderboard.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { type AnyEstimator, estimators } from '../table.ts'
+import { estimators } from '../table.ts'
 import type { ClassScores } from './held-out-scores.ts'
 import type { Warning } from './warning.ts'
 import { counted, formatShare } from '../../base/text/format.ts'
@@ -16,7 +16,12 @@ const namedClasses = 3
  * Warns about classes that the training rows lack, and about rare classes that the model often misses or that were not scored.
  * @param search - The leaderboard, if a search chose the estimator
  */
-export function rareClassWarnings(train: Dataset, { support, hits }: ClassScores, estimator: AnyEstimator, search?: Search): Warning[] {
+export function rareClassWarnings(
+  train: Dataset,
+  { support, hits }: ClassScores,
+  estimator: { readonly options: object },
+  search?: Search,
+): Warning[] {
   const counts = classCounts(train)
   const classes = train.classes!.map((name, at) => ({ name: `'${name}'`, rows: counts[at], tested: support[at], found: hits[at] }))
   const listed = (texts: readonly string[]): string =>

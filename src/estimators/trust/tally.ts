@@ -10,6 +10,18 @@ export interface Tally {
 /** The 97.5 % quantile of the normal distribution. */
 const z = 1.96
 
+/**
+ * The 95 % interval of a share of `size` independent rows (Wilson, Probable inference, the law of succession, and statistical inference,
+ * JASA 22, 1927).
+ * @param noise - The standard deviation of noise that was added to the share
+ */
+export function shareInterval(share: number, size: number, noise = 0): readonly [low: number, high: number] {
+  const scale = 1 + z ** 2 / size
+  const middle = share + z ** 2 / (2 * size)
+  const half = z * Math.sqrt((share * (1 - share) + z ** 2 / (4 * size)) / size + scale * noise ** 2)
+  return [Math.max(0, (middle - half) / scale), Math.min(1, (middle + half) / scale)]
+}
+
 /** Compares the errors of a model with other errors on the same rows. */
 class PairedErrors {
   /** The sums of `own`, `other`, their squares, and their products. */
@@ -69,11 +81,7 @@ export function classTally(classes: readonly string[], usual: number): Tally {
       const [total, correct] = [support, hits].map((sums) => sums.reduce((a, b) => a + b, 0))
       const accuracy = correct / total
       // Rows with unequal weights are worth this many rows with equal weights.
-      const size = total ** 2 / squares
-      // Wilson, Probable inference, the law of succession, and statistical inference, JASA 22, 1927
-      const [middle, half] = [accuracy + z ** 2 / (2 * size), z * Math.sqrt((accuracy * (1 - accuracy) + z ** 2 / (4 * size)) / size)]
-      const scale = 1 + z ** 2 / size
-      const interval = [Math.max(0, (middle - half) / scale), Math.min(1, (middle + half) / scale)] as const
+      const interval = shareInterval(accuracy, total ** 2 / squares)
       // This is McNemar's test.
       const lead = disputed && (correct - support[usual]) / Math.sqrt(disputed)
       const baseline = { usual, accuracy: support[usual] / total }
@@ -82,14 +90,22 @@ export function classTally(classes: readonly string[], usual: number): Tally {
   }
 }
 
+interface ValueTally extends Tally {
+  /** The whole state, so the tallies of several sites can be added. */
+  readonly sums: Float64Array<ArrayBuffer>
+  /** Adds the `sums` of the rows of one person. Their errors depend on each other, so they count as one observation. */
+  addPerson(sums: Float64Array): void
+}
+
 /**
- * `sums` is the whole state, so the tallies of several sites can be added.
  * @param mean - The mean target of the scored rows
  * @param usual - The value that the baseline predicts
  */
-export function valueTally(mean: number, usual: number): Tally & { readonly sums: Float64Array<ArrayBuffer> } {
+export function valueTally(mean: number, usual: number): ValueTally {
   const sums = new Float64Array(17)
-  const [spread, squared, absolute] = [2, 7, 12].map((at) => new PairedErrors(sums.subarray(at, at + 5)))
+  const starts = [2, 7, 12]
+  const pairs = starts.map((at) => new PairedErrors(sums.subarray(at, at + 5)))
+  const [spread, squared, absolute] = pairs
   function errorsOf(side: 'own' | 'other'): ValueErrors {
     const [rows, total] = sums
     return {
@@ -107,6 +123,11 @@ export function valueTally(mean: number, usual: number): Tally & { readonly sums
       absolute.add(weight * Math.abs(right - predicted), weight * Math.abs(right - usual))
       sums[0]++
       sums[1] += weight
+    },
+    addPerson(own) {
+      for (const [pair, at] of starts.entries()) pairs[pair].add(own[at], own[at + 1])
+      sums[0] += own[0]
+      sums[1] += own[1]
     },
     scores() {
       const [errors, factor] = [errorsOf('own'), Math.exp(z * spread.noise)]

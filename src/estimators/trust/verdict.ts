@@ -1,6 +1,7 @@
 import { counted, formatNumber, formatPercent, formatShare } from '../../base/text/format.ts'
 import { rocAucScore } from '../../data/metrics/ranking.ts'
 import { shortened } from '../../base/charts/svg.ts'
+import { intervalText } from '../../engine/records/run-score.ts'
 import type { ClassScores, Scores } from './held-out-scores.ts'
 import type { PredictedSample } from './predicted-sample.ts'
 import type { Warning } from './warning.ts'
@@ -31,16 +32,22 @@ const doubts: readonly Warning['code'][] = ['leak', 'groups', 'time-order', 'dup
 /** The verdict on a model that cannot be compared with the baseline. */
 export const untested = (text: string): Verdict => ({ code: 'untested', headline: headlines.untested, text })
 
+/** The number of independent observations behind a score: `205 rows` or `32 persons`. */
+export const sizeText = ({ rows, persons }: Scores): string => (persons === undefined ? counted(rows, 'row') : counted(persons, 'person'))
+
 /** Compares a model with the baseline, on rows that it has not seen. */
 export function verdictOf(scores: Scores, sample: PredictedSample, warnings: readonly Warning[]): Verdict {
-  const { rows, lead } = scores
+  const { lead, noise } = scores
+  const size = scores.persons ?? scores.rows
   const { text, own, baseline } = comparison(scores)
-  if (rows < fewestRows) return untested(`${text} A score on ${counted(rows, 'row')} says little.`)
-  if (baseline === 0) return untested(`${text} All scored rows have the same target.`)
+  if (size < fewestRows) return untested(`${text} A score on ${sizeText(scores)} says little.`)
+  if (baseline === 0 && !noise) return untested(`${text} All scored rows have the same target.`)
   const doubt = warnings.some(({ code }) => doubts.includes(code)) ? ' The score may be too good: see the warnings.' : ''
   const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
   // This is about the 97.5 % quantile of Student's distribution.
-  const clear = 1.96 + 3 / rows
+  const clear = 1.96 + 3 / size
+  if (noise && Math.abs(lead) <= clear)
+    return untested(`${text} The difference can be noise or chance. For a clearer score, raise epsilon, or hold out more rows.`)
   const isSlight = own > (1 - slightGain) * baseline
   // R² compares with the mean of the scored rows, so its interval can reach 0 although the lead is clear.
   if (lead > clear && !isSlight && scores.task === 'values' && scores.interval[0] <= 0)
@@ -50,14 +57,17 @@ export function verdictOf(scores: Scores, sample: PredictedSample, warnings: rea
   const ranking = scores.task === 'classes' ? rankingOf(scores, sample) : undefined
   if (ranking && ranking.lead > clear + 0.5)
     return verdict('ranks-better', ` Its ROC AUC is ${ranking.area.toFixed(2)}, and guessing gives 0.50, so use it to rank rows.${doubt}`)
-  return lead < -clear ? verdict('worse', '') : verdict('no-better', ` On ${counted(rows, 'row')}, such a result can be chance.`)
+  return lead < -clear ? verdict('worse', '') : verdict('no-better', ` On ${sizeText(scores)}, such a result can be chance.`)
 }
 
 /** The errors of the model and of the baseline, and the words for them. */
 function comparison(scores: Scores): { text: string; own: number; baseline: number } {
   if (scores.task === 'classes') {
     const { accuracy, baseline, classes } = scores
-    const text = `It is right for ${formatPercent(accuracy, 1)} of the rows; always predicting '${shortened(classes[baseline.usual])}' is right for ${formatPercent(baseline.accuracy, 1)}.`
+    const always = `always predicting '${shortened(classes[baseline.usual])}' is right for`
+    const text = scores.noise
+      ? `It is probably right for ${intervalText(scores.interval)} of the rows; ${always} roughly ${formatPercent(baseline.accuracy, 0)}. Both figures have noise (epsilon ${scores.noise.epsilon}).`
+      : `It is right for ${formatPercent(accuracy, 1)} of the rows; ${always} ${formatPercent(baseline.accuracy, 1)}.`
     return { text, own: 1 - accuracy, baseline: 1 - baseline.accuracy }
   }
   const { r2, meanAbsoluteError, rootMeanSquaredError, baseline } = scores
@@ -67,7 +77,7 @@ function comparison(scores: Scores): { text: string; own: number; baseline: numb
 
 /** The ROC AUC of the most frequent class against the others, and by how many standard errors it is above 0.5. */
 export function rankingOf(scores: ClassScores, sample: PredictedSample): { area: number; lead: number } {
-  const { truth, values, classes, weights } = sample
+  const { truth, values, classes, weights, areCounts } = sample
   const { usual } = scores.baseline
   const [width, at] = [values.length / truth.length, classes.indexOf(scores.classes[usual])]
   const isUsual = Int32Array.from(truth, (label) => Number(label === usual))
@@ -75,8 +85,9 @@ export function rankingOf(scores: ClassScores, sample: PredictedSample): { area:
   let variance = 0
   for (const side of [0, 1]) {
     const own = Array.from(isUsual, (label, row) => (label === side ? (weights?.[row] ?? 1) : 0))
-    variance += own.reduce((sum, weight) => sum + weight ** 2, 0) / own.reduce((a, b) => a + b, 0) ** 2 / 12
+    variance += own.reduce((sum, weight) => sum + (areCounts ? weight : weight ** 2), 0) / own.reduce((a, b) => a + b, 0) ** 2 / 12
   }
+  if (scores.persons) variance *= scores.rows / scores.persons
   if (at < 0 || Number.isNaN(variance) || !ranks.every(Number.isFinite)) return { area: 0.5, lead: 0 }
   const area = rocAucScore(isUsual, ranks, { sampleWeight: weights })
   return { area, lead: (area - 0.5) / Math.sqrt(variance) }

@@ -3,8 +3,6 @@ import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { preparationFor } from '../preparation-for.ts'
-import { memoryOf } from '../../run/launch/spread.ts'
-import { largeModelNote } from '../automl/search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
@@ -15,21 +13,24 @@ import type { AnyEstimator } from '../table.ts'
 import { unrecorded } from '../unrecorded.ts'
 import { chooseEstimator } from './choose-estimator.ts'
 import type { FitOptions } from '../estimator.ts'
-import type { EarlyRefit } from './early-refit.ts'
 import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './workflow.ts'
+
+interface OneFit {
+  readonly id: string
+  readonly estimator: AnyEstimator
+  readonly embedded?: Embedded | undefined
+  /** Opens the rows of the second fit (default: `parts.all`). */
+  readonly openAll?: () => Promise<Dataset>
+}
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
 export async function fitOne(
-  { parts, refits, folder, listener }: Workflow,
-  { id, estimator }: { readonly id: string; readonly estimator: AnyEstimator },
+  { parts, refits, folder, listener, early }: Workflow,
+  { id, estimator, embedded, openAll }: OneFit,
   { set: _, ...others }: AutofitOptions,
-  early: EarlyRefit,
-  embedded?: Embedded,
 ): Promise<Candidate> {
   const { train, all, weights } = parts
-  const how: FitOptions = { ...others, workers: others.workers ?? 'auto' }
-  const warning = largeModelNote(id, all, memoryOf(how))
-  if (warning) listener.onNote(warning)
+  const how: FitOptions = others
   const preparation =
     embedded || resumesLegacyPreparation(how.resume) ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
@@ -47,10 +48,14 @@ export async function fitOne(
     seconds = (performance.now() - started) / 1000
     folder?.saveFit(pipeline, seconds)
   }
-  // Only a fit on rows from the disk takes long enough to need checkpoints of its own.
+  // Only a fit on rows that are not in memory takes long enough to need checkpoints of its own.
   const isLarge = lazyOf(all.features) !== undefined
-  const fitAll = (options: FitOptions): Promise<Pipeline> =>
-    pipeline.clone().fit(all, { ...unrecorded(options), ...present({ sampleWeight: weights?.all }), ...(isLarge && folder?.refitRecord()) })
+  const fitAll = async (options: FitOptions): Promise<Pipeline> =>
+    pipeline.clone().fit(openAll ? await openAll() : all, {
+      ...unrecorded(options),
+      ...present({ sampleWeight: weights?.all }),
+      ...(isLarge && folder?.refitRecord()),
+    })
   let refit = () => fitAll(how)
   if (earlier) folder!.saveFit(pipeline.load(earlier.path), seconds)
   else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)

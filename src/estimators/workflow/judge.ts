@@ -31,6 +31,8 @@ export interface Judgement extends Findings {
   /** For a model without a target, from the largest to the smallest. */
   readonly clusters?: readonly Cluster[] | undefined
   readonly columns?: readonly ColumnUse[] | undefined
+  /** The budget for differential privacy that the sites have spent. */
+  readonly epsilon?: number | undefined
 }
 
 /** Scores a model, and looks for reasons to doubt the scores. Without a run folder, it skips what only the report shows. */

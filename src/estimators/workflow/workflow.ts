@@ -6,6 +6,7 @@ import type { Found, SearchOptions } from '../automl/search-models.ts'
 import type { Task } from '../matrix.ts'
 import type { HeldOut, HoldOutOptions } from '../model-selection/hold-out.ts'
 import type { Pipeline } from '../pipeline.ts'
+import type { EarlyRefit } from './early-refit.ts'
 import type { FitFiles, FitFolder } from './fit-folder.ts'
 import type { Judgement } from './judge.ts'
 
@@ -51,6 +52,17 @@ export interface WorkflowListener {
   onNote(text: string): void
 }
 
+/** The work that depends on where the rows are, such as in this process or at the sites of a group. `runStages` does the rest. */
+export interface RowPlace {
+  /** Identifies the rows, so that a workflow resumes only with the same ones. The stages never read its values. */
+  readonly table: Dataset
+  readonly task: Task
+  /** @param isLegacy - Whether the workflow resumes a fit of tutti 0.3.0 */
+  divide(isLegacy: boolean): HeldOut
+  fit(workflow: Workflow, how: AutofitOptions): Promise<Candidate>
+  judge(workflow: Workflow, candidate: Candidate): Promise<Judgement>
+}
+
 /** The values that all stages of one workflow share. */
 export interface Workflow {
   readonly parts: HeldOut
@@ -59,6 +71,7 @@ export interface Workflow {
   readonly refits: boolean
   readonly folder: FitFolder | undefined
   readonly listener: WorkflowListener
+  readonly early: EarlyRefit
 }
 
 /** A model that has been fitted on the training rows. */
@@ -72,6 +85,8 @@ export interface Candidate {
   readonly seconds: number
   /** The search that chose it, with the content of `leaderboard.json` in `facts`. */
   readonly search?: Found & { readonly facts: object }
+  /** The encoder of `embed`. */
+  readonly encoder?: Origin | undefined
   /** Fits the same model on all rows. */
   refit(): Promise<Pipeline>
 }
@@ -82,8 +97,6 @@ export interface Fitted extends Omit<Candidate, 'refit'>, Judgement, Pick<Workfl
   readonly model: Pipeline
   /** The number of rows that `model` was fitted on. */
   readonly modelRows: number
-  /** The encoder of `embed`. */
-  readonly encoder: Origin | undefined
   /** Undefined without a run folder. */
   readonly files: FitFiles | undefined
   /** The error of the second fit. It is not thrown, so that the scores are not lost. */

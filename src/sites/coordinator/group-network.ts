@@ -1,16 +1,18 @@
 /** The workflow of `tutti run --group`: train a network with the defaults of any other table, and score it at the sites. */
+import { join } from 'node:path'
+import { replaceFile, writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { recordedScore } from '../../estimators/trust/held-out-scores.ts'
+import { reportPage } from '../../estimators/trust/report/page.ts'
 import { describeRows } from '../../estimators/workflow/describe-rows.ts'
+import type { Judgement } from '../../estimators/workflow/judge.ts'
 import { rewritten, trainSpec } from '../../experiments/workloads/run.ts'
 import type { OwnWorkload, WorkloadOptions } from '../../experiments/workloads/workload.ts'
 import type { RunOptions } from '../../run/options/spec.ts'
-import { findSystem } from '../../systems/index.ts'
-import { isRefusal } from './gather.ts'
-import { scoreModel } from './score-model.ts'
-import { workloadAtSites } from './site-defaults.ts'
+import { partsAtSites } from './group-workflow.ts'
+import { judgeAtSites } from './judge-at-sites.ts'
 import type { SiteTable } from './site-table.ts'
 import { defaultNetworkSystem } from './train-network.ts'
 
@@ -19,29 +21,35 @@ export async function rowsForWorkload(table: SiteTable): Promise<Dataset> {
   return changeDataset((await table.prepare([], 'scaled')).rows, { test: table.dataset('test') })
 }
 
-/** @param note - Receives a line if the model cannot be scored, or a file cannot be written */
+/** An interrupted run has only its record. */
+interface GroupRun {
+  readonly record: RunRecord
+  readonly judged?: Judgement
+  /** The path of the report, if it could be written. */
+  readonly report?: string | undefined
+}
+
+/** @param workload - The result of `workloadAtSites` @param note - Receives a line if a file cannot be written */
 export async function runGroupNetwork(
   table: SiteTable,
   workload: OwnWorkload,
   options: WorkloadOptions & { readonly out: string },
   run: RunOptions,
   note: (text: string) => void,
-): Promise<RunRecord> {
-  const system = findSystem(options.system ?? defaultNetworkSystem(table))
-  const data = table.dataset()
-  const { evaluateEvery: _, ...spec } = trainSpec(workloadAtSites(table, workload, system), { ...options, system }, data)
+): Promise<GroupRun> {
+  const system = options.system ?? defaultNetworkSystem(table)
+  const parts = partsAtSites(table)
+  const { evaluateEvery: _, ...spec } = trainSpec(workload, { ...options, system }, parts.train)
   const { model, ...record } = await table.train(spec, { ...run, workload: workload.id })
-  describeRows(options.out, data, note)
-  if (record.summary.status !== 'done') return record
-  if (table.selection.epsilon !== undefined && !data.classes) {
-    note('with differential privacy, the sites score only classes')
-    return record
-  }
-  const { scores } = await scoreModel(table, model, false, run.signal).catch((error: unknown) => {
-    if (!isRefusal(error)) throw error
-    note(`the model is not scored, because ${error.message}`)
-    return { scores: undefined }
-  })
-  if (!scores) return record
-  return rewritten({ ...record, summary: { ...record.summary, score: recordedScore(scores) } }, options.out)
+  const { summary } = record
+  describeRows(options.out, parts.train, note)
+  if (summary.status !== 'done') return { record }
+
+  const judged = await judgeAtSites(table, model, run.signal)
+  const scored = judged.scores && rewritten({ ...record, summary: { ...summary, score: recordedScore(judged.scores) } }, options.out)
+  const training = { name: `the network ${model.model.name}`, parts, seconds: summary.trainSeconds, restarts: summary.restarts ?? [] }
+  const report = join(options.out, 'report.html')
+  const failure = writeFailure(() => replaceFile(report, Buffer.from(reportPage({ ...judged, ...training }, 'run'))))
+  if (failure) note(failure.message)
+  return { record: scored ?? record, judged, report: failure ? undefined : report }
 }

@@ -1,45 +1,77 @@
 /** Lets the sites score a model on the rows that they hold out. */
 import { ConfigError } from '../../base/errors.ts'
-import { sumOf } from '../../base/sums.ts'
+import { foldCase } from '../../data/spellings.ts'
 import { Estimator } from '../../estimators/estimator.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
+import type { SiteScore } from '../../estimators/trust/site-findings.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { ScoredModel } from '../group-types.ts'
+import { noisyScores } from '../shared/noisy-scores.ts'
 import { requireOfferedEstimator } from '../shared/offered.ts'
 import type { RequestFor } from '../shared/request.ts'
-import { type PooledScores, pooledScores } from '../shared/scores.ts'
+import { noSample, type PooledScores, pooledScores } from '../shared/scores.ts'
+import { siteNames } from './gather.ts'
 import type { SiteTable } from './site-table.ts'
 import { requireOfferedStep } from './stand-in.ts'
 import { networkOf, textColumn } from './train-network.ts'
 
-/** @param ranksColumns - Also measures the importance of each column */
-export async function scoreModel(table: SiteTable, model: ScoredModel, ranksColumns: boolean, signal?: AbortSignal): Promise<PooledScores> {
-  const { target } = table.selection
-  if (!target) throw new ConfigError('sites: a score needs a target (name it in group.table)')
-  const { counts, mean } = (await table.summary(false, signal)).at(-1)!
-  const usual = target.classes ? counts.indexOf(Math.max(...counts)) : mean
-  const request = { ...scoreRequest(table, model), usual, ranksColumns }
-  const { totals } = await table.ask(request, signal)
-  if (table.selection.epsilon === undefined || !target.classes) return pooledScores(request, totals)
-  // The classes of the training rows are secret, so the baseline predicts the most frequent class of the noisy counts.
-  const { length } = target.classes
-  const support = target.classes.map((_, at) => sumOf(totals[0]!.subarray(at * length, (at + 1) * length)))
-  return pooledScores({ ...request, usual: support.indexOf(Math.max(...support)) }, totals)
+interface GroupScores extends PooledScores {
+  readonly siteScores: readonly SiteScore[]
 }
+
+/**
+ * @param report - Also asks for the importances and the scores of single sites. `isUnseen` says that the model has not seen the scored rows.
+ */
+export async function scoreModel(
+  table: SiteTable,
+  model: ScoredModel,
+  report: false | { readonly isUnseen: boolean },
+  signal?: AbortSignal,
+): Promise<GroupScores> {
+  const { target, epsilon, heldOut } = table.selection
+  if (!target) throw new ConfigError('sites: a score needs a target (name it in group.table)')
+  const { classes } = target
+  const plain = scoreRequest(table, model)
+  const { counts, mean } = (await table.summary(false, signal)).at(-1)!
+  const isDetailed = report !== false && epsilon === undefined
+  const request = {
+    ...plain,
+    usual: classes ? counts.indexOf(Math.max(...counts)) : mean,
+    ranksColumns: isDetailed && !readsText(model),
+    listsSites: isDetailed,
+    fitsAlone: report !== false && report.isUnseen,
+  }
+  const { totals, results } = await table.ask(request, signal)
+  const sizes = table.sizes.map(([train, test]) => (heldOut > 0 ? test : train))
+  if (epsilon !== undefined && classes)
+    return { scores: noisyScores({ classes, epsilon, heldOut }, totals[0]!, sizes), sample: noSample, importances: [], siteScores: [] }
+  const hasObjections = request.listsSites && totals.at(-1)![0] !== 0
+  if (hasObjections) table.patience.onNote(withheldNote)
+  const names = siteNames(table.hub)
+  const siteScores = results.flatMap(({ ownScores }, rank) => (ownScores ? { site: names[rank]!, rows: sizes[rank]!, ...ownScores } : []))
+  return { ...pooledScores(request, totals), siteScores }
+}
+
+const withheldNote =
+  'the scores of single sites are not shown, because with the total they would reveal the few sites that do not share (their owners can set the rule share)'
+
+export const readsText = (model: ScoredModel): boolean => model instanceof TrainedModel && model.table.text !== undefined
 
 /** The number of rows of all sites in each cluster. */
 export async function countClusters(table: SiteTable, model: ScoredModel, signal?: AbortSignal): Promise<number[]> {
-  const { totals } = await table.ask({ ...scoreRequest(table, model), usual: 0, ranksColumns: false }, signal)
+  const { totals } = await table.ask(scoreRequest(table, model), signal)
   return [...(totals[0] ?? [])]
 }
 
-function scoreRequest(table: SiteTable, given: ScoredModel): Omit<RequestFor<'score'>, 'usual' | 'ranksColumns'> {
+const plainScoring = { task: 'score', usual: 0, ranksColumns: false, listsSites: false, fitsAlone: false } as const
+
+function scoreRequest(table: SiteTable, given: ScoredModel): RequestFor<'score'> {
   const { columns, target } = table.selection
   const last: unknown = given instanceof Pipeline ? given.estimator_ : given
   if (!(last instanceof Estimator || last instanceof TrainedModel))
     throw new ConfigError('sites: score needs a fitted estimator, pipeline or network')
   const classes = last instanceof TrainedModel ? last.classes : (Reflect.get(last, 'classes_') as readonly unknown[] | undefined)
-  if (target && (classes ?? []).join('\n') !== (target.classes ?? []).join('\n'))
+  if (target && foldCase((classes ?? []).join('\n')) !== foldCase((target.classes ?? []).join('\n')))
     throw new ConfigError(
       `sites: the model does not predict the ${target.classes ? 'classes' : 'values'} of ${target.name} (fit it on this table)`,
     )
@@ -47,7 +79,7 @@ function scoreRequest(table: SiteTable, given: ScoredModel): Omit<RequestFor<'sc
     const { preparation, text } = last.table
     const rows = table.rowsAfter(preparation ? [requireOfferedStep(preparation)] : [])
     return {
-      task: 'score',
+      ...plainScoring,
       ...rows,
       ...(text && { columns: [{ name: textColumn(columns, text.column), words: [] }] }),
       model: networkOf(last),
@@ -55,5 +87,5 @@ function scoreRequest(table: SiteTable, given: ScoredModel): Omit<RequestFor<'sc
   }
   const steps = given instanceof Pipeline ? given.steps_.slice(0, -1).map(requireOfferedStep) : []
   const model = { estimator: requireOfferedEstimator(last.constructor.name), bytes: last.toBytes() as Uint8Array<ArrayBuffer> }
-  return { task: 'score', ...table.rowsAfter(steps), model }
+  return { ...plainScoring, ...table.rowsAfter(steps), model }
 }

@@ -1,12 +1,14 @@
 /** Builds the preprocessing and the model of a request at a site. */
 import { isAbsolute, join } from 'node:path'
+import { decodeSafetensors } from '../../base/files/safetensors.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { transformerFrom } from '../../data/preprocessing/column-transformer.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
-import { type AnyEstimator, knownModels } from '../../estimators/table.ts'
+import { modelFromBytes } from '../../estimators/recipe.ts'
+import type { AnyEstimator } from '../../estimators/table.ts'
 import { loadPretrained } from '../../nn/inference/load-pretrained.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
@@ -54,10 +56,15 @@ export async function ownNetwork({ model: json, values, pretrained }: Network, d
 
 type Loaded = AnyEstimator & { predictProba?(x: Dataset): Float64Array | Promise<Float64Array>; readonly exactCenters_?: Float64Array }
 
+/** The estimator of a request, with its options. The bytes name their class, too, and only the checked name may decide. */
+export function ownEstimator(name: string, bytes: Uint8Array): Loaded {
+  const { metadata } = decodeSafetensors(bytes, 'the model')
+  refuseUnless(metadata['estimator'] === requireOfferedEstimator(name), `the model is no ${name}`)
+  return modelFromBytes(bytes, 'the model') as Loaded
+}
+
 /** Predicts with an estimator. @param prepare - Converts rows to its input */
-export function estimatorAt(name: string, bytes: Uint8Array, prepare: (rows: Dataset) => Dataset): Predicting {
-  const Kind = knownModels.find((each) => each.name === requireOfferedEstimator(name))!
-  const model = (new Kind() as Loaded).fromBytes(bytes, 'the model')
+export function estimatorAt(model: Loaded, prepare: (rows: Dataset) => Dataset): Predicting {
   return {
     clusters: model.exactCenters_ && model.exactCenters_.length / model.nFeaturesIn_,
     async predict(rows) {
@@ -78,6 +85,7 @@ export function networkAt(
 ): Predicting {
   return {
     async predict(rows) {
+      await new Promise(setImmediate)
       const { values } = await model.predict(prepare(rows), options)
       if (!rows.classes) return { predicted: values }
       const width = values.length / rows.rows

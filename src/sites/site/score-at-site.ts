@@ -1,18 +1,24 @@
+import { groupBy } from '../../base/group-by.ts'
+import { upTo } from '../../base/up-to.ts'
+import { secretRng } from '../../engine/privacy/secret-rng.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { noisyTerm } from '../shared/noisy-scores.ts'
 import { asTokens } from '../shared/pretrained.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { scoringCost, sendScores } from '../shared/scores.ts'
 import { requireBudget, spend } from './ledger.ts'
-import { estimatorAt, networkAt, ownNetwork, prepared } from './own-model.ts'
-import type { Selected } from './own-table.ts'
+import { estimatorAt, networkAt, ownEstimator, ownNetwork, prepared } from './own-model.ts'
+import { mayShare, tellOwnScores } from './own-scores.ts'
+import type { OwnTable, Selected } from './own-table.ts'
+import { predictAlone } from './predict-alone.ts'
 import { refuseUnless } from './rules.ts'
 import type { Outcome, Task } from './task.ts'
 
 /** Carries out an approved request to score a model. */
 export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { train, test }: Selected): Promise<Outcome> {
   const { attempt, dir, rules, table } = task
-  const { model, epsilon, columns } = request
-  const numbers = request.heldOut > 0 ? test : train
+  const { model, epsilon, columns, target, heldOut } = request
+  const numbers = heldOut > 0 ? test : train
   const cost = epsilon === undefined ? undefined : scoringCost(epsilon)
   if (cost) requireBudget(dir, rules, cost)
   const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
@@ -22,9 +28,26 @@ export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { tr
   const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)
   // A graph can mix the rows of a batch, but the noise covers only one prediction for each row.
   const options = { intraOpThreads: rules.cores, ...(cost && { batchSize: 1 }) }
-  const predicting = 'estimator' in model ? estimatorAt(model.estimator, model.bytes, prepare) : networkAt(network!, prepare, options)
+  const own = 'estimator' in model ? ownEstimator(model.estimator, model.bytes) : network!
+  const predicting = own instanceof TrainedModel ? networkAt(own, prepare, options) : estimatorAt(own, prepare)
+  const labelled = labelledRows(request, table, numbers)
+  const scored = { ...labelled, ...(await predicting.predict(labelled.rows)) }
+
   const sum = await attempt.openSums()
-  if (cost) spend(dir, cost)
-  await sendScores(request, table.rowsOf(request, numbers), predicting, sum)
-  return {}
+  if (epsilon === undefined) await sendScores(request, scored, predicting, sum)
+  else {
+    spend(dir, scoringCost(epsilon))
+    await sum(noisyTerm({ classes: target!.classes!, epsilon, heldOut }, scored, labelledRows(request, table, train), secretRng()))
+  }
+  if (!target) return {}
+  const isShared = request.listsSites && epsilon === undefined && (await mayShare(task, sum))
+  const alone = () => predictAlone(own, prepare(table.rowsOf(request, train)), prepare(scored.rows), task)
+  const ownScores = await tellOwnScores(task, scored, request.fitsAlone && heldOut > 0 && !texts ? alone : undefined)
+  return isShared ? { ownScores } : {}
+}
+
+function labelledRows(request: RequestFor<'score'>, table: OwnTable, numbers: Int32Array) {
+  const rows = table.rowsOf(request, numbers)
+  const persons = groupBy(upTo(numbers.length), (at) => table.persons?.[numbers[at]!] ?? at)
+  return { rows, truth: rows.target?.values ?? [], persons }
 }

@@ -1,11 +1,19 @@
+import type { Command } from 'commander'
+import { ConfigError } from '../../../base/errors.ts'
+import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
-import type { AddCommand } from '../../terminal/context.ts'
+import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
+import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
+import { flagOf } from '../../terminal/output.ts'
+import { numberIn } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 
 /** The flags of `tutti evaluate`. */
-export interface EvaluateFlags extends FileReading {
+export interface EvaluateFlags extends FileReading, GroupFlags {
+  readonly test?: number
+  readonly timeoutMs?: number
   readonly weight?: string
   readonly out?: string
 }
@@ -19,20 +27,46 @@ export const addEvaluate: AddCommand = (program, context) => {
     .addArgument(
       pathArgument('model', '<model>', 'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, or a .safetensors file'),
     )
-    .addArgument(pathArgument('table', '<file>', 'a file with features and targets; rows without a target are skipped'))
+    .addArgument(pathArgument('table', '[file]', 'a file with features and targets; rows without a target are skipped'))
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
   addReadingFlags(command)
     .option('--json', 'print one JSON document')
+    .optionsGroup('Rows that stay with their owners:')
+    .option('--group <name>', 'score at the sites of this group; the file is then the name of their table (default: that of the fit)')
+    .option(
+      '--test <share>',
+      'score on this held-out fraction, or with 0 on all rows (default: as in a fit on this table, else 0)',
+      numberIn({ min: 0, max: 0.9 }),
+    )
+    .option(
+      '--epsilon <n>',
+      'score with the noise of a private fit at this epsilon; it spends a part of that budget',
+      numberIn({ min: 0.001, max: 1000 }),
+    )
+    .option('--timeout-ms <n>', 'longest wait for a site that is not connected, in ms (default: 600000)', numberIn({ min: 1 }))
     .addHelpText(
       'after',
       '\nExamples:\n  tutti evaluate runs/my-run people.csv\n  tutti evaluate runs/my-run people.csv --target income --out scores.html',
     )
-    .action(async (from: string, file: string) => {
-      // This module is imported late, so that `--help` is fast.
-      const { runEvaluate } = await import('./run-evaluate.ts')
-      await runEvaluate(from, file, command, context).catch((error: unknown) => Promise.reject(asErrorOf('evaluate', error, '--keep')))
-    })
+    .action((from: string, file: string | undefined) => evaluate(from, file, command, context))
   command.options.find(({ long }) => long === '--target')!.description =
     'target column: first, last, a name, or a number from 0 (default: that of training)'
+}
+
+const onlyAtSites = ['group', 'test', 'epsilon', 'timeoutMs']
+
+/** The modules are imported late, so that `--help` is fast. */
+async function evaluate(from: string, file: string | undefined, command: Command, context: CommandContext): Promise<void> {
+  const given = Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli')
+  if (given.includes('group')) {
+    refuseAtSites(given, [...onlyAtSites, 'target', 'label', 'out', 'json', 'quiet'])
+    requireSitePackages()
+    return await (await import('./evaluate-group.ts')).evaluateGroup(from, file, command.opts(), context)
+  }
+  const foreign = given.find((name) => onlyAtSites.includes(name))
+  if (foreign) throw new ConfigError(`${flagOf(foreign)}: it applies only to the rows of a group (add --group, or leave it out)`)
+  if (file === undefined) throw new ConfigError('evaluate: there are no rows to score — expected a file after the model, or --group')
+  const { runEvaluate } = await import('./run-evaluate.ts')
+  await runEvaluate(from, file, command, context).catch((error: unknown) => Promise.reject(asErrorOf('evaluate', error, '--keep')))
 }

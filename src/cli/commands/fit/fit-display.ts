@@ -19,6 +19,8 @@ interface DisplayFacts {
   readonly saving: string | undefined
   /** The cores that all workers share. */
   readonly cores: number | undefined
+  /** Sites may leave out rows, so the second fit does not claim to have all. */
+  readonly isAtSites?: boolean
 }
 
 /** Shows the stages of `tutti fit`, and decides in each of them what Ctrl-C waits for. */
@@ -130,12 +132,13 @@ export class FitDisplay implements WorkflowListener, Disposable {
   #displayOf({ name, rows, refitRows = rows }: Extract<Stage, { name: 'fit' | 'refit' }>): RunDisplay {
     const { estimator, fabric } = this.#options
     const title = (workers: number): string => `${estimator} ×${workers}`
+    const [all, stage] = this.#facts.isAtSites ? ['', 'second fit'] : ['all ', 'all rows']
     return new RunDisplay(this.#context.output, {
       metricName: 'score',
       simulated: fabric === 'virtual',
       ...(name === 'fit'
         ? { title, cores: this.#facts.cores, growth: refitRows / rows }
-        : { title: (workers) => `${title(workers)}, all rows`, announcement: `fitting again on all ${formatCount(rows)} rows` }),
+        : { title: (workers) => `${title(workers)}, ${stage}`, announcement: `fitting again on ${all}${formatCount(rows)} rows` }),
     })
   }
 

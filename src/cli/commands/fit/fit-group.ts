@@ -17,7 +17,7 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
   if (asksForSearch(flags))
     throw new ConfigError('--group: sites fit one estimator — expected one --estimator, such as hist-gradient-boosting')
   const settings = settingsOf(flags, shared) as RunSettings
-  const { split: _, weight: __, embed: ___, embedColumns: ____, ...options } = await optionsOf(flags, settings)
+  const options = await optionsOf(flags, settings)
   const classes = estimatorClasses(options.estimator!)
   for (const each of Object.values(classes)) requireOfferedEstimator(each.name)
   const hasTarget = !('nothing' in classes)
@@ -32,7 +32,7 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     signal: stop.signal,
     onNote,
   })
-  using display = new FitDisplay(context, stop, options, { saving: 'a checkpoint after this step', cores: undefined })
+  using display = new FitDisplay(context, stop, options, { saving: 'a checkpoint after this step', cores: undefined, isAtSites: true })
   const [target, ignore] = [
     settings.target === undefined ? undefined : String(settings.target),
     started ? [] : (settings.ignore?.flat().map(String) ?? []),
@@ -47,10 +47,8 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     onEvent: display.onEvent,
     signal: stop.signal,
   }
-  let doubts: readonly string[] = []
   async function fitting(): ReturnType<typeof runGroupWorkflow> {
     const table = await group.siteTable(started?.table ?? flags.data, { ...columns, epsilon: flags.epsilon })
-    doubts = table.doubts
     return await runGroupWorkflow(table, { ...options, ...how }, display)
   }
   const fit = await Promise.race([fitting(), ...(started ? [started.failed] : [])]).catch((error: unknown) => {
@@ -58,5 +56,4 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
   })
   display.close()
   reportFit(fit, flags, dir, output)
-  for (const doubt of doubts) output.note(`warning: ${doubt}`)
 }

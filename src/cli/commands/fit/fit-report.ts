@@ -1,6 +1,6 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Findings } from '../../../estimators/trust/report/findings.ts'
-import { terminalWidth, wrapText } from '../../terminal/table.ts'
+import { type Column, formatTable, terminalWidth, wrapText } from '../../terminal/table.ts'
 import { accuracyScore, confusionMatrix } from '../../../data/metrics/classification.ts'
 import { classesReport, valuesReport } from '../../../data/metrics/report.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
@@ -8,11 +8,12 @@ import { labelledRows } from '../../../data/rows/unlabelled.ts'
 import { readSummary } from '../../../engine/records/run-folder.ts'
 import { DBSCAN, GaussianMixture } from '../../../estimators/index.ts'
 import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
+import { noiseText, siteScoreTable } from '../../../estimators/trust/site-findings.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
 import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
-import { formatCount, formatSeconds } from '../../../base/text/format.ts'
+import { formatCount, formatPercent, formatSeconds } from '../../../base/text/format.ts'
 import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
@@ -26,12 +27,14 @@ export interface Section {
 
 /** Prints the result of `tutti fit`. */
 export function printFit(fit: Fitted, dir: string, output: Output): void {
-  const { task, parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns } = fit
+  const { task, parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns, siteScores } = fit
   const { model, onnx, leaderboard, pictures, report: page } = fit.files!
   const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json, fit.parts.weights !== undefined) : clusterSection(fit)
   const privacy = readSummary(dir)?.privacy
   const isScored = fit.model === fit.scored
-  const origin = `${isScored ? 'the one that was scored, on' : 'fitted again, on all'} ${formatCount(modelRows)} rows`
+  // Sites may have left out rows.
+  const again = ownersOf(parts.all) ? 'fitted again, on' : 'fitted again, on all'
+  const origin = `${isScored ? 'the one that was scored, on' : again} ${formatCount(modelRows)} rows`
   const twice = isScored ? '' : '; both fits have spent this much (--no-refit fits only once)'
   const lines = [
     ['privacy', privacy && `${formatPrivacy(privacy)}${twice}`],
@@ -45,9 +48,18 @@ export function printFit(fit: Fitted, dir: string, output: Output): void {
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
   const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds }
   const files = { model: model.path, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
-  const findings = { verdict, drivers, importances, columns, warnings, weight: parts.weights?.column }
+  const findings = { verdict, drivers, importances, columns, warnings, siteScores, weight: parts.weights?.column }
   output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>
-    [search && leaderboardText(search), heading(fit), text, importanceText(fit), verdictText(fit), ...warnings.map(warningText), fileText]
+    [
+      search && leaderboardText(search),
+      heading(fit),
+      text,
+      siteScoreText(fit),
+      importanceText(fit),
+      verdictText(fit),
+      ...warnings.map(warningText),
+      fileText,
+    ]
       .filter(Boolean)
       .join('\n\n'),
   )
@@ -59,13 +71,21 @@ export function verdictText({ verdict, drivers = [] }: Findings): string | undef
   return verdict && `Verdict: ${verdict.headline}\n${wrapText(verdict.text)}${lines && `\nThe predictions depend most on:${lines}`}`
 }
 
-function heading({ name, task, parts: { rule, train, test, all, weights }, seconds }: Fitted): string {
+/** The scores of the sites that share them. */
+export function siteScoreText({ scores, siteScores = [] }: Findings): string | undefined {
+  if (!scores || siteScores.length === 0) return undefined
+  const { caption, titles, lines } = siteScoreTable(siteScores, scores)
+  const columns = titles.map((title, at): Column<string[]> => ({ title, value: (line) => line[at], align: at === 0 ? 'left' : 'right' }))
+  return `${wrapText(caption)}\n\n${formatTable(lines, columns)}`
+}
+
+function heading({ name, parts: { rule, train, test, all, weights }, seconds, scores }: Fitted): string {
   const sites = ownersOf(train)?.sites.length
   const labelled = sites ? train.rows : labelledRows(train).rows
   const some = labelled < train.rows ? ` (${formatCount(labelled)} with a label)` : ''
   const weighted = weights ? `, weighted by ${shownText(weights.column)}` : ''
   const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows ${sites ? `at ${sites} sites` : `of ${all.name}`}${some} in ${formatSeconds(seconds)}${weighted}`
-  if (task === 'nothing') return head
+  if (!scores) return head
   if (!test) return `${head}\n\nOn the training rows, because no rows were held out:`
   const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''
   return `${head}\n\nOn ${rule.kind === 'last' ? 'the last ' : ''}${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out${groups}:`
@@ -76,14 +96,20 @@ const mostMatrixClasses = 7500
 
 /** The scores of a classifier or a regressor. */
 export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolean): Section {
+  const { interval, persons, noise } = scores
   if (scores.task === 'values') {
     const { r2, rootMeanSquaredError, meanAbsoluteError } = scores
     return {
       text: valuesReport(r2, rootMeanSquaredError, meanAbsoluteError).trimEnd(),
-      facts: { r2, rmse: rootMeanSquaredError, mae: meanAbsoluteError },
+      facts: { r2, rmse: rootMeanSquaredError, mae: meanAbsoluteError, interval, persons },
     }
   }
-  const { classes, cells } = scores
+  const { classes, cells, accuracy } = scores
+  if (noise)
+    return {
+      text: wrapText(`The accuracy is roughly ${formatPercent(accuracy, 0)}. ${noiseText(scores)}`),
+      facts: { accuracy, interval, persons, noise, classes },
+    }
   // Each pair of a true and a predicted class becomes one row, with its count as the weight.
   const given = [
     cells.map(({ truth }) => classes[truth]!),
@@ -97,7 +123,7 @@ export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolea
     (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`,
   )
   const unit = isWeighted ? '\n\nThe support and the other counts are sums of weights, not numbers of rows.' : ''
-  return { text: text.trimEnd() + unit, facts: { accuracy: accuracyScore(...given), classes, confusion } }
+  return { text: text.trimEnd() + unit, facts: { accuracy: accuracyScore(...given), interval, persons, classes, confusion } }
 }
 
 /** The most clusters that are printed. Noise is always printed. */

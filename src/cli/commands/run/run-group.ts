@@ -3,6 +3,8 @@ import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
+import type { Findings } from '../../../estimators/trust/report/findings.ts'
+import { warningText } from '../../../estimators/trust/warning.ts'
 import { fineTuningWorkload } from '../../../experiments/workloads/fine-tuning.ts'
 import { ownDefaults, plainModel } from '../../../experiments/workloads/own-defaults.ts'
 import { tableWorkload } from '../../../experiments/workloads/table-workload.ts'
@@ -12,6 +14,7 @@ import type { RunEvent } from '../../../run/options/events.ts'
 import { automatic } from '../../../run/options/spec.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/group-network.ts'
+import { workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
 import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
 import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
@@ -21,6 +24,7 @@ import type { RunSettings } from '../../options/run-options.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import type { Output } from '../../terminal/output.ts'
+import { type Section, siteScoreText, verdictText } from '../fit/fit-report.ts'
 import { isTrained, openTrained, pinnedName, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
 import { RunDisplay } from './run-display.ts'
@@ -38,7 +42,7 @@ export async function runAtSites(
   flags: FolderFlags,
   output: Output,
   stop: ReturnType<CommandContext['interrupts']>,
-): Promise<{ readonly record: RunRecord; readonly dir: string }> {
+): Promise<{ readonly record: RunRecord; readonly dir: string; readonly findings: Section | undefined }> {
   refuseAtSites(Object.keys(present(given)), atSites)
   const settings = { model: plainModel, ...given }
   const { data, target, task, ignore, epsilon, timeoutMs } = settings
@@ -49,7 +53,8 @@ export async function runAtSites(
   await using group = await Group.open(settings.group!, { timeoutMs, signal: stop.signal, onNote })
   const table = await group.siteTable(data, { target: String(target), task, ignore: ignore?.flat().map(String), epsilon })
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
-  const { workload, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
+  const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
+  const workload = workloadAtSites(table, pooled, system)
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
   using display = new RunDisplay(output, { title: (sites) => `${system.id} ×${sites}`, metricName: 'loss' })
@@ -60,7 +65,18 @@ export async function runAtSites(
   }
   const folder = { out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
   const options = { ...workloadOptions(settings, workload), system, ...folder }
-  return { record: await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, onNote), dir }
+  const { record, judged, report } = await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, onNote)
+  return { record, dir, findings: judged && findingsSection(judged, report) }
+}
+
+function findingsSection(judged: Findings, report: string | undefined): Section {
+  const { scores, verdict, drivers, importances, warnings, siteScores } = judged
+  const { interval, noise, persons } = scores ?? {}
+  const texts = [siteScoreText(judged), verdictText(judged), ...warnings.map(warningText), report && `report    ${report}`]
+  return {
+    text: texts.filter(Boolean).join('\n\n'),
+    facts: { interval, noise, persons, verdict, drivers, importances, warnings, siteScores, report },
+  }
 }
 
 /** `model` replaces `--model` in the saved settings. */

@@ -29,6 +29,7 @@ import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
 import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
+import type { Section } from '../fit/fit-report.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
@@ -132,8 +133,8 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   }
   if (settings.group !== undefined) {
     requireSitePackages()
-    const { record, dir } = await (await import('./run-group.ts')).runAtSites(settings, flags, output, stop)
-    printRun(record, dir, output)
+    const { record, dir, findings } = await (await import('./run-group.ts')).runAtSites(settings, flags, output, stop)
+    printRun(record, dir, output, findings)
     return noteInterrupt(record, dir, context)
   }
   refuseEpsilon(settings)
@@ -226,14 +227,17 @@ function noteInterrupt({ summary }: RunRecord, dir: string, { output, endWith }:
   endWith(exitCodes.interrupted)
 }
 
-function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, output: Output): void {
+function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, output: Output, findings?: Section): void {
   const row = summarizeRun(record)
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
   const { preflight, options: recorded, origin } = record.config
   const { restarts } = record.summary
   const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin, restarts }
-  output.result({ ...files, ...row, restarts }, () => formatRun(row, dir, details))
+  output.result(
+    { ...files, ...row, restarts, ...findings?.facts },
+    () => formatRun(row, dir, details) + (findings ? `\n\n${findings.text}` : ''),
+  )
 }
 
 type Api = Awaited<ReturnType<typeof apiLayer>>

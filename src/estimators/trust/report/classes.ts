@@ -3,8 +3,10 @@ import { html, type Markup } from '../../../base/text/html.ts'
 import * as charts from '../../charts/index.ts'
 import { shortened } from '../../../base/charts/svg.ts'
 import { formatCount, formatPercent, formatShort } from '../../../base/text/format.ts'
+import { intervalText } from '../../../engine/records/run-score.ts'
 import type { ClassScores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
+import { noiseText } from '../site-findings.ts'
 import { figure, figures, type Sections, table, tiles } from './parts.ts'
 
 const most = { matrix: 26, table: 26, curves: 6 } as const
@@ -42,6 +44,7 @@ export function confusionChart(scores: ClassScores): string {
 
 /** The scores and charts of a classifier. */
 export function classSections(scores: ClassScores, sample: PredictedSample): Sections {
+  if (scores.noise) return { summary: noisySummary(scores), details: undefined }
   const counts = countsOf(scores)
   const isWeighted = sample.weights !== undefined && !sample.areCounts
   const present = counts.filter((each) => each.rows > 0)
@@ -74,6 +77,15 @@ ${figures([
 <p class="soft">Precision is how often a prediction of the class is correct, and recall is how many rows of the class are found.${which(most.table)}</p>
 ${table(['Class', 'Precision', 'Recall', isWeighted ? 'Weight' : 'Rows'], lines)}`
   return { summary, details }
+}
+
+function noisySummary(scores: ClassScores): Markup {
+  const { accuracy, interval, baseline, classes } = scores
+  return html`${tiles([
+    ['Accuracy, with noise', `≈ ${formatPercent(accuracy, 0)}`, `probably ${intervalText(interval)}`],
+    ['Baseline, with noise', `≈ ${formatPercent(baseline.accuracy, 0)}`, `always '${shortened(classes[baseline.usual])}'`],
+  ])}
+<p class="soft">${noiseText(scores)}</p>`
 }
 
 /** The charts that need a score for each class. */

@@ -7,10 +7,11 @@ import type { Importance } from '../../explain/permutation-importance.ts'
 import type { Driver } from '../drivers.ts'
 import type { Scores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
-import type { Verdict } from '../verdict.ts'
+import { type SiteScore, siteScoreTable } from '../site-findings.ts'
+import { sizeText, type Verdict } from '../verdict.ts'
 import type { Warning } from '../warning.ts'
 import { classSections } from './classes.ts'
-import { facts, figure, figures, verdictBox, withFlags } from './parts.ts'
+import { facts, figure, figures, table, verdictBox, withFlags } from './parts.ts'
 import { style } from './style.ts'
 import { valueSections } from './values.ts'
 
@@ -22,22 +23,26 @@ export interface Findings {
   readonly sample?: PredictedSample | undefined
   readonly warnings: readonly Warning[]
   readonly importances: readonly Importance[]
+  /** The sites of a group that share their own scores. */
+  readonly siteScores?: readonly SiteScore[] | undefined
 }
 
 /** The parts of a report that depend on the command. */
-interface Frame {
-  readonly command: 'fit' | 'evaluate'
+export interface Frame {
+  readonly command: 'fit' | 'run' | 'evaluate'
   readonly title: string
   readonly target: string | undefined
   /** The sentences about the model and the rows. */
   readonly origin: string
+  /** The rows whose mean the baseline predicts (default: the training rows). */
+  readonly meanOf?: string
   readonly end?: Markup
 }
 
 /** Builds a report: one HTML page that has no scripts and loads nothing. Its size does not grow with the rows. */
-export function findingsPage(findings: Findings, { command, title, target = 'the target', origin, end }: Frame): string {
+export function findingsPage(findings: Findings, frame: Frame): string {
+  const { command, title, target = 'the target', origin, meanOf = 'the training rows', end } = frame
   const { verdict, scores, sample, warnings } = findings
-  const meanOf = command === 'fit' ? 'the training rows' : 'these rows'
   const scored = scores && sample && (scores.task === 'classes' ? classSections(scores, sample) : valueSections(scores, sample, meanOf))
   const body = html`<main>
 <p class="soft"><b>tutti</b> ${command}</p>
@@ -46,7 +51,7 @@ ${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length ==
 <p class="soft">${shownText(origin)}</p>
 ${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${warnings.map(({ message }) => html`<li>${withFlags(message)}</li>`)}</ul>`}
 ${findings.importances.length > 0 && html`<h2>What drives ${shownText(target)}</h2>${driverSection(findings)}`}
-${scored && html`<h2>Scores</h2>${scored.summary}${scored.details}`}
+${scored && html`<h2>Scores</h2>${scored.summary}${siteSection(scores, findings)}${scored.details}`}
 ${end}
 </main>`
   return htmlPage({ title: shownText(title), style, body })
@@ -57,6 +62,14 @@ export function importanceChart(all: readonly Importance[], options?: Importance
   const useful = all.filter(({ importance }) => importance > 0 && Number.isFinite(importance))
   const [names, values] = [useful.map(({ column }) => column), useful.map(({ importance }) => importance)]
   return barChart(names, values, useful.length > 0 ? options : { title: 'No single column improves the score' })
+}
+
+function siteSection(scores: Scores, { siteScores = [] }: Findings): Markup {
+  const { caption, titles, lines } = siteScoreTable(siteScores, scores)
+  const rows = lines.map(([name, ...cells]) => ({ name, cells }))
+  const persons =
+    scores.persons !== undefined && html`<p class="soft">The rows belong to ${sizeText(scores)}, and the interval allows for that.</p>`
+  return html`${persons}${rows.length > 0 && html`<h2>Scores at each site</h2><p class="soft">${caption}</p>${table(titles, rows)}`}`
 }
 
 function driverSection({ importances, drivers = [], verdict }: Findings): Markup {

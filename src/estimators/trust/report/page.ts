@@ -25,8 +25,8 @@ import { facts, figure, figures, table } from './parts.ts'
 export interface FitReport extends Findings {
   /** The name of the model. */
   readonly name: string
-  /** Fitted on `parts.train`. */
-  readonly model: Pipeline
+  /** Fitted on `parts.train`. The report of a network lacks it. */
+  readonly model?: Pipeline
   readonly parts: Omit<HeldOut, 'folds'>
   /** The duration of the fit. */
   readonly seconds: number
@@ -35,6 +35,8 @@ export interface FitReport extends Findings {
   readonly columns?: readonly ColumnUse[] | undefined
   /** The pretrained encoder of free text. */
   readonly encoder?: object | undefined
+  /** The budget for differential privacy that the sites have spent. */
+  readonly epsilon?: number | undefined
   readonly restarts?: readonly Restart[]
   readonly search?: (Search & Partial<Pick<Found, 'skipped'>>) | undefined
 }
@@ -42,10 +44,10 @@ export interface FitReport extends Findings {
 const [mostClusters, mostNames] = [50, 40]
 
 /** Builds the report of a fit. */
-export function reportPage(report: FitReport): string {
-  const { name, model, parts, seconds, scores, clusters, columns, search } = report
+export function reportPage(report: FitReport, command: 'fit' | 'run' = 'fit'): string {
+  const { name, model, parts, seconds, scores, clusters, columns, search, verdict, epsilon } = report
   const { all, train, weights } = parts
-  const title = scores && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
+  const title = (scores ?? verdict) && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
   const fitted = `${capital(name)} was fitted on ${counted(train.rows, 'row')} in ${formatSeconds(seconds)}.`
   const sites = ownersOf(train)?.sites
   const unlabelled = all.assumed?.find(({ kind }) => kind === 'unlabelled')
@@ -53,6 +55,7 @@ export function reportPage(report: FitReport): string {
     fitted,
     sites && `The rows stayed at the sites ${joinWords(sites.map(({ name }) => name))}.`,
     scores && scoredOn(parts),
+    epsilon && `The sites used differential privacy at epsilon ${epsilon}, so they could not check for leaks, duplicates or rare classes.`,
     weights && `The rows are weighted by ${weights.column}.`,
     unlabelled && `${unlabelled.text}.`,
   ]
@@ -60,8 +63,8 @@ export function reportPage(report: FitReport): string {
 ${columns && columnSections(columns, sites !== undefined)}
 ${scores && !sites && untriedSection(report)}
 ${restartSection(report)}
-${search ? searchSection(search) : optionSection([{ name, options: model.estimator_.options }])}`
-  return findingsPage(report, { command: 'fit', title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
+${search ? searchSection(search) : optionSection([{ name, options: model?.estimator_.options ?? {} }])}`
+  return findingsPage(report, { command, title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
 }
 
 function scoredOn({ rule, test }: FitReport['parts']): string {

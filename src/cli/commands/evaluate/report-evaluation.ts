@@ -1,0 +1,34 @@
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { ConfigError } from '../../../base/errors.ts'
+import { replaceFile } from '../../../base/files/replace-file.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
+import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
+import { type Findings, findingsPage, type Frame } from '../../../estimators/trust/report/findings.ts'
+import type { Output } from '../../terminal/output.ts'
+import { scoreSection, siteScoreText, verdictText } from '../fit/fit-report.ts'
+
+/** Writes the report of `tutti evaluate`, and prints the result. @param more - Further keys of the JSON document */
+export function reportEvaluation(
+  findings: Findings & { readonly scores: Scores },
+  frame: Omit<Frame, 'command'>,
+  { report, ...more }: { readonly report: string; readonly [key: string]: unknown },
+  output: Output,
+): void {
+  const { scores, sample, ...others } = findings
+  replaceFile(report, new TextEncoder().encode(findingsPage(findings, { ...frame, command: 'evaluate' })))
+  const { text, facts } = scoreSection(scores, output.json, sample?.weights !== undefined && !sample.areCounts)
+  output.result({ ...more, task: scores.task, rows: scores.rows, ...facts, ...others, report }, () =>
+    [shownText(frame.origin), text, siteScoreText(findings), verdictText(findings), `report    ${report}`].filter(Boolean).join('\n\n'),
+  )
+}
+
+/** The file for the report. It may replace only an earlier report of this command. @throws {ConfigError} if there is no such place */
+export function reportPath(out: string): string {
+  const paths = /\.html?$/i.test(out) ? [out] : [join(out, 'report.html'), join(out, 'evaluation.html')]
+  const free = paths.find(
+    (path) => !existsSync(path) || (statSync(path).isFile() && readFileSync(path, 'utf8').includes('<b>tutti</b> evaluate')),
+  )
+  if (free !== undefined) return free
+  throw new ConfigError(`--out: ${paths.at(-1)} would be overwritten — expected a new file, or a report of tutti evaluate (name another)`)
+}
