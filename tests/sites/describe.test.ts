@@ -1,4 +1,5 @@
 /** `tutti group describe`, and the warnings of sites for their owners and the coordinator. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { mean, median } from '../../src/base/statistics.ts'
@@ -6,7 +7,6 @@ import { descriptionText } from '../../src/cli/commands/group/description-text.t
 import { describeGroup } from '../../dist/sites/coordinator/describe-group.js'
 import type { Group } from '../../dist/sites/coordinator/group.js'
 import { warningsAtSites } from '../../dist/sites/coordinator/site-warnings.js'
-import { spend } from '../../src/sites/site/ledger.ts'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { useClinics } from './clinics.ts'
@@ -65,7 +65,7 @@ describe('a look at the tables of a group', slow, () => {
 
   it('describes the common columns, and tells the owner of the others', async () => {
     setRules(2, { rename: { age: 'years' }, words: { smoker: { never: 0, smokes: 1 } } })
-    const { table } = await describeGroup(group(), 'patients')
+    const { table } = await describeGroup(group(), 'patients', { target: 'smoker' })
     expect(table!.columns!.map(({ name }) => name)).toEqual(columns.filter((name) => name !== 'age' && name !== 'smoker'))
     expect(table!.notes.join()).toMatch(/left out: site south .* age.*left out: .* smoker/)
     expect(ownerWarnings()).toEqual(['', '', expect.stringContaining('"rename": {"YOURS":"age"}')])
@@ -95,6 +95,11 @@ describe('a look at the tables of a group', slow, () => {
     expect(JSON.stringify(await describeGroup(group(), undefined))).not.toContain('chart')
   })
 
+  it('warns of repeated patients if each site has only ten', async () => {
+    offer('patient', (rank) => patients(rank, 120).map((row, at) => [...row.with(6, at % 2 ? 'yes' : 'no'), at % 10]), { columns })
+    expect(await warningsOf()).toMatchObject([{ code: 'groups' }])
+  })
+
   it('warns only the owners with differential privacy', async () => {
     const ranges = { age: [18, 90], copy: [0, 1], stroke: ['no', 'yes'] }
     offer('copy', withCopy, { columns: Object.keys(ranges), ranges })
@@ -108,7 +113,7 @@ describe('a look at the tables of a group', slow, () => {
   it('lists a budget and a refusal, and then asks for no statistics', async () => {
     setRules(0, {}, { epsilon: 5 })
     setRules(1, {}, { leastSites: 4 })
-    spend(now.sites.local.sites[0].dir, { noise: 4, sampleRate: 1, steps: 1 })
+    writeFileSync(join(now.sites.local.sites[0].dir, 'ledger.json'), JSON.stringify([{ noise: 4, sampleRate: 1, steps: 1 }]))
     const text = descriptionText(await describeGroup(group(), 'patients'))
     expect(text).toMatch(/north +online +patients \(8 columns\) +3\.\d+ of 5.*site east refuses.*privacy budget of north/s)
     expect(now.sites.typesFrom(0)).toEqual(['done'])

@@ -111,6 +111,10 @@ function isSmall(error: number, baseline: number, { classes }: Target): boolean 
   return error === 0 ? baseline >= fewest.others : (Math.sqrt(error) + 1) ** 2 <= largestError.classes * baseline
 }
 
+/** Whether a column predicts the target nearly perfectly. */
+export const predictsTarget = ({ rows, error, baseline }: LeakMeasure, data: Target): boolean =>
+  rows >= fewest.rows && isSmall(error, baseline, data)
+
 function judgeColumn({ values, words }: Column, errors: Errors, data: Target): { error: number; areGroups: boolean } {
   const groups = equalRows(values)
   const fromNeighbours = (at: number): number =>
@@ -166,7 +170,7 @@ export function warningsOfLeaks(
   if (columns.length < 2) return []
   const pairs = datePairs(columns)
   const found = measures.flatMap((measure, at) => {
-    if (measure.rows < fewest.rows || !isSmall(measure.error, measure.baseline, data)) return []
+    if (!predictsTarget(measure, data)) return []
     if (at < columns.length) return { ...measure, column: columns[at], label: columns[at].label }
     // The later date is more likely to be unknown.
     const [first, second] = pairs[at - columns.length].map((each) => columns[each])

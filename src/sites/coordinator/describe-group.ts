@@ -30,7 +30,7 @@ export interface TableDescription {
   rows?: Record<string, number>
   columns?: ColumnStatistics[]
   warnings: Warning[]
-  /** The reasons why columns, statistics or warnings are left out. */
+  /** The reasons why columns, statistics or warnings are left out, and doubts about the words of the sites. */
   readonly notes: string[]
 }
 
@@ -72,6 +72,7 @@ async function describeTable(group: Group, sites: readonly SiteState[], name: st
   if (described.notes.length > 0) return described
   try {
     const table = await commonTable(group, name, choice, described.notes)
+    described.notes.push(...table.doubts)
     described.rows = Object.fromEntries(sites.map((site, rank) => [site.name, table.sizes[rank]![0]]))
     described.columns = await statisticsOf(table)
     const wanted = offered.filter((column) => column.sites.length >= sites.length / 2 && column.sites.length < sites.length)
@@ -115,16 +116,21 @@ function obstacles(sites: readonly SiteState[]): string[] {
   ].filter(Boolean)
 }
 
-/** Leaves out the columns on which the sites disagree, and adds the reason to `notes`. */
+/** Leaves out the columns on which the sites disagree, even the target, and adds the reason to `notes`. */
 async function commonTable(group: Group, name: string, { target, ignore = [] }: Choice, notes: string[]): Promise<SiteTable> {
   try {
     return await group.siteTable(name, { target, ignore, test: 0 })
   } catch (error) {
     const columns = error instanceof DataError ? ((error.details['columns'] ?? []) as string[]) : []
-    const more = columns.filter((column) => column !== target && !ignore.includes(column))
+    const more = columns.filter((column) => !ignore.includes(column))
     if (more.length === 0) throw error
     notes.push(`left out: ${problemOf(error)}`)
-    return await commonTable(group, name, { target, ignore: [...ignore, ...more] }, notes)
+    return await commonTable(
+      group,
+      name,
+      { target: more.some((column) => column === target) ? undefined : target, ignore: [...ignore, ...more] },
+      notes,
+    )
   }
 }
 

@@ -16,6 +16,7 @@ const tableText = <Row>(rows: readonly Row[], columns: readonly Column<Row>[]): 
 
 /** The JSON document has all categories. */
 const shownCategories = 6
+const dayMinutes = 24 * 60
 
 export function descriptionText({ group, sites, table }: GroupDescription): string {
   const online = sites.filter((site) => site.online).length
@@ -87,7 +88,7 @@ function statisticsParts(columns: readonly ColumnStatistics[]): string[] {
 function valueText({ type }: ColumnStatistics, value: number | undefined): string | undefined {
   if (value === undefined) return undefined
   if (type === 'number') return formatShort(value)
-  return type === 'date' ? textOfDays(Math.floor(value), false) : textOfDays(value, true).slice(0, 5)
+  return type === 'date' ? textOfDays(Math.floor(value), false) : textOfDays(Math.round(value * dayMinutes) / dayMinutes, true).slice(0, 5)
 }
 
 function categoriesText({ categories = [] }: ColumnStatistics): string {

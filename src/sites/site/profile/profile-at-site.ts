@@ -1,10 +1,9 @@
 /** Carries out a profile. The owner gets the details, and the coordinator only masked sums. */
 import { formatShare } from '../../../base/text/format.ts'
-import { isIdName } from '../../../data/row-id.ts'
 import { type Column, tableOf } from '../../../data/preprocessing/table.ts'
 import { looseName } from '../../../data/preprocessing/column-places.ts'
 import { countCopies } from '../../../estimators/trust/duplicates.ts'
-import { groupsMessage, measureLeaks } from '../../../estimators/trust/leaks.ts'
+import { groupsMessage, measureLeaks, predictsTarget } from '../../../estimators/trust/leaks.ts'
 import { checkedRows, evenRows, sampleColumns } from '../../../estimators/trust/sample.ts'
 import { timeDirection } from '../../../estimators/trust/time-order.ts'
 import { type Findings, noDifference, termsOfFindings, warningsOfFindings } from '../../shared/profile.ts'
@@ -12,6 +11,7 @@ import type { RequestFor } from '../../shared/request.ts'
 import type { Selection } from '../../shared/selection.ts'
 import type { OwnTable, Selected } from '../own-table.ts'
 import type { Outcome, Task } from '../task.ts'
+import { likelyPerson } from '../usual-columns.ts'
 import { compareColumns } from './compare-columns.ts'
 import { countValues, withoutGaps } from './comparison.ts'
 
@@ -102,10 +102,13 @@ function groupingColumn({ file, persons }: OwnTable, { rows, target }: Sample): 
     const isFine = counts.size >= 2 * (target.words?.length ?? 1) && Math.max(...counts.values()) <= largestPerson * rows.length
     return isFine ? { ...column, values, size: counts.size } : []
   })
-  const measures = measureLeaks({ classes: target.words }, candidates, target.values)
+  const goal = { classes: target.words }
+  const measures = measureLeaks(goal, candidates, target.values)
+  // A small site has too few persons for `groups`, although the pooled table has enough.
+  const likely = likelyPerson(file)
+  if (candidates.some(({ name }, at) => name === likely && predictsTarget(measures[at]!, goal))) return likely
   // Two persons may share a weight, but not an id.
-  const isName = ({ words, name }: Column): number => Number(words !== undefined || isIdName(name))
-  return candidates.filter((_, at) => measures[at]!.groups > 0).sort((a, b) => isName(b) - isName(a) || b.size - a.size)[0]?.name
+  return candidates.filter((_, at) => measures[at]!.groups > 0).sort((a, b) => b.size - a.size)[0]?.name
 }
 
 function lackingColumns({ wanted = [] }: RequestFor<'profile'>, { columns }: OwnTable): string[] {
