@@ -43,6 +43,8 @@ export interface RowBlock extends RowRange {
 export interface RowOwners {
   /** The smallest group of rows that a sum may describe. */
   readonly leastCount: number
+  /** Identifies the person of each row in the block of this site (default: each row is another person). */
+  readonly persons?: Uint32Array | undefined
 }
 
 /** A description of a dataset and the assignment of its rows, as plain data. */

@@ -6,6 +6,7 @@ import { findSystem } from '../../systems/index.ts'
 import { bestRun } from './best-run.ts'
 import { Clusters, type Init } from './clusters.ts'
 import { kinds } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 
 /** Options of {@link KMeans}, with scikit-learn's meanings. */
 export interface KMeansOptions {
@@ -49,13 +50,19 @@ export class KMeans extends Clusters<KMeansOptions> {
     return { system: 'km-lloyd', systemOptions, maxSteps, seed, ...this.startFrom(init, 'k', k, data) }
   }
 
-  protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    const { numInit, seed } = this.options
+  protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    const { k, numInit, seed } = this.options
     const system = how.system && findSystem(how.system)
     // The steps of a system with the option `iterations` contain whole runs of k-means, so `maxIterations` must not limit the steps.
     const steps = system && system.assumed.length === 0 && 'iterations' in system.options && { maxSteps: anySteps }
     // As in scikit-learn, `auto` means one run.
-    return bestRun(Number(numInit) || 1, how, (start, each) => super.learn(data, { ...plan, ...steps, seed: seed + start }, each))
+    const run = await bestRun(Number(numInit) || 1, how, (start, each) =>
+      super.learn(data, { ...plan, ...steps, seed: seed + start }, each),
+    )
+    const [found] = run.state['centers']?.shape ?? [k]
+    if (run.config.system === 'km-private' && found < k)
+      warn(`KMeans: the model has only ${found} of ${k} clusters, because the others had too few rows (lower k, or remove extreme values)`)
+    return run
   }
 
   /** Centres, float32 `[k, d]`. */

@@ -11,7 +11,11 @@ import { meansOptions, meansSystem } from './parts/clustering-system.ts'
 const options = {
   ...meansOptions,
   threshold: option.integer({ default: 0, min: 0, doc: 't, fewer workers than this learn nothing from their shares; 0 for a majority' }),
-  minRows: option.integer({ default: 2, min: 1, doc: 'a cluster with fewer rows keeps its centre, because its sum would reveal them' }),
+  minRows: option.integer({
+    default: 2,
+    min: 1,
+    doc: 'a cluster with fewer rows joins the nearest ones, because its sum would reveal them',
+  }),
   proofRounds: option.integer({ default: 69, min: 1, max: 1000, doc: 'r, an impostor passes with a probability of at most (2/3)^r' }),
 }
 type Options = OptionValues<typeof options> & Readonly<Record<string, unknown>>
@@ -22,7 +26,8 @@ type Options = OptionValues<typeof options> & Readonly<Record<string, unknown>>
  *   identify   each worker proves to each other one that it knows the secret of its public key      Stern's zero-knowledge scheme
  *   seed       start with the mean of all rows, and split the widest clusters until there are k      on shares, as below
  *   repeat     each worker assigns its rows to the nearest centres
- *              it splits its counts and sums into Shamir shares with threshold t, and sends one to each worker
+ *              a cluster with fewer than minRows rows in all is removed, and a large one is split instead
+ *              each worker splits its counts and sums into Shamir shares with threshold t, and sends one to each worker
  *              each worker adds the shares that it holds, and sends the total to all
  *              m_c ← sums_c / counts_c, interpolated from t totals
  *   until      the centres no longer move

@@ -128,7 +128,7 @@ describe('KMeans', slow, () => {
     const lonely = [[1], [2], [3], [4], [99]]
     const centresWith = async (minRows: number) =>
       (await new KMeans({ k: 2, init: [[0], [80]] }).fit(lonely, { ...how, systemOptions: { minRows } })).clusterCenters_
-    expect(await centresWith(2)).toEqual(Float32Array.of(2.5, 80))
+    expect(await centresWith(2)).toEqual(Float32Array.of(21.8))
     expect(await centresWith(1)).toEqual(Float32Array.of(2.5, 99))
   })
 
