@@ -4,8 +4,13 @@ import type { Estimator, FitOptions } from './estimator.ts'
 
 /** Fits estimators on the table of a group. */
 export interface EstimatorDelegate extends Delegate {
-  /** Fits `last` in place, after the preprocessing `steps`. @returns the fitted steps */
-  fitEstimator(last: Estimator<object, unknown>, steps: readonly unknown[], y: unknown, how: FitOptions): Promise<Transformer[]>
+  /** Fits copies of the preprocessing `steps` and of the estimator. The latter has the defaults that apply between sites. */
+  fitEstimator<Last extends Estimator<object, unknown>>(
+    given: Last,
+    steps: readonly unknown[],
+    y: unknown,
+    how: FitOptions,
+  ): Promise<{ readonly before: Transformer[]; readonly last: Last }>
 }
 
 /** Undefined unless `x` is the table of a group. */

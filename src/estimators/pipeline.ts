@@ -89,7 +89,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     const last = this.#last.clone()
     const sites = atSites(x)
     if (sites) {
-      this.#fitted = { before: await sites.fitEstimator(last, this.steps.slice(0, -1), y, how), last }
+      this.#fitted = await sites.fitEstimator(last, this.steps.slice(0, -1), y, how)
       return this
     }
     const before: Preparing[] = []

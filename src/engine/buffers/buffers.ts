@@ -8,6 +8,7 @@ import { evaluationGraph } from '../../nn/training-graph.ts'
 import { cacheLength } from '../disk/disk-table.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
+import { siteBatchSize } from '../rows/site-batches.ts'
 import { batchParts } from '../program/frames.ts'
 import { declaredArrays, instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
@@ -123,10 +124,11 @@ export function rankBatchSize(globalBatchSize: number, worldSize: number, rank: 
 
 /** The number of rows in a rank's frames, which is the largest part of a global batch that it reads. */
 export function frameRows(
-  { program, globalBatchSize }: Pick<TrainJob, 'program' | 'globalBatchSize'>,
+  { program, globalBatchSize, rows }: Pick<TrainJob, 'program' | 'globalBatchSize' | 'rows'>,
   worldSize: number,
   rank: number,
 ): number {
+  if (rows.owners) return siteBatchSize(rows, globalBatchSize, rank)
   const sizes = batchParts(program, rank, worldSize).map(([part, of]) => rankBatchSize(globalBatchSize, of, part))
   return sizes.length === 0 ? rankBatchSize(globalBatchSize, worldSize, rank) : Math.max(...sizes)
 }

@@ -187,7 +187,7 @@ export interface PrivacySpent {
   /** The noise came from the seed of a reproducible run. Anyone who knows the seed can remove it, so the guarantee does not hold. */
   readonly isSeeded: boolean
   /** What the guarantee protects (default: a whole client). */
-  readonly unit?: 'row'
+  readonly unit?: 'row' | 'person'
 }
 
 /** One evaluation. `time` is the train clock in seconds. */

@@ -9,6 +9,7 @@ import type { TrainJob } from '../job/job.ts'
 import { placedRange } from './rank-rows.ts'
 import { inRowOrder, numbersByRank, placesOf } from './row-plan.ts'
 import { ShuffledPasses } from './shuffled-passes.ts'
+import { SiteBatches } from './site-batches.ts'
 
 type Rank = Pick<RankEnvironment, 'rank' | 'worldSize'>
 
@@ -24,7 +25,7 @@ export function batchSources(
   const placeOf = placesOfRows(job, rank, data)
   let like: Batches | undefined
   const sources = batchParts(job.program, rank.rank, rank.worldSize).map(([part, of]) => {
-    const batches = new Batches({ ...how, worldSize: of, rank: part, like })
+    const batches = job.rows.owners ? new SiteBatches(job.rows, part, how) : new Batches({ ...how, worldSize: of, rank: part, like })
     like ??= batches
     return [`${part}/${of}`, new BatchSource(kernels, data, batches, placeOf, augmentation)] as const
   })

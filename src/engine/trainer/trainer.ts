@@ -10,6 +10,7 @@ import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { NumericArray, F32, F64 } from '../../base/memory/dtype.ts'
+import { shareOfSite } from '../rows/site-batches.ts'
 import { frameRows } from '../buffers/buffers.ts'
 import { CodedSum } from '../exchange/coded-sum.ts'
 import type { GradientSum } from '../exchange/gradient-sum.ts'
@@ -182,6 +183,7 @@ export class Trainer implements Machine, WorkingRank {
 
   factor(factor: Factor): number {
     if (typeof factor === 'number') return factor
+    if ('share' in factor && this.job.rows.owners) return factor.share * shareOfSite(this.job.rows, this.#rank.rank)
     if ('share' in factor) return (factor.share * this.frames.batch.rows.length) / this.job.globalBatchSize
     if ('rate' in factor) return factor.rate * this.rate
     return factor.falling / (this.step + 1) ** factor.power

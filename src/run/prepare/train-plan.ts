@@ -222,7 +222,7 @@ function assignRows({ spec, system, options, spread, model, loss, recipe, seed }
 type RunLength = Pick<TrainJob, 'steps' | 'stepsPerEpoch' | 'evaluateEvery'>
 
 function countSteps({ spec, recipe, settings }: Training, { rows, partition }: AssignedRows): RunLength {
-  const rowCounts = partition.kind === 'shared' ? [spec.data.rows] : rows.blocks.map(({ start, end }) => end - start)
+  const rowCounts = partition.kind === 'shared' || rows.owners ? [spec.data.rows] : rows.blocks.map(({ start, end }) => end - start)
   const stepsPerEpoch = Math.max(1, batchesPerEpoch(rowCounts, recipe.globalBatchSize, settings.lastBatch))
   const { until } = spec
   const steps = until.steps ?? Math.max(1, Math.round(until.epochs! * stepsPerEpoch))

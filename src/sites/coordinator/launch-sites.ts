@@ -145,11 +145,12 @@ function resultOf(all: readonly Done[], rank: number): RankResult {
   const { cpuSeconds: _, peakRssBytes: __, ...times } = usage!
   // The record names the weakest guarantee of any site.
   const [privacy] = all.flatMap((each) => each.privacy ?? []).sort((a, b) => b.epsilon - a.epsilon)
+  const unit = all.every((each) => each.privacy?.unit === 'person') ? 'person' : 'row'
   return {
     ...times,
     stepTimes: [],
     trace: [],
     ...present({ state }),
-    facts: privacy ? { privacy: { ...privacy, isSeeded: false, unit: 'row' } } : {},
+    facts: privacy ? { privacy: { ...privacy, isSeeded: false, unit } } : {},
   }
 }

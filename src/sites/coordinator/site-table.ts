@@ -128,8 +128,9 @@ export class SiteTable implements EstimatorDelegate {
     return { task: 'train', ...this.rowsAfter(steps), rows: this.sizes.map(([train]) => train), training }
   }
 
-  async fitEstimator(last: Estimator<object, unknown>, steps: readonly unknown[], y: unknown, how: FitOptions): Promise<Transformer[]> {
-    const name = requireOfferedEstimator(last.constructor.name)
+  async fitEstimator<Last extends Estimator<object, unknown>>(given: Last, steps: readonly unknown[], y: unknown, how: FitOptions) {
+    const name = requireOfferedEstimator(given.constructor.name)
+    const last = given.withDefaults(estimatorDefaults(this, name))
     if ((y ?? how.sampleWeight) !== undefined)
       throw new ConfigError('sites: the coordinator has no rows, so it cannot pass y or sampleWeight (name the target in group.table)')
     const isPrivate = this.selection.epsilon !== undefined
@@ -141,9 +142,9 @@ export class SiteTable implements EstimatorDelegate {
     const prepared = await this.prepare(steps, last.takes, how.signal)
     const system = how.system ?? (isPrivate ? 'fl-secagg' : offeredEstimators[name])
     const delegate = { fit: (spec: FitSpec, options: RunOptions) => this.#fit(prepared, spec, options), train: this.train }
-    await last.fitWithDefaults(estimatorDefaults(this, name), this.#marked(prepared.rows, delegate), { ...how, ...present({ system }) })
+    await last.fit(this.#marked(prepared.rows, delegate), { ...how, ...present({ system }) })
     if (last.lastRun?.config.fabric !== 'sites') throw new ConfigError(`sites: ${name} cannot use the rows of sites with these options`)
-    return prepared.steps
+    return { before: prepared.steps, last }
   }
 
   async fit(spec: FitSpec, options: RunOptions): Promise<FitRun> {

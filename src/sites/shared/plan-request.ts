@@ -46,8 +46,11 @@ export interface RequestPlan extends JobPlan {
 }
 
 /** The hash of all that decides the result, so a resumed run may have another interval of checkpoints. */
-export const hashOfRequest = (request: RequestFor<'train'>): string =>
-  digestOf(encode({ ...request, training: { ...request.training, checkpointEverySeconds: 0 } }))
+export function hashOfRequest(request: RequestFor<'train'>): string {
+  // Requests of 0.4.0 lack `ignoresCase`, which only predictions use.
+  const preparation = request.preparation.map((step) => ({ ...step, columns: step.columns.map(({ ignoresCase: _, ...column }) => column) }))
+  return digestOf(encode({ ...request, preparation, training: { ...request.training, checkpointEverySeconds: 0 } }))
+}
 
 /** @throws {ConfigError} if the request is not offered, or its options are invalid */
 export async function planRequest(request: RequestFor<'train'>, place: Place): Promise<RequestPlan> {

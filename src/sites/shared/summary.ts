@@ -63,7 +63,7 @@ export function* summarise(
     eachValue((j, value, row) => {
       if (sizes[j]) values[row * words.length + j] = value
     })
-    ranges = yield* pooledQuantiles(values, { width: words.length, rows, leastCount })
+    ranges = yield* pooledQuantiles(values, { width: words.length, rows, leastCount, persons })
   }
   return words.map((each, j) => ({
     counts: each ? [...counts.subarray(starts[j], starts[j + 1])] : [sizes[j]!],

@@ -3,7 +3,6 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { CheckpointError, DataError, DivergedError } from '../../base/errors.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { present } from '../../base/present.ts'
 import { folderOfStep } from '../../engine/checkpoint/checkpoint.ts'
 import type { Job } from '../../engine/job/job.ts'
@@ -17,17 +16,20 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import { asBytes, digestOf } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
+import { offeredSystem } from '../shared/offered.ts'
 import { hashOfRequest, planRequest } from '../shared/plan-request.ts'
 import { asTokens } from '../shared/pretrained.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { scoringCost } from '../shared/scores.ts'
 import type { Outcome, Task } from './task.ts'
+import { withLargeLeaves } from './large-leaves.ts'
 import { requireBudget, spend } from './ledger.ts'
+import { ownJob } from './own-job.ts'
 import { ownNetwork, prepared } from './own-model.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
 import { runWorker } from './run-worker.ts'
 
-/** The norm to which the gradient of a row is clipped. */
+/** The norm to which the gradient of a row or a person is clipped. */
 const rowClip = 1
 
 /** The file beside a checkpoint with the hash of the totals that it has learned from. */
@@ -41,9 +43,10 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const raw = table.rowsOf(request, numbers)
   const readsText = network instanceof TrainedModel && network.table.text !== undefined
   const rows = readsText ? asTokens(raw, table.textsOf(request.columns[0]?.name ?? '', numbers), network) : prepared(request, rules)(raw)
+  const persons = table.personsOf(numbers)
 
   // A checkpoint of other rows or of another request has another folder, so it is never resumed.
-  const hash = digestOf(hashOfRequest(request), bytesOf(table.ids))
+  const hash = digestOf(hashOfRequest(request), ...table.contents(numbers))
   const out = join(runsFolder(dir), asBytes(digestOf(run, hash)).toString('hex', 0, 16))
   const resume = step > 0 ? folderOfStep(out, step) : undefined
   if (resume && !existsSync(join(resume, historyFile))) throw new CheckpointError(`it has no checkpoint of step ${step} for these rows`)
@@ -57,17 +60,14 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const rounds = plan.described.steps
   if (privacy) requireBudget(dir, rules, { ...privacy, steps: privacy.steps * (rounds - step) })
   const checkpoint = { ...plan.job.checkpoint, dir: out, everySeconds: request.training.checkpointEverySeconds, isOwn: true } as const
-  const job = {
-    ...plan.job,
-    checkpoint,
-    ...(privacy && plan.job.kind === 'roles' && { input: { ...plan.job.input, rowPrivacy: privacy } }),
-  }
+  const own = ownJob({ ...plan.job, checkpoint }, rank, persons, privacy)
 
   const stop = new AbortController()
   attempt.onCommand = (command) => (command.type === 'stop' ? stop.abort() : removeSteps(out, (each) => each < command.step))
   task.onFinished(() => rmSync(out, { recursive: true, force: true }))
   using _ = keepRows([plan.data])
   const sum = await attempt.openSums(resume ? readFileSync(join(resume, historyFile)) : undefined)
+  const job = offeredSystem(request.training.system).family === 'boosting' ? await withLargeLeaves(own, sum, task.note) : own
   // A new checkpoint must never lie beside the hash of an older one.
   removeSteps(out, (each) => each > step)
   const { result, usage } = await runWorker({
@@ -88,6 +88,7 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
     state: rank === 0 ? (plan.stateOf(result) as Done['state']) : undefined,
     privacy: privacy && {
       delta,
+      unit: persons ? 'person' : 'row',
       noise: privacy.noise,
       epsilon: epsilonOf(privacy.noise, { ...privacy, steps: privacy.steps * steps, delta }, [scoringCost(request.epsilon!)]),
     },

@@ -3,8 +3,8 @@ import { fc } from '../../../tests/property.ts'
 import { pooledQuantiles } from './pooled-quantiles.ts'
 
 /** The ranges of one column whose parts are at several sites. */
-function rangesOf(parts: readonly (readonly number[])[], leastCount: number) {
-  const sites = parts.map((part) => pooledQuantiles(Float32Array.from(part), { width: 1, rows: parts.flat().length, leastCount }))
+function rangesOf(parts: readonly (readonly number[])[], leastCount: number, persons?: Uint32Array) {
+  const sites = parts.map((part) => pooledQuantiles(Float32Array.from(part), { width: 1, rows: parts.flat().length, leastCount, persons }))
   for (;;) {
     const steps = sites.map((site) => site.next())
     if (steps[0].done) return steps[0].value[0]
@@ -32,4 +32,8 @@ it('gives a rare value only roughly', () => {
     { value: 1.5, count: 20 },
     { value: 2, count: 1 },
   ])
+})
+
+it('gives the value of one person only roughly, however many rows have it', () => {
+  expect(rangesOf([Array(20).fill(1234.5)], 10, new Uint32Array(20))).toEqual([{ value: 2, count: 20 }])
 })

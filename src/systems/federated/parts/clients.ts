@@ -3,7 +3,7 @@ import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F32, I32 } from '../../../base/memory/dtype.ts'
 import { learningRateAt } from '../../../nn/schedule.ts'
 import { rng } from '../../../base/rng.ts'
-import { privateGradient, type RowPrivacy } from '../../../engine/privacy/private-steps.ts'
+import { privateGradient, type RowPrivacy, rowsByPerson } from '../../../engine/privacy/private-steps.ts'
 import { clientRows } from '../../../engine/roles/client-rows.ts'
 import { learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../../engine/roles/local-training.ts'
 import type { Judged, RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -14,6 +14,8 @@ export interface FederatedMemory extends LearningMemory {
   readonly anchor: F32
   /** With privacy for rows: the sum of their clipped gradients. */
   readonly clipped: F32
+  /** With privacy for rows: the gradient of one person. */
+  readonly ofPerson: F32
 }
 
 /** Present in the input of a site that protects its rows with noise. */
@@ -53,6 +55,7 @@ export function layOutClients({ options, input }: RoleShape, allocate: Allocate)
     ...memory,
     anchor: flat(settingsOf(options).mu > 0, 'global model'),
     clipped: flat(rowPrivacyIn(input) !== undefined, 'clipped gradients'),
+    ofPerson: flat(rowPrivacyIn(input) !== undefined, 'gradient of a person'),
   }
 }
 
@@ -134,9 +137,10 @@ export class Clients {
 
   /** Returns 0, because the loss would leave the client without noise. */
   *#learnPrivately(rows: I32, privacy: RowPrivacy, learningRate: number): Task<number> {
-    const { memory, kernels } = this.#site
+    const { memory, kernels, owners } = this.#site
+    const own = { rows, persons: rowsByPerson(owners?.persons ?? rows), ofPerson: memory.ofPerson, sum: memory.clipped, kernels }
     for (let step = 0; step < privacy.steps; step++) {
-      yield* privateGradient(this.#training, rows, privacy, memory.clipped, kernels)
+      yield* privateGradient(this.#training, own, privacy)
       this.#training.network.update(this.#learning.optimizer, learningRate, this.#learning)
     }
     return 0

@@ -62,9 +62,7 @@ export function* binRows(
   const all = overColumns ?? site
   const { owners } = site
   const own = overColumns || owners ? site.columns : blockRange(d, site.worldSize, site.rank)
-  const sample = yield* owners
-    ? pooledSample(site, owners.leastCount)
-    : sampleOf(site, kernels, overColumns === undefined && site.worldSize > 1)
+  const sample = yield* owners ? pooledSample(site) : sampleOf(site, kernels, overColumns === undefined && site.worldSize > 1)
   const isWide = sample.some((features) => valueKindOf({ features, width: 1, scale: 1, shift: 0 }) === Float64Array)
   const Kind = (yield* all.sumOf(Number(isWide))) > 0 ? Float64Array : Float32Array
   const [cuts, block] = [valuesIn(Kind, memory.cuts), valuesIn(Kind, memory.block)]
@@ -124,11 +122,11 @@ function rowsWithFlag({ values, width }: Bins, column: number): Int32Array {
 }
 
 /** Columns with the distributions of all sites. No row leaves its site for them. */
-function* pooledSample(site: Site<BinMemory>, leastCount: number): Task<Values[]> {
+function* pooledSample(site: Site<BinMemory>): Task<Values[]> {
   const { range, rows, width } = site
   const values = new Float32Array((range.end - range.start) * width)
   for (const some of valueBlocks(site, site.memory.block)) values.set(some.values, some.first * width)
-  const counting = pooledQuantiles(values, { width, rows, leastCount })
+  const counting = pooledQuantiles(values, { width, rows, ...site.owners! })
   let next = counting.next()
   for (; !next.done; next = counting.next()) yield* site.sum(next.value)
   return next.value.map((ranges) => sampleOfRanges(ranges, rows, Math.min(rows, sampleRows)))
