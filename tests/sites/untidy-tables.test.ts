@@ -78,6 +78,7 @@ describe('untidy tables', slow, () => {
     expect(estimator.estimator_.classes_).toEqual(['no', 'yes'])
     const scoreOn = async (file: string) => estimator.score(await data.readFile(file, { target: 'stroke' }))
     expect(await scoreOn(mixed)).toBe(await scoreOn(plain))
+    expect(() => estimator.predict([rowsOf(1)[0].toSpliced(6, 1)])).toThrow('write the year first')
     const [saved, out] = [join(now.root, 'model.safetensors'), join(now.root, 'network')]
     estimator.save(saved)
     const model = (inputs: number, outputs: number) => nn.mlp([inputs, outputs])

@@ -376,7 +376,9 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
 export function textFault(table: string, { name, date }: ColumnInfo, text: string, row: number): DataError {
   const [content, expected] = date ? ['a text that cannot be read', dateExamples[date]] : ['text', 'numbers']
   const what = `data: column ${name} of ${table} contains ${content}`
-  return cellFault(row, name, what, `${expected}, as in training`, `'${brief(text)}'`, 'fix it, or leave the field empty')
+  const isUnclear = date === 'year' && !Number.isNaN(daysInColumn(text, 'day'))
+  const fix = isUnclear ? 'write the year first; for a file, you can also set --dates day or month' : 'fix it, or leave the field empty'
+  return cellFault(row, name, what, `${expected}, as in training`, `'${brief(text)}'`, fix)
 }
 
 /** Parses a text in the format of a column. Returns NaN if it is not a number. */
