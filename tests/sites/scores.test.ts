@@ -6,6 +6,7 @@ import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { formClinics, RunningSites } from './clinics.ts'
+import { patients, writeTable } from './patients.ts'
 
 describe('the commands of a group', slow, () => {
   const root = tempFolder('scores')
@@ -60,6 +61,41 @@ describe('the commands of a group', slow, () => {
     const result = JSON.parse((await command('seen', 'evaluate', join(root, 'refitted'), '--json')).stdout)
     expect(result).toMatchObject({ seen: 'yes', verdict: { code: 'untested' } })
     expect(result.siteScores).toEqual([{ site: sites.local.sites[2].name, rows: expect.any(Number), together: expect.any(Number) }])
+  })
+
+  it('evaluate a model of a file with other columns and words', async () => {
+    const rows = patients(1, 200).map(([age, , pressure, , smoker, , stroke]) => [
+      stroke,
+      smoker.replace('smokes', 'daily'),
+      `$${pressure}`,
+      age,
+    ])
+    const file = writeTable(root, 'elsewhere.csv', rows, ['stroke', 'smoker', 'pressure', 'age'])
+    const model = join(root, 'elsewhere')
+    await tutti('fit', '--data', file, '--target', 'stroke', '--estimator', 'logistic-regression', '--out', model)
+    const result = JSON.parse((await command('foreign', 'evaluate', model, 'patients', '--json')).stdout)
+    expect(result).toMatchObject({ rows: 900, seen: 'unknown', verdict: { code: 'better' }, warnings: [{ column: 'smoker' }] })
+  })
+
+  it('warn of a copy of the target, and of rows that are left out', async () => {
+    const columns = ['age', 'copy', 'stroke']
+    for (const rank of [0, 1, 2]) {
+      const rows = patients(rank, 300).map((row, at) => [row[0], row[6], at < 20 ? '' : row[6]])
+      const file = writeTable(root, `leaky-${rank}.csv`, rows, columns)
+      sites.rules(rank, ({ tables }) => Object.assign(tables, { leaky: { file, columns } }))
+    }
+    const { stdout, page } = await command(
+      'leaky',
+      'fit',
+      '--data',
+      'leaky',
+      '--target',
+      'stroke',
+      '--estimator',
+      'gaussian-nb',
+      '--no-refit',
+    )
+    for (const text of [stdout, page]) expect(text.replaceAll('\n', ' ')).toMatch(/The score may be too good.*copy.*60 rows are left out/)
   })
 
   it('name the noise of a private score, and share nothing', async () => {

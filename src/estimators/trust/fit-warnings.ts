@@ -67,6 +67,8 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
 
 /** Warns if so few rows were held out that the score is uncertain. */
 export function fewRowsWarnings(scores: Scores, fix = 'add rows, or hold out more of them'): Warning[] {
+  // The verdict on a score with noise has its interval already.
+  if (scores.noise) return []
   const rows = scores.persons ?? scores.rows
   const [low, high] = scores.interval
   if (rows >= fewRows.ifWide || (rows >= fewRows.always && !(high - low > widestInterval))) return []

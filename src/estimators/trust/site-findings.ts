@@ -1,6 +1,5 @@
 /** The findings that only the sites of a group have, in the words that the terminal and the report share. */
 import { formatCount, formatNumber, formatPercent } from '../../base/text/format.ts'
-import { intervalText } from '../../engine/records/run-score.ts'
 import type { Scores } from './held-out-scores.ts'
 
 /** The accuracy or R² on the scored rows of one site: of the group's model, and of a model of that site's training rows alone. */
@@ -27,11 +26,11 @@ export function siteScoreTable(sites: readonly SiteScore[], { task }: Scores): {
 }
 
 /** Explains an accuracy that has noise. */
-export function noiseText({ noise, interval, persons }: Scores): string {
+export function noiseText({ noise, persons }: Scores): string {
   const { epsilon, deviation } = noise!
   return [
     `The sites have added noise for differential privacy at epsilon ${epsilon}, with a standard deviation of ${formatNumber(100 * deviation, 2)} points.`,
-    `The 95 % interval of the accuracy, ${intervalText(interval)}, includes it.`,
+    'The interval includes it.',
     ...(persons === undefined ? [] : ['Each person has the same weight.']),
     'There are no scores for single classes, because they would need more noise.',
   ].join(' ')

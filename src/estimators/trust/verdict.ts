@@ -26,6 +26,8 @@ export interface Verdict {
 /** A model is only slightly better if it removes less than this fraction of the errors, or of the squared errors, of the baseline. */
 const slightGain = 0.1
 const fewestRows = 5
+/** With noise of a larger standard deviation, the interval of an accuracy is over 40 points wide. */
+const mostNoise = 0.1
 /** These warnings mean that new rows may get a worse score. */
 const doubts: readonly Warning['code'][] = ['leak', 'groups', 'time-order', 'duplicates']
 
@@ -46,8 +48,8 @@ export function verdictOf(scores: Scores, sample: PredictedSample, warnings: rea
   const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
   // This is about the 97.5 % quantile of Student's distribution.
   const clear = 1.96 + 3 / size
-  if (noise && Math.abs(lead) <= clear)
-    return untested(`${text} The difference can be noise or chance. For a clearer score, raise epsilon, or hold out more rows.`)
+  if (noise && (Math.abs(lead) <= clear || noise.deviation > mostNoise))
+    return untested(`${text} They are too uncertain for a verdict. For a clearer score, raise epsilon, or hold out more rows.`)
   const isSlight = own > (1 - slightGain) * baseline
   // R² compares with the mean of the scored rows, so its interval can reach 0 although the lead is clear.
   if (lead > clear && !isSlight && scores.task === 'values' && scores.interval[0] <= 0)

@@ -1,5 +1,6 @@
 /** Lets the sites score a model on the rows that they hold out. */
 import { ConfigError } from '../../base/errors.ts'
+import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { foldCase } from '../../data/spellings.ts'
 import { Estimator } from '../../estimators/estimator.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
@@ -65,6 +66,16 @@ export async function countClusters(table: SiteTable, model: ScoredModel, signal
 
 const plainScoring = { task: 'score', usual: 0, ranksColumns: false, listsSites: false, fitsAlone: false } as const
 
+/** A model that was fitted on a file also records how that file was read. Each site reads its own file, so those facts are left out. */
+function rowsAfter(table: SiteTable, steps: readonly Transformer[]): ReturnType<SiteTable['rowsAfter']> {
+  const rows = table.rowsAfter(steps)
+  const preparation = rows.preparation.map((step) => ({
+    ...step,
+    columns: step.columns.map(({ name, words, date, ignoresCase }) => ({ name, words, date, ignoresCase })),
+  }))
+  return { ...rows, preparation }
+}
+
 function scoreRequest(table: SiteTable, given: ScoredModel): RequestFor<'score'> {
   const { columns, target } = table.selection
   const last: unknown = given instanceof Pipeline ? given.estimator_ : given
@@ -77,7 +88,7 @@ function scoreRequest(table: SiteTable, given: ScoredModel): RequestFor<'score'>
     )
   if (last instanceof TrainedModel) {
     const { preparation, text } = last.table
-    const rows = table.rowsAfter(preparation ? [requireOfferedStep(preparation)] : [])
+    const rows = rowsAfter(table, preparation ? [requireOfferedStep(preparation)] : [])
     return {
       ...plainScoring,
       ...rows,
@@ -87,5 +98,5 @@ function scoreRequest(table: SiteTable, given: ScoredModel): RequestFor<'score'>
   }
   const steps = given instanceof Pipeline ? given.steps_.slice(0, -1).map(requireOfferedStep) : []
   const model = { estimator: requireOfferedEstimator(last.constructor.name), bytes: last.toBytes() as Uint8Array<ArrayBuffer> }
-  return { ...plainScoring, ...table.rowsAfter(steps), model }
+  return { ...plainScoring, ...rowsAfter(table, steps), model }
 }

@@ -58,8 +58,8 @@ describe('a score with noise', slow, () => {
 
   it('is not known if the noise can explain it, and is clear otherwise', () => {
     const count = (code: string, all: ReturnType<typeof trials>) => all.filter((each) => verdictOf(each, noSample, []).code === code).length
-    expect(count('untested', trials(1, 0.5))).toBeGreaterThanOrEqual(180)
-    expect(count('untested', trials(0.01, 0.8))).toBe(200)
+    expect(count('untested', trials(5, 0.5))).toBeGreaterThanOrEqual(180)
+    expect(count('untested', trials(1, 0.8))).toBe(200)
     expect(count('better', trials(5, 0.8))).toBeGreaterThanOrEqual(190)
   })
 

@@ -37,7 +37,7 @@ export async function tellOwnScores(
   })
   const alone = predicted && scoreOf({ ...scored, predicted })
   const shown = (value: number): string => mainScoreText(classes ? 'classes' : 'values', value)
-  const where = predictAlone ? `your ${counted(rows, 'held-out row')}` : `${counted(rows, 'row')} of yours, which it may have seen`
+  const where = predictAlone ? `your ${counted(rows, 'held-out row')}` : `your ${counted(rows, 'scored row')}, which it may have seen`
   const beside = alone === undefined ? '' : `; a model of your rows alone has ${shown(alone)}`
   note(`the group's model has an ${classes ? 'accuracy' : 'R²'} of ${shown(together)} on ${where}${beside}`)
   return { together, alone }

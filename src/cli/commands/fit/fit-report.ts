@@ -6,6 +6,7 @@ import { classesReport, valuesReport } from '../../../data/metrics/report.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
 import { labelledRows } from '../../../data/rows/unlabelled.ts'
 import { readSummary } from '../../../engine/records/run-folder.ts'
+import { intervalText } from '../../../engine/records/run-score.ts'
 import { DBSCAN, GaussianMixture } from '../../../estimators/index.ts'
 import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { noiseText, siteScoreTable } from '../../../estimators/trust/site-findings.ts'
@@ -13,7 +14,7 @@ import { warningText } from '../../../estimators/trust/warning.ts'
 import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
-import { formatCount, formatPercent, formatSeconds } from '../../../base/text/format.ts'
+import { formatCount, formatSeconds } from '../../../base/text/format.ts'
 import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
@@ -107,7 +108,7 @@ export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolea
   const { classes, cells, accuracy } = scores
   if (noise)
     return {
-      text: wrapText(`The accuracy is roughly ${formatPercent(accuracy, 0)}. ${noiseText(scores)}`),
+      text: wrapText(`The accuracy is probably ${intervalText(interval)} (95 % interval). ${noiseText(scores)}`),
       facts: { accuracy, interval, persons, noise, classes },
     }
   // Each pair of a true and a predicted class becomes one row, with its count as the weight.

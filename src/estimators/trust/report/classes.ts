@@ -80,9 +80,9 @@ ${table(['Class', 'Precision', 'Recall', isWeighted ? 'Weight' : 'Rows'], lines)
 }
 
 function noisySummary(scores: ClassScores): Markup {
-  const { accuracy, interval, baseline, classes } = scores
+  const { interval, baseline, classes } = scores
   return html`${tiles([
-    ['Accuracy, with noise', `≈ ${formatPercent(accuracy, 0)}`, `probably ${intervalText(interval)}`],
+    ['Accuracy, with noise', intervalText(interval), '95 % interval'],
     ['Baseline, with noise', `≈ ${formatPercent(baseline.accuracy, 0)}`, `always '${shortened(classes[baseline.usual])}'`],
   ])}
 <p class="soft">${noiseText(scores)}</p>`
