@@ -27,7 +27,18 @@ const sharingCommands = [
 /** Tests that download models or packages. They share processes, too. */
 const online = ['tests/{pack,pretrained}/**/*.test.ts']
 
+/** Tests that measure or count their threads and processes. Like a user's program, they have no flags for V8, and no share-workers.ts. */
+const alone = ['tests/**/*.alone.test.ts', 'tests/{compare/cases,contracts/threads,stream/memory}.test.ts']
+
+/**
+ * Tests run much code, but each part only briefly. With its defaults, V8 spends a third of their time on optimising that code and on
+ * collecting small heaps. Only the V8 of Node 20 has the first flag.
+ */
+const lateOptimiser = process.versions.v8.startsWith('11.3.') ? ['--interrupt-budget=2000000'] : []
+const largeHeap = ['--initial-old-space-size=256', '--min-semi-space-size=8', '--no-flush-bytecode']
+
 const built = {
+  execArgv: [...lateOptimiser, ...largeHeap],
   server: { deps: { external: [/\/dist\//] } },
   globalSetup: 'tests/build-first.ts',
   setupFiles: 'tests/share-workers.ts',
@@ -70,13 +81,22 @@ export default defineConfig({
   test: {
     // More would not help, because many tests start several workers of their own.
     maxWorkers: Math.max(2, Math.min(4, availableParallelism())),
+    // Otherwise each project of each run would compile the same sources again.
+    experimental: { fsModuleCache: true, fsModuleCachePath: '.build/modules' },
     projects: [
-      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...sharing, ...sharingCommands, ...online], ...built }),
+      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...alone, ...sharing, ...sharingCommands, ...online], ...built }),
+      project({ name: 'dist-alone', include: alone, ...built, execArgv: [], setupFiles: [] }),
       project({ name: 'dist-commands', include: sharingCommands, isolate: false, ...built }),
       project({ name: 'dist-online', include: online, isolate: false, ...built }),
       project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
       project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
-      project({ name: 'src-shared', include: ['src/**/*.test.ts'], exclude: ['src/**/*.alone.test.ts'], isolate: false }),
+      project({
+        name: 'src-shared',
+        include: ['src/**/*.test.ts'],
+        exclude: ['src/**/*.alone.test.ts'],
+        isolate: false,
+        execArgv: lateOptimiser,
+      }),
     ],
   },
 })

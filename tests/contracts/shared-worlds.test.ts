@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { compare } from '../../dist/index.js'
 import type { LaunchOptions } from '../../src/fabric/index.ts'
 import { describeProcess, leftOf } from '../failures/processes.ts'
 import { useOwnProcesses } from '../own-processes.ts'
@@ -51,4 +52,12 @@ describe.runIf(hasMpi())('the MPI processes that tests share', slow, () => {
     expect(pids.filter((pid) => pid > 0)).toHaveLength(2)
     await expectEnd(pids)
   })
+})
+
+it('the cases of a comparison share a process in tests, until a test needs its own', slow, async () => {
+  const { records } = await compare({ systems: ['lin-ols'], workloads: ['ols/linear-small'], workers: [1], repeat: 2 })
+  const [first, second] = records.map(({ ranks }) => ranks[0]!.pid)
+  expect([first === process.pid, second]).toEqual([false, first])
+  using _ = useOwnProcesses()
+  await expectEnd([first!])
 })

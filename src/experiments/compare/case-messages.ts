@@ -28,15 +28,17 @@ export interface CaseSpec {
   readonly temporary: boolean
 }
 
-/** Messages to the child. `stop` makes all workers stop at the same step. */
-export type ToCase = { readonly type: 'start'; readonly spec: CaseSpec } | { readonly type: 'stop' }
+/** Messages to the child. `stop` makes all workers stop at the same step. With `stays`, a child waits for another case. */
+export type ToCase = { readonly type: 'start'; readonly spec: CaseSpec; readonly stays: boolean } | { readonly type: 'stop' }
 
-/** Messages from the child. Its last message is `ended`, `failed` or `broke`. */
+/** Messages from the child. Its last message is `ended`, `rests`, `failed` or `broke`. */
 export type FromCase =
   | { readonly type: 'event'; readonly event: RunEvent }
   | { readonly type: 'warning'; readonly text: string }
   /** The record is in the folder, whether the run succeeded or not. */
   | { readonly type: 'ended' }
+  /** The run has succeeded, and the child waits for another case. Only tests ask for this. */
+  | { readonly type: 'rests' }
   /** The run could not start, so there is no record. */
   | { readonly type: 'failed'; readonly error: ErrorJSON }
   /** The child had an uncaught exception. */

@@ -1,7 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { errorFromJSON, type TuttiError } from '../../base/errors.ts'
+import { givenEnvironment } from '../../base/memory/native-environment.ts'
 import { warn } from '../../base/warn.ts'
+import { type RestingWorld, restWorld, sharesWorlds, wakeWorld } from '../../fabric/mpi/resting-worlds.ts'
 import { caseVariable, type CaseSpec, type FromCase, type ToCase } from './case-messages.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 
@@ -21,12 +23,19 @@ export interface CaseOptions {
   onEvent(event: RunEvent): void
 }
 
+interface RestingCase extends RestingWorld {
+  readonly child: ChildProcess
+}
+
 /**
- * Runs a case in a child process. Resolves when that process has ended, for any reason.
+ * Runs a case in a child process. Resolves when that process has ended, for any reason. In tests, it may stay for the next case.
  * @throws the error of a listener, after the run has stopped
  */
 export async function runInProcess(spec: CaseSpec, { signal, onHost, onStart, onEvent }: CaseOptions): Promise<CaseEnd> {
-  const child = startProcess(onHost)
+  const stays = sharesWorlds() && onHost === undefined
+  const settings = JSON.stringify([caseVariable, process.cwd(), givenEnvironment()])
+  const woken = stays ? (wakeWorld(settings) as RestingCase | undefined) : undefined
+  const child = woken?.child ?? startProcess(onHost)
   let last: CaseEnd | undefined
   let thrown: { readonly by: unknown } | undefined
   const stop = (): void => tell(child, { type: 'stop' })
@@ -40,21 +49,30 @@ export async function runInProcess(spec: CaseSpec, { signal, onHost, onStart, on
       stop()
     }
   }
-  child.on('message', (message: FromCase) => {
-    if (message.type === 'event') listen(() => onEvent(message.event))
-    else if (message.type === 'warning') warn(message.text)
-    else if (message.type === 'ended') last = message
-    else if (message.type === 'failed') last = { type: 'failed', error: errorFromJSON(message.error) }
-    else last = { type: 'died', pid: child.pid, how: message.message }
-  })
+  const rest = (): CaseEnd => {
+    child.removeAllListeners('message').removeAllListeners('error').removeAllListeners('close')
+    const world: RestingCase = { child, settings, isAlive: () => child.connected, end: () => child.kill('SIGKILL') }
+    // A late `stop` would end the next case.
+    if (thrown !== undefined || signal?.aborted === true) world.end()
+    else restWorld(world)
+    return { type: 'ended' }
+  }
   const gone = new Promise<CaseEnd>((resolve) => {
+    child.on('message', (message: FromCase) => {
+      if (message.type === 'event') listen(() => onEvent(message.event))
+      else if (message.type === 'warning') warn(message.text)
+      else if (message.type === 'rests') resolve(rest())
+      else if (message.type === 'ended') last = message
+      else if (message.type === 'failed') last = { type: 'failed', error: errorFromJSON(message.error) }
+      else last = { type: 'died', pid: child.pid, how: message.message }
+    })
     // If the process could not be started, this is its only event.
     child.on('error', (error) => {
       if (child.pid === undefined) resolve({ type: 'died', pid: undefined, how: error.message })
     })
     child.on('close', (code, killedBy) => resolve(last ?? { type: 'died', pid: child.pid, how: killedBy ?? `exit code ${code}` }))
   })
-  tell(child, { type: 'start', spec })
+  tell(child, { type: 'start', spec, stays })
   if (signal?.aborted === true) stop()
   else signal?.addEventListener('abort', stop)
   listen(() => onStart(child.pid))

@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs'
 import { errorToJSON, messageOf } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { exitNow } from '../../fabric/launchers/native-exit.ts'
+import { shareWorlds } from '../../fabric/mpi/resting-worlds.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
 import { dereference } from '../../engine/rows/data-reference.ts'
@@ -18,15 +19,16 @@ import { runLoaded } from './run-loaded.ts'
 const aloneMs = 10_000
 
 const controller = new AbortController()
+let isResting = false
 
 forwardWarnings((text) => say({ type: 'warning', text }))
 process.on('message', (message: ToCase) => {
   if (message.type === 'stop') controller.abort()
-  else void runCase(message.spec)
+  else void runCase(message.spec, message.stays)
 })
 process.on('disconnect', () => {
   // If the parent sent `stop` and then ended, it was forced to quit, so this process also exits at once.
-  if (controller.signal.aborted) exitNow(1)
+  if (controller.signal.aborted || isResting) exitNow(1)
   controller.abort()
   setTimeout(() => exitNow(1), aloneMs).unref()
 })
@@ -38,18 +40,21 @@ process.on('uncaughtException', (error: unknown) => {
   void leave({ type: 'broke', message: messageOf(error) }, 1)
 })
 
-async function runCase(spec: CaseSpec): Promise<void> {
+async function runCase(spec: CaseSpec, stays: boolean): Promise<void> {
   const { dir, temporary } = spec
+  isResting = false
+  shareWorlds(stays)
   try {
     const record = await recordOf(spec)
     if (temporary) new RunFolder(dir).finish(record)
+    isResting = stays && record.summary.status === 'done' && !controller.signal.aborted
+    if (isResting) return say({ type: 'rests' })
     await leave({ type: 'ended' }, 0)
   } catch (error) {
     await leave({ type: 'failed', error: errorToJSON(error) }, 0)
-  } finally {
-    if (temporary) rmSync(dir, { recursive: true, force: true })
-    exitNow(1)
   }
+  if (temporary) rmSync(dir, { recursive: true, force: true })
+  exitNow(1)
 }
 
 /** Runs the case and returns its record, even if the run failed. @throws the error if the run could not start */

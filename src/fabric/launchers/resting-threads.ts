@@ -4,11 +4,12 @@ import { processState } from '../../base/memory/once-a-process.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { sharesWorlds } from '../mpi/resting-worlds.ts'
 
 /** How long an idle thread is kept if no run starts, in ms. */
-const restMs = 5000
+const restMs = (): number => (sharesWorlds() ? 120_000 : 5000)
 /** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
-const fewThreads = 4
+const fewThreads = (): number => (sharesWorlds() ? 8 : 4)
 /** After a run with more memory than this, the thread is told to run the garbage collector. */
 const muchBytes = 2 ** 26
 
@@ -79,10 +80,10 @@ function newThread(): Worker {
  * @returns false if enough threads are kept already
  */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
-  if (resting.size >= Math.max(fewThreads, availableCores())) return false
+  if (resting.size >= Math.max(fewThreads(), availableCores())) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
-  resting.set(worker, setTimeout(dismiss, restMs, worker).unref())
+  resting.set(worker, setTimeout(dismiss, restMs(), worker).unref())
   // An idle thread must not keep the program alive, and its errors are ignored.
   worker.unref()
   worker.on('error', forget).on('exit', forget)

@@ -2,9 +2,10 @@
  * Idle MPI processes that wait for the next run, as the threads of launchers/resting-threads.ts do. Starting them costs ten times as much
  * as a tiny run. Only the tests turn this on, because idle processes hold their memory, and delay the end of a program that does not
  * call `process.exit`. Their lifelines end them when this process ends.
+ * The same switch keeps the process of a comparison's case, and keeps more threads for longer.
  */
 
-/** The processes of one mpirun. */
+/** The processes of one mpirun, or the process of a case. */
 export interface RestingWorld {
   /** A run can use only a world that was started with the same settings. */
   readonly settings: string

@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Job } from '../../engine/job/job.ts'
 import type { LaunchOptions } from '../../fabric/launch.ts'
+import { sharesWorlds } from '../../fabric/mpi/resting-worlds.ts'
 import { bundledFault } from '../../base/bundled.ts'
 import { type ErrorJSON, errorToJSON, StorageError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
@@ -133,7 +134,8 @@ export class Attempts<Plan extends JobPlan> {
       if (restarts.areOn && planner.pool.isElastic) watching ??= this.#watch(stop)
     }
     if (restarts.areOn) options.onStart?.(recorder.step)
-    const keepThreads = Object.keys(userFilesOf(job)).length === 0
+    // The variables of a user's file must not outlive a run. The systems of the tests have none.
+    const keepThreads = Object.keys(userFilesOf(job)).every((what) => what === 'system' && sharesWorlds())
     // The delay of a restart must be that of an ordinary run.
     const warmUp = this.#wasBroken ? undefined : options.warmUp
     const launch: LaunchOptions<Job> = {

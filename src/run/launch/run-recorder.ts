@@ -65,7 +65,8 @@ export class RunRecorder {
     this.step = before.step
     if (spec.resume !== undefined) requireSameRows(spec.resume, this.config, spec.data)
     this.#folder = spec.out === undefined ? undefined : new RunFolder(spec.out)
-    this.lock = savesTo === undefined ? undefined : lockFolder(savesTo, this.config.fabric === 'threads' ? 'threads' : 'cluster')
+    const isInProcess = this.config.fabric === 'threads' || this.config.fabric === 'virtual'
+    this.lock = savesTo === undefined ? undefined : lockFolder(savesTo, isInProcess ? 'threads' : 'cluster')
   }
 
   /** Prepares the run folder. No worker has started yet, so an error loses nothing. */
