@@ -37,6 +37,7 @@ describe('tutti suite', () => {
     const { rows, missing, experiments }: Results = JSON.parse(stdout)
     expect(rows.slice(0, early.length)).toEqual(early)
     expect(rows.filter(({ status, loss }) => status !== 'done' || loss?.isMissed)).toEqual([])
+    expect(rows.map(({ system }) => system)).toEqual(expect.arrayContaining(chosen))
     // Only what this machine lacks may be missing.
     const wanted = missing.filter(({ system, workload }) => chosen.includes(system) && workloads.split(',').includes(workload))
     expect(wanted.filter(({ reason }) => !/^(data|mpi|namespaces)/.test(reason))).toEqual([])

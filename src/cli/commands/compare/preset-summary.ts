@@ -12,7 +12,7 @@ export function formatPreset(rows: readonly RunRow[], reportPath: string): strin
   const cases = groupCases(rows)
   const width = Math.min(80, terminalWidth())
   const introduction =
-    `tutti compared ways to train in ${counted(rows.length, 'run')}. Workers exchange all gradients (bsp), ` +
+    `tutti compared ways to train in ${counted(rows.length, 'run')}. Workers exchange all updates (bsp), ` +
     'only the largest ones (topk), or their models every few steps (local).'
   const findings = findingsOf(cases.map(judge)).flatMap((finding) => [
     wrapText(headingOf(finding), width),
@@ -24,7 +24,7 @@ export function formatPreset(rows: readonly RunRow[], reportPath: string): strin
 
 function headingOf({ of, quantity }: Finding): string {
   const run = of.cells[0]!.runs[0]!
-  if (isClassical(run)) return `Clustering (${of.workload}), ${quantity}, without seeding:`
+  if (isClassical(run)) return `Clustering (${of.workload}), ${quantity}, from given centres:`
   if (run.paradigm === 'virtual') return `The same on ${run.workers} simulated hosts with slow links, ${quantity.replace('train ', '')}:`
   return `Neural network (${of.workload}), ${quantity}:`
 }

@@ -19,14 +19,15 @@ export interface Finding {
 export function findingsOf(judged: readonly JudgedCase[]): Finding[] {
   return judged.flatMap(({ case: of, shown }) =>
     shown.map(({ title, ...given }) => {
-      const contest = Object.keys(given.chosen).length === 1 ? amongConfigurations(of, given) : given
+      const contest = amongConfigurations(of, given)
       const cost = costRanking(of, contest)
-      return { of, title, quantity: `train time ${cost.basis.words}`, text: findingText(cost, contest) }
+      const caveat = cost.basis.wholeRun ? cost.basis.why : ''
+      return { of, title, quantity: `train time ${cost.basis.words}`, text: findingText(cost, contest) + caveat }
     }),
   )
 }
 
-/** A single contender may still have several configurations, such as numbers of workers. */
+/** A contender may have several configurations, such as numbers of workers. */
 function amongConfigurations(of: Case, contest: Contest): Contest {
   const cells = of.cells.filter((cell) => cell.done.length > 0 && contest.nameOf(cell) !== undefined)
   return { ...contest, chosen: Object.fromEntries(cells.map((cell) => [cell.label, cell])) }
