@@ -60,6 +60,9 @@ function isAlive(pid: number): boolean {
   }
 }
 
+/** A killed process ends only when it gets a core again. */
+const expectEnded = (pids: number[]) => expect.poll(() => pids.filter(isAlive), { timeout: 5000 }).toEqual([])
+
 describe('a worker that fails', () => {
   const moments = { before: 0, during: 20, after: steps - 1 }
   for (const name of fabrics) {
@@ -90,7 +93,7 @@ describe('a worker that fails', () => {
             expect(error?.details['ranks'], `rank ${rank}: ${JSON.stringify(error)}`).toEqual([lost])
             expect(lastSteps).toContain(error?.details['step'])
           }
-          expect(pids.filter(isAlive)).toEqual([])
+          await expectEnded(pids)
           if (name === 'virtual') return
           const savers = saved.flatMap((each) => each.saved ?? [])
           expect(savers).toEqual(expect.arrayContaining([0]))
@@ -112,7 +115,7 @@ describe('a worker that fails', () => {
       expect(result.error?.message).toContain(`rank ${lost} did not get ready`)
       expect(result.loss).toBeUndefined()
       for (const error of result.rankErrors) expect(error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
-      expect(pids.filter(isAlive)).toEqual([])
+      await expectEnded(pids)
     },
   )
 
@@ -146,7 +149,7 @@ describe('a worker that fails', () => {
       })
       expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
       for (const rank of [0, 1]) expect(result.rankErrors[rank]).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
-      expect(pids.filter(isAlive)).toEqual([])
+      await expectEnded(pids)
     },
   )
 
@@ -237,7 +240,7 @@ describe('a worker that fails', () => {
       })
       expect(result.error?.message).toBe('disk full')
       expect(result.rankErrors.map((error) => error?.code)).toEqual(['ABORT', 'ABORT', 'ABORT'])
-      expect(pids.filter(isAlive)).toEqual([])
+      await expectEnded(pids)
     },
   )
 
@@ -307,7 +310,7 @@ describe('stopping', () => {
       })
       expect(result.error?.code).toBe('ABORT')
       expect(result.rankErrors.map((error) => error?.code)).toEqual(result.rankErrors.map(() => 'ABORT'))
-      expect(pids.filter(isAlive)).toEqual([])
+      await expectEnded(pids)
       expect(saved).toEqual([])
     })
   }
