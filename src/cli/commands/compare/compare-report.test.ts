@@ -42,6 +42,13 @@ describe('formatComparison', () => {
   })
 })
 
+it('names no winner if two numbers of workers are close', () => {
+  const onThreads = (threadsPerProcess: number, stepSeconds: number) =>
+    syntheticRecord({ id: `t${threadsPerProcess}`, system: 'bsp', paradigm: 'parallel', threadsPerProcess, stepSeconds, cores: 4 })
+  const alone = syntheticRecord({ system: 'solo', paradigm: 'solo', stepSeconds: 0.2, cores: 4 })
+  expect(buildReport([alone, onThreads(2, 0.052), onThreads(4, 0.05)], '').html).toMatch(/has no clear lead over bsp on \d threads/)
+})
+
 describe.each([
   ['a system that wins although the modes are close', presetRuns({ solo: 0.055, local: 0.02 }), 'The winner, local on 2 threads'],
   ['two close systems', presetRuns({ local: 0.1 }), 'has no clear lead over'],
