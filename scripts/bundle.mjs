@@ -46,6 +46,9 @@ const inner = [
   'sites/coordinator/describe-group.js',
   'sites/coordinator/site-warnings.js',
   'sites/local-group.js',
+  'sites/coordinator/deliver.js',
+  'sites/coordinator/propose.js',
+  'sites/site/approvals.js',
   'sites/coordinator/hub.js',
   'sites/site/serve-site.js',
 ]

@@ -64,10 +64,11 @@ it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, als
   const fitted = (out: string) =>
     start(0, 'fit', '--group', 'clinics', '--data', 'patients', ...options, '--no-refit', '--json', '--out', out)
   const first = fitted('unbroken')
-  for (const [at, site] of sites.entries()) {
-    await site.says(/tutti site approve \w+\n/)
-    await outputOf(start(at + 1, 'site', 'approve', /tutti site approve (\w+)/.exec(site.stderr())![1]))
-  }
+  for (const question of [/you: tell the group .* approve (\w+)\n/, /you: train .* approve (\w+)\n/])
+    for (const [at, site] of sites.entries()) {
+      await site.says(question)
+      await outputOf(start(at + 1, 'site', 'approve', question.exec(site.stderr())![1]))
+    }
   expect(JSON.parse(await outputOf(first))).toMatchObject({ verdict: { headline: expect.stringContaining('clearly better') } })
 
   const second = fitted('cut')

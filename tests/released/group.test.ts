@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { type Group, openGroup } from '../../dist/index.js'
 import { freePort } from '../../dist/sites/local-group.js'
+import { answer, questionsIn, shortId } from '../../dist/sites/site/approvals.js'
 import { tutti } from '../cli/run-command.ts'
 import { edit, RunningSites } from '../sites/clinics.ts'
 import { slow } from '../slow.ts'
@@ -59,11 +60,16 @@ describe('the running sites', slow, () => {
     await group.close()
   })
 
-  /** Runs a job with another budget, and fails at once if a site asks its owner. */
+  /** Runs a job with another budget, and fails at once if a site asks its owner about anything but words, which 0.4.0 did not show. */
   function withBudget<Result>(epsilon: number | null, job: (group: Group) => Promise<Result>): Promise<Result> {
     for (const rank of sites.keys()) running.rules(rank, (rules) => Object.assign(rules, { epsilon }))
     return new Promise((resolve, reject) => {
-      onNote = (text) => void (text.includes('approve') && reject(new Error(text)))
+      onNote = () => {
+        for (const { dir } of sites)
+          for (const question of questionsIn(dir, 'open'))
+            if (question.text.startsWith('tell the group')) answer(dir, shortId(question), true)
+            else reject(new Error(question.text))
+      }
       job(group).then(resolve, reject)
     })
   }

@@ -24,10 +24,6 @@ describe('the rules of an owner', slow, () => {
     return stdout
   }
 
-  async function waitingRequest(): Promise<string> {
-    return await vi.waitFor(async () => /^[\da-f]{6} .*/.exec(await asOwner('approve'))![0], { timeout: 60_000 })
-  }
-
   it.each([
     [{ tables: {} }, /^site east refuses: it offers no table patients/],
     [{ systems: ['gbt-hist'] }, /^site east refuses: its rules do not allow the system lin-lbfgs$/],
@@ -109,33 +105,6 @@ describe('the rules of an owner', slow, () => {
     await expect(run()).rejects.toThrow(message)
   })
 
-  it('asks the owner once for each new kind of job', async () => {
-    using _ = now.sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
-    const refused = expect(fitted()).rejects.toThrow('site east refuses: its owner has not approved the request')
-    const request = await waitingRequest()
-    expect(request).toMatch(/train a linear model \(lin-lbfgs\) on patients to predict cost, from the columns age, weight/)
-    await asOwner('approve', request.slice(0, 6), '--refuse')
-    await refused
-    const approved = fitted()
-    await asOwner('approve', (await waitingRequest()).slice(0, 6))
-    await approved
-    expect(await (await table()).score(await fitted({}, new Ridge({ alpha: 2 })))).toBeGreaterThan(0.8)
-    await asOwner('approve', request.slice(0, 6), '--refuse')
-    expect(await asOwner('show')).toMatch(/^(?!.*train a linear).*approved +\w+ +score models on patients/s)
-    expect(now.notes).toContain(`waiting for east: its owner must approve the request ${request.slice(0, 6)}`)
-  })
-
-  it('asks the owner if a table has changed by a few rows', async () => {
-    await table()
-    using _ = now.sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
-    using _changed = offer(1, patients(1, 301))
-    const refused = expect(table()).rejects.toThrow('has not approved')
-    const request = await waitingRequest()
-    expect(request).toMatch(/differ from those of an earlier request in only 1 row,/)
-    await asOwner('approve', request.slice(0, 6), '--refuse')
-    await refused
-  })
-
   it('carries out requests that arrive together one after the other', async () => {
     const [first, second] = await Promise.all([fitted(), fitted()])
     expect((first.estimator_ as Ridge).coef_).toEqual((second.estimator_ as Ridge).coef_)
@@ -150,7 +119,7 @@ describe('the rules of an owner', slow, () => {
     const sent = entries.flatMap((line) => JSON.parse(line).sent ?? [])
     expect(sent).toEqual(now.sites.typesFrom(1))
     expect(await asOwner('log')).toMatch(
-      /request: train a linear model \(lin-lbfgs\) on patients to predict cost\n.* sent \d+ masked terms?, /,
+      /request: train a linear model \(lin-lbfgs\) on patients to predict cost\n( {4}.*\n)+.* sent \d+ masked terms?, /,
     )
   })
 

@@ -33,3 +33,9 @@ ${scripts && new Markup(scripts)}
 </html>
 `.toString()
 }
+
+/** Whether a text starts with the policy of a page that has no script. Nothing after that can loosen it. */
+export function isPageWithoutScripts(text: string): boolean {
+  const empty = htmlPage({ title: '', style: '', body: html`` })
+  return text.startsWith(empty.slice(0, empty.indexOf('<title>')))
+}

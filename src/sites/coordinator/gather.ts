@@ -160,7 +160,7 @@ async function runAttempt(hub: Hub, request: Request, options: GatherOptions): P
       // Before the first step, there is nothing to save.
       const stop = (): void => (hasProgress ? hub.send(names, { type: 'stop', attempt }) : reject(new AbortError('interrupted')))
       signal?.addEventListener('abort', stop, { signal: ended.signal })
-      hub.send(names, { type: 'start', attempt, members: hub.members, request, run, step })
+      hub.send(names, { type: 'start', attempt, members: hub.members, request, run, runName: hub.runName, step })
     })
     isFinished = !results.some(({ usage }) => usage?.interrupted)
     return results

@@ -21,6 +21,14 @@ const tableOptions = {
   epsilon: kinds.positive,
 }
 
+/** @throws {ConfigError} unless sites can hold out this fraction of their rows */
+export function tenthsOf(test: number): number {
+  const heldOut = Math.round(10 * test)
+  if (Math.abs(heldOut - 10 * test) > 1e-9 || heldOut > 9)
+    throw new ConfigError(`sites: invalid test — expected 0, 0.1, … or 0.9, got ${test} (sites hold out whole tenths of their rows)`)
+  return heldOut
+}
+
 /** The coordinator of a group. Its broker runs until it is closed. */
 export class Group implements PublicGroup {
   readonly hub: Hub
@@ -52,9 +60,7 @@ export class Group implements PublicGroup {
   async siteTable(name: string, options: TableOptions, only?: readonly string[]): Promise<SiteTable> {
     requireOptions('group.table', options, tableOptions)
     const { target, epsilon, test = target === undefined ? 0 : 0.2 } = options
-    const heldOut = Math.round(10 * test)
-    if (Math.abs(heldOut - 10 * test) > 1e-9 || heldOut > 9)
-      throw new ConfigError(`sites: invalid test — expected 0, 0.1, … or 0.9, got ${test} (sites hold out whole tenths of their rows)`)
+    const heldOut = tenthsOf(test)
     const { sites } = this
     if (sites.length < 2)
       throw new ConfigError(`group: it has ${joinWords(sites) || 'no site'} — expected at least two sites (add one with tutti group admit)`)

@@ -39,6 +39,8 @@ export interface HubListener {
 export class Hub implements AsyncDisposable {
   listener: HubListener = {}
   isClosed = false
+  /** The name of the run folder, for the logs of the sites. */
+  runName: string | undefined
   readonly #dir: string
   readonly #keys: KeyPair
   readonly #topics: ReturnType<typeof topicsOf>

@@ -2,3 +2,6 @@
 export const calendarMs = (): number => Date.now()
 
 export const dayMs = 24 * 3600 * 1000
+
+/** @param day - YYYY-MM-DD, in UTC */
+export const hasPassed = (day: string): boolean => !(calendarMs() < Date.parse(day) + dayMs)

@@ -9,6 +9,7 @@ import { count, label, list, most, numbers, tensors, text } from '../shared/fiel
 import { overview } from '../shared/overview.ts'
 import { request } from '../shared/request.ts'
 import { description } from '../shared/selection.ts'
+import { planAnswer } from '../shared/plan.ts'
 import { ownScores } from '../shared/score-request.ts'
 import { member, mostSites, name, token } from './identity.ts'
 
@@ -60,6 +61,7 @@ export const fromSite = v.variant('type', [
     /** Only with the rule `share`: the columns in which the site differs from the others. */
     oddColumns: v.optional(list(label, most.columns + 1)),
     overview: v.optional(overview),
+    planAnswer: v.optional(planAnswer),
     usage: v.optional(usage),
     state: v.optional(tensors),
     /** The epsilon and the noise of this run. */
@@ -73,7 +75,14 @@ export const fromCoordinator = v.variant('type', [
   v.object({ type: v.literal('welcome'), members: list(member, mostSites) }),
   v.object({ type: v.literal('refused'), reason: line }),
   /** `run` names the checkpoints of a training, and `step` the one to begin with. */
-  message('start', { attempt, members: list(member, mostSites), request, run: v.optional(token), step: count }),
+  message('start', {
+    attempt,
+    members: list(member, mostSites),
+    request,
+    run: v.optional(token),
+    runName: v.optional(text(200)),
+    step: count,
+  }),
   keys,
   message('total', { attempt, values: numbers }),
   /** All sites have saved this step, so older checkpoints are no longer needed. */

@@ -8,15 +8,17 @@ import { isLocked, lockFolder } from '../../engine/records/folder-lock.ts'
 import { calendarMs, dayMs } from '../link/calendar.ts'
 import { asText, fingerprintOf, type Member, parseFingerprint } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
-import { carryOut, requestText } from './carry-out.ts'
+import { carryOut } from './carry-out.ts'
 import { Line } from './line.ts'
 import { overviewAtSite } from './overview-at-site.ts'
 import { tooMuchMemory } from './own-model.ts'
 import { OwnTable } from './own-table.ts'
+import { receiveModel } from './received-models.ts'
+import { requestText } from './request-text.ts'
 import { readRules, Refusal, refuseUnless, type TableRules } from './rules.ts'
 import { SiteAttempt, type Start, type Watcher } from './site-attempt.ts'
 import { readSite, type SiteState, writeSite } from './site-folder.ts'
-import { appendLog } from './site-log.ts'
+import { appendLog, type LogEntry, requestEntry } from './site-log.ts'
 import { runsFolder } from './train-at-site.ts'
 
 export interface ServeOptions {
@@ -44,7 +46,7 @@ export async function serveSite(dir: string, options: ServeOptions): Promise<voi
   readRules(dir)
   if (isLocked(dir)) throw new ConfigError('site run: this site is running already (stop it with Ctrl-C in its terminal)')
   using _ = lockFolder(dir)
-  const site = { ...before, trusted }
+  const site = { ...before, trusted, firstTrusted: before.firstTrusted ?? before.trusted ?? trusted }
   writeSite(dir, site)
   for (const name of existsSync(runsFolder(dir)) ? readdirSync(runsFolder(dir)) : []) {
     const path = join(runsFolder(dir), name)
@@ -85,9 +87,9 @@ class SiteServer implements AsyncDisposable {
     await Promise.all([this.#idle, this.line[Symbol.asyncDispose]()])
   }
 
-  #note(text: string): void {
+  #note(text: string, more?: Partial<LogEntry>): void {
     this.#options.note(shownText(text))
-    appendLog(this.#dir, { text })
+    appendLog(this.#dir, { text, ...more })
   }
 
   #problem(error: TuttiError): void {
@@ -133,24 +135,28 @@ class SiteServer implements AsyncDisposable {
     attempt.signal.throwIfAborted()
     const { members, request, step } = attempt.start
     const { name, contact, trusted } = this.#site
-    this.#note(`request: ${requestText(request)}${step > 0 ? `, from step ${step}` : ''}`)
+    this.#note(`request: ${requestText(request)}${step > 0 ? `, from step ${step}` : ''}`, requestEntry(attempt.start))
     const rank = members.findIndex((each) => each.name === name && each.key === asText(this.line.keys.publicKey))
     const isTrusted = rank >= 0 && fingerprintOf(contact.coordinator, members) === trusted
     refuseUnless(isTrusted, 'it trusts another fingerprint (its owner must run tutti site run --trust with the one of tutti group show)')
     const rules = readRules(this.#dir)
     refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
     if (request.task === 'overview') return { overview: overviewAtSite(this.#dir, rules) }
+    if (request.task === 'deliver') {
+      this.#note(`received the model ${request.name}, in ${receiveModel(this.#dir, request)}`)
+      return {}
+    }
     const offered = Object.keys(rules.tables)
     refuseUnless(offered.includes(request.table), `it offers no table ${request.table} — expected ${offered.join(', ') || 'none'}`)
-    const table = await this.#open(rules.tables[request.table]!)
+    const table = await this.#open(rules.tables[request.table]!, attempt.signal)
     const onFinished = (work: () => void): void => {
       this.#onFinished = work
     }
     return await carryOut(request, { attempt, name, dir: this.#dir, rules, table, rank, note: (text) => this.#note(text), onFinished })
   }
 
-  async #open(rules: TableRules): Promise<OwnTable> {
-    if (this.#table?.version !== OwnTable.versionOf(rules)) this.#table = await OwnTable.open(rules)
+  async #open(rules: TableRules, signal: AbortSignal): Promise<OwnTable> {
+    if (this.#table?.version !== OwnTable.versionOf(rules)) this.#table = await OwnTable.open(rules, signal)
     return this.#table
   }
 

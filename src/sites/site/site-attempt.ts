@@ -23,6 +23,8 @@ export class SiteAttempt {
   readonly signal: AbortSignal
   /** Receives the messages that steer a worker. */
   onCommand: (message: OfType<FromCoordinator, 'commit' | 'stop'>) => void = () => {}
+  /** Each runs before every message, and throws if nothing but a refusal may leave. */
+  readonly guards: (() => void)[] = []
   readonly #line: Line
   readonly #watch: Watcher | undefined
   readonly #end = new AbortController()
@@ -37,6 +39,7 @@ export class SiteAttempt {
 
   send(message: WithoutAttempt<FromSite>): void {
     this.signal.throwIfAborted()
+    if (message.type !== 'refused') for (const guard of this.guards) guard()
     const whole = { ...message, attempt: this.start.attempt } as FromSite
     if (whole.type !== 'term') this.#watch?.(whole)
     this.#line.send(whole)

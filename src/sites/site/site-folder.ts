@@ -15,6 +15,8 @@ const state = v.object({
   usedInvitation: v.optional(token),
   /** The fingerprint of the group that the owner has confirmed. */
   trusted: v.optional(v.string()),
+  /** The earliest one that is known. The jobs of 0.4.0 do not name their members, so it stands for those. */
+  firstTrusted: v.optional(v.string()),
 })
 export type SiteState = v.InferOutput<typeof state>
 

@@ -5,7 +5,9 @@ import { createInterface } from 'node:readline'
 import { objectIn } from '../../base/files/object-in.ts'
 import { writeError } from '../../base/files/replace-file.ts'
 import { counted, formatBytes } from '../../base/text/format.ts'
-import type { FromSite } from '../link/messages.ts'
+import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
+import type { Request } from '../shared/request.ts'
+import { requestDetails } from './request-text.ts'
 
 /** `sent` names the type of a message that has left. The other entries describe what has happened at the site. */
 export interface LogEntry {
@@ -15,6 +17,11 @@ export interface LogEntry {
   readonly bytes?: number
   /** The content of a message that is neither masked nor a model. */
   readonly content?: object
+  /** A whole request, in which each long list of numbers is replaced by its length. */
+  readonly request?: Request
+  readonly members?: readonly string[]
+  /** The name of the coordinator's run folder, or else the id of the training. */
+  readonly run?: string | undefined
 }
 
 export const logPath = (dir: string): string => join(dir, 'log.jsonl')
@@ -26,6 +33,16 @@ export function appendLog(dir: string, entry: Omit<LogEntry, 'time'>): void {
   } catch (cause) {
     throw writeError(logPath(dir), cause)
   }
+}
+
+const mostLoggedNumbers = 200
+
+export function requestEntry({ request, members, runName, run }: OfType<FromCoordinator, 'start'>): Partial<LogEntry> {
+  function shortened(_: string, value: unknown): unknown {
+    const isLong = Array.isArray(value) && value.length > mostLoggedNumbers && typeof value[0] === 'number'
+    return isLong || ArrayBuffer.isView(value) ? `${(value as unknown[]).length} numbers` : value
+  }
+  return { request: JSON.parse(JSON.stringify(request, shortened)), members: members.map(({ name }) => name), run: runName ?? run }
 }
 
 /** The entry for a message that is about to leave. It has no secret of the site. */
@@ -47,6 +64,8 @@ export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time
       return entry(`the notice "${message.reason}"`)
     case 'done': {
       const { description, usage, privacy, state, overview, oddColumns } = message
+      if (message.planAnswer) return entry(`the state of the plan: ${message.planAnswer.state}`)
+      if (message.ownScores) return entry('the scores of this site', message.ownScores)
       if (overview) return entry('the names of the offered tables and columns, and the budget that is left', overview)
       if (oddColumns) return entry('the names of the columns that differ from those of the other sites', { oddColumns })
       if (description?.rows) return entry(`the numbers of training and held-out rows, ${description.rows.join(' and ')}`)
@@ -67,13 +86,26 @@ async function* readLog(dir: string): AsyncGenerator<LogEntry> {
   }
 }
 
+/** The trainings without noise for which a term has left. A resumed one counts once. */
+export async function countExactTrainings(dir: string): Promise<number> {
+  let [count, isPending] = [0, false]
+  for await (const { text, sent, request } of readLog(dir)) {
+    if (text.startsWith('request: ')) {
+      // The entries of 0.4.0 have only their text.
+      const isExact = request ? !('epsilon' in request) : !text.includes('with differential privacy')
+      isPending = isExact && text.startsWith('request: train ') && !/, from step \d+$/.test(text)
+    } else if (isPending && sent === 'term') [count, isPending] = [count + 1, false]
+  }
+  return count
+}
+
 /** The log as lines for a person. The many messages of one request become a single line. */
 export async function* logLines(dir: string): AsyncGenerator<string> {
   const line = (time: string, text: string): string => `${time.slice(0, 19).replace('T', ' ')}  ${text}`
   let run: { time: string; terms: number; others: number; bytes: number } | undefined
   const ofRun = ({ time, terms, others, bytes }: NonNullable<typeof run>): string =>
     line(time, `sent ${counted(terms, 'masked term')}, and ${counted(others, 'message')} with keys or progress (${formatBytes(bytes)})`)
-  for await (const { time, text, sent, bytes = 0 } of readLog(dir)) {
+  for await (const { time, text, sent, bytes = 0, ...entry } of readLog(dir)) {
     if (sent !== undefined && ['keys', 'term', 'progress', 'saved'].includes(sent)) {
       run ??= { time, terms: 0, others: 0, bytes: 0 }
       run[sent === 'term' ? 'terms' : 'others']++
@@ -83,6 +115,12 @@ export async function* logLines(dir: string): AsyncGenerator<string> {
     if (run) yield ofRun(run)
     run = undefined
     yield line(time, sent ? `sent ${text}` : text)
+    yield* detailLines(entry)
   }
   if (run) yield ofRun(run)
+}
+
+function detailLines({ request, members = [], run }: Partial<LogEntry>): string[] {
+  if (!request || !('columns' in request) || request.task === 'count') return []
+  return [...(run ? [`run: ${run}`] : []), `members: ${members.join(', ')}`, ...requestDetails(request)].map((text) => `    ${text}`)
 }

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
+import { deliverAfterRun, runNameOf } from '../../../sites/coordinator/deliver.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { runGroupWorkflow } from '../../../sites/coordinator/group-workflow.ts'
 import type { Demo } from '../../../sites/demo.ts'
@@ -33,6 +34,7 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     onNote,
   })
   using display = new FitDisplay(context, stop, options, { saving: 'a checkpoint after this step', cores: undefined, isAtSites: true })
+  group.hub.runName = runNameOf(dir)
   const [target, ignore] = [
     settings.target === undefined ? undefined : String(settings.target),
     started ? [] : (settings.ignore?.flat().map(String) ?? []),
@@ -55,5 +57,6 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     throw started ? error : withResumeHint(error, dir)
   })
   display.close()
+  if (!started && fit.failure === undefined) await deliverAfterRun(group, dir)
   reportFit(fit, flags, dir, output)
 }

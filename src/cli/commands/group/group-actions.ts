@@ -3,9 +3,11 @@ import { fileURLToPath } from 'node:url'
 import { ConfigError } from '../../../base/errors.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { admitSites } from '../../../sites/coordinator/admit.ts'
+import { deliver } from '../../../sites/coordinator/deliver.ts'
 import { describeGroup } from '../../../sites/coordinator/describe-group.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import * as folder from '../../../sites/coordinator/group-folder.ts'
+import { type PlanOptions, planOf, proposePlan } from '../../../sites/coordinator/propose.ts'
 import { startDemo } from '../../../sites/demo.ts'
 import { nameOfData, readerOptions } from '../../files/load-data.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
@@ -47,6 +49,9 @@ export async function admit(names: readonly string[], { group }: Flags, context:
 
 export function remove(name: string, { group }: Flags, { output }: CommandContext): void {
   printGroup(folder.removeSite(folder.findGroup(group), name), output)
+  output.note(
+    `warning: the difference of a model with ${name} and one without it reveals the sums of ${name}, so the other sites will ask their owners`,
+  )
 }
 
 export function show({ group }: Flags, { output }: CommandContext): void {
@@ -73,15 +78,42 @@ interface DescribeFlags extends Pick<Flags, 'group'> {
   readonly timeoutMs: number
 }
 
+function open({ group, timeoutMs }: DescribeFlags, { output }: CommandContext, signal: AbortSignal): Promise<Group> {
+  return Group.open(basename(folder.findGroup(group)), { timeoutMs, signal, onNote: (text) => output.note(text) })
+}
+
 export async function describe(table: string | undefined, flags: DescribeFlags, context: CommandContext): Promise<void> {
-  const { target, ignore, timeoutMs } = flags
+  const { target, ignore } = flags
   if (table === undefined && (target ?? ignore) !== undefined)
     throw new ConfigError(`${ignore ? '--ignore' : '--target'}: it needs a table (run tutti group describe TABLE)`)
   using stop = context.interrupts().listen()
-  const onNote = (text: string): void => context.output.note(text)
-  await using group = await Group.open(basename(folder.findGroup(flags.group)), { timeoutMs, signal: stop.signal, onNote })
+  await using group = await open(flags, context, stop.signal)
   const described = await describeGroup(group, table, { target, ignore: ignore?.flat() })
   context.output.result(described, () => descriptionText(described))
+}
+
+interface PlanFlags extends DescribeFlags, Pick<PlanOptions, 'until' | 'test' | 'epsilon'> {
+  readonly estimator: string[][]
+}
+
+export async function propose(table: string, flags: PlanFlags, context: CommandContext): Promise<void> {
+  const plan = planOf(table, { ...flags, estimators: flags.estimator.flat(), ignore: flags.ignore?.flat() })
+  using stop = context.interrupts().listen()
+  await using group = await open(flags, context, stop.signal)
+  const sites = await proposePlan(group, plan)
+  const isApproved = sites.every(({ state }) => state === 'approved')
+  const facts = formatFacts(
+    sites.map(({ name, state, id }) => [name, state === 'waiting' ? `waiting for: tutti site approve ${id}` : state]),
+  )
+  const advice = isApproved ? `All owners allow these jobs until ${plan.until}.` : 'Repeat this command later to see the answers.'
+  context.output.result({ sites, isApproved, until: plan.until }, () => `${facts}\n\n${advice}`)
+}
+
+export async function send(dir: string, flags: DescribeFlags, context: CommandContext): Promise<void> {
+  using stop = context.interrupts().listen()
+  await using group = await open(flags, context, stop.signal)
+  await deliver(group, dir)
+  context.output.print('The owners have received the model (tutti site models lists it).')
 }
 
 export async function demo({ by, ...flags }: FitFlags & { readonly by: string }, context: CommandContext): Promise<void> {

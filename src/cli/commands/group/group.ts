@@ -1,7 +1,7 @@
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
-import { pathOption } from '../../files/declared-paths.ts'
+import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { integerIn, parseCells, repeatable } from '../../terminal/parse.ts'
+import { integerIn, numberIn, parseCells, parseList, repeatable } from '../../terminal/parse.ts'
 import { addGroupFitFlags } from '../fit/fit.ts'
 
 const examples = `
@@ -15,6 +15,7 @@ Examples:
 The broker runs while a command of the coordinator needs it. Keys and members are in TUTTI_HOME (default: ~/.tutti).`
 
 const groupFlag = ['--group <name>', 'the group, if you have several'] as const
+const timeoutFlag = ['--timeout-ms <ms>', 'the longest wait for a site to connect', integerIn({ min: 1 }), 5000] as const
 const parseInvitations = integerIn({ min: 1, max: 200 })
 
 /** This module is imported late, so that `--help` is fast. */
@@ -85,8 +86,29 @@ export const addGroup: AddCommand = (program, context) => {
     .argument('[table]', 'the name under which the sites offer a table')
     .option('--target <column>', 'the column to predict; the sites then also compare the effects of the other columns')
     .option('--ignore <a,b>', 'columns to leave out', repeatable(parseCells))
-    .option('--timeout-ms <ms>', 'the longest wait for a site to connect', integerIn({ min: 1 }), 5000)
+    .option(...timeoutFlag)
     .option(...groupFlag)
     .option('--json', 'print one JSON document')
     .action(async (table: string | undefined, flags) => (await actions()).describe(table, flags, context))
+  group
+    .command('propose')
+    .description('Sends the owners one plan for several jobs, and prints their answers so far. They can answer on another day.')
+    .argument('<table>', 'the name under which the sites offer a table')
+    .requiredOption('--estimator <a,b>', 'the estimators; mlp stands for all networks', repeatable(parseList))
+    .requiredOption('--until <day>', 'the last day of the plan, as YYYY-MM-DD')
+    .option('--target <column>', 'the column to predict')
+    .option('--ignore <a,b>', 'columns to leave out', repeatable(parseCells))
+    .option('--test <fraction>', 'fraction of the rows to hold out (default: 0.2, or 0 without a target)', numberIn({ min: 0 }))
+    .option('--epsilon <n>', 'the epsilon of each job, with differential privacy', numberIn({ min: 0.001, max: 1000 }))
+    .option(...timeoutFlag)
+    .option(...groupFlag)
+    .option('--json', 'print one JSON document')
+    .action(async (table: string, flags) => (await actions()).propose(table, flags, context))
+  group
+    .command('send')
+    .description('Sends the owners the model of a program, or one that did not reach them. tutti fit and tutti run send theirs.')
+    .addArgument(pathArgument('input', '<folder>', 'a folder with model.safetensors or model.onnx, and perhaps report.html'))
+    .option(...timeoutFlag)
+    .option(...groupFlag)
+    .action(async (dir: string, flags) => (await actions()).send(dir, flags, context))
 }

@@ -12,6 +12,7 @@ import type { OwnWorkload } from '../../../experiments/workloads/workload.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { automatic } from '../../../run/options/spec.ts'
+import { deliverAfterRun, runNameOf } from '../../../sites/coordinator/deliver.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/group-network.ts'
 import { workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
@@ -57,6 +58,7 @@ export async function runAtSites(
   const workload = workloadAtSites(table, pooled, system)
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
+  group.hub.runName = runNameOf(dir)
   using display = new RunDisplay(output, { title: (sites) => `${system.id} ×${sites}`, metricName: 'loss' })
   function onEvent(event: RunEvent): void {
     if (event.type === 'preflight') rememberSettings(dir, { ...settings, model })
@@ -66,6 +68,7 @@ export async function runAtSites(
   const folder = { out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
   const options = { ...workloadOptions(settings, workload), system, ...folder }
   const { record, judged, report } = await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, onNote)
+  if (record.summary.status === 'done') await deliverAfterRun(group, dir)
   return { record, dir, findings: judged && findingsSection(judged, report) }
 }
 

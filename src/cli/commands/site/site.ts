@@ -1,5 +1,6 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
+import { isAddress } from '../../../base/text/address.ts'
 import { pathArgument } from '../../files/declared-paths.ts'
 import { nameOfData } from '../../files/load-data.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -11,6 +12,7 @@ Examples:
   tutti site run --trust FINGERPRINT
   tutti site approve
   tutti site log
+  tutti site models
 
 A site only dials out, also through HTTPS_PROXY. Its key, rules and log are in TUTTI_HOME (default: ~/.tutti).`
 
@@ -39,6 +41,7 @@ export const addSite: AddCommand = (program, context) => {
       'a table to offer, under the name that the group has agreed on (default: that of the file); may be repeated',
       repeatable(parseTable),
     )
+    .option('--query <sql>', 'the query whose result is the table, if its file is a postgres:// address')
     .action(async (invitation: string, flags) => (await actions()).join(invitation, flags, context))
   site
     .command('run')
@@ -64,12 +67,25 @@ export const addSite: AddCommand = (program, context) => {
     .option(...groupFlag)
     .option('--json', 'print one JSON document')
     .action(async (flags) => (await actions()).show(flags, context))
+  site
+    .command('models')
+    .description('Lists the models and reports that the site has received.')
+    .option(...groupFlag)
+    .option('--json', 'print one JSON document')
+    .action(async (flags) => (await actions()).models(flags, context))
+  site
+    .command('convert')
+    .description('Prints your rows as CSV in the names, words and units of the group, which its models expect.')
+    .argument('<table>', 'the name of a table in your rules')
+    .addArgument(pathArgument('input', '[file]', 'new rows in the form of that table (default: its own file)'))
+    .option(...groupFlag)
+    .action(async (table: string, file: string | undefined, flags) => (await actions()).convert(table, file, flags, context))
 }
 
 /** A file without a name gives its own. */
 function parseTable(text: string): readonly [string, string] {
   const at = text.indexOf('=')
-  if (at < 0) return [nameOfData(text), text]
+  if (at < 0 || isAddress(text)) return [nameOfData(text), text]
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
   throw new ConfigError(`expected NAME=FILE, such as patients=patients.csv, got '${text}'`)
 }

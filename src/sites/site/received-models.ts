@@ -1,0 +1,60 @@
+/** The models that the coordinator has sent, each in a numbered folder below `models/`. */
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { replaceFile } from '../../base/files/replace-file.ts'
+import { isPageWithoutScripts } from '../../base/text/page.ts'
+import { makePrivateFolder, readChecked, writePrivate } from '../link/private-files.ts'
+import { reportFile } from '../shared/delivery.ts'
+import type { RequestFor } from '../shared/request.ts'
+import { hexOf } from './approvals.ts'
+import { refuseUnless } from './rules.ts'
+
+const receipt = v.object({ name: v.string(), time: v.string(), hash: v.string() })
+const receiptFile = 'received.json'
+const tally = v.object({ trained: v.number(), received: v.number() })
+
+export interface ReceivedModel extends v.InferOutput<typeof receipt> {
+  readonly dir: string
+  readonly report: string | undefined
+}
+
+const tallyPath = (dir: string): string => join(dir, 'models.json')
+const readTally = (dir: string) => (existsSync(tallyPath(dir)) ? readChecked(tally, tallyPath(dir)) : { trained: 0, received: 0 })
+
+/** A site accepts one model for each training, so that the coordinator cannot fill its disk. */
+export function expectModel(dir: string): void {
+  const { trained, received } = readTally(dir)
+  writePrivate(tallyPath(dir), { trained: trained + 1, received })
+}
+
+/** The oldest comes first. */
+export function receivedModels(site: string): ReceivedModel[] {
+  const parent = join(site, 'models')
+  const folders = (existsSync(parent) ? readdirSync(parent) : []).map((name) => join(parent, name))
+  return folders
+    .filter((dir) => existsSync(join(dir, receiptFile)))
+    .map((dir) => ({ ...readChecked(receipt, join(dir, receiptFile)), dir, report: [join(dir, reportFile)].find(existsSync) }))
+    .sort((a, b) => a.time.localeCompare(b.time))
+}
+
+/** It never replaces an earlier model. @returns the folder */
+export function receiveModel(site: string, { name, files }: RequestFor<'deliver'>): string {
+  const hash = hexOf(name, ...Object.entries(files).flat())
+  const known = receivedModels(site).find((each) => each.hash === hash)
+  if (known) return known.dir
+  const { trained, received } = readTally(site)
+  refuseUnless(received < trained, 'it accepts only one model for each training')
+  const report = files[reportFile]
+  refuseUnless(!report || isPageWithoutScripts(new TextDecoder().decode(report)), 'it accepts no report that could run a script')
+
+  const unfinished = join(site, 'next-model')
+  rmSync(unfinished, { recursive: true, force: true })
+  for (const [file, bytes] of Object.entries(files)) replaceFile(join(unfinished, file), bytes)
+  writePrivate(join(unfinished, receiptFile), { name, time: new Date().toISOString(), hash })
+  writePrivate(tallyPath(site), { trained, received: received + 1 })
+  const dir = join(site, 'models', `${received + 1}-${name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60)}`)
+  makePrivateFolder(join(site, 'models'))
+  renameSync(unfinished, dir)
+  return dir
+}
