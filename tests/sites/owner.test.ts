@@ -104,6 +104,7 @@ describe('an owner', slow, () => {
     await expect(running).rejects.toThrow('site east refuses: its owner has withdrawn the approval')
     const [, after] = readFileSync(join(dir, 'log.jsonl'), 'utf8').split('the owner has withdrawn: ')
     expect(after.match(/"sent":"\w+"/g)).toEqual(['"sent":"refused"'])
+    expect(await asOwner('show')).toMatch(/withdrawn +\w+ +score models/)
   })
 
   it('is asked after a site has left', async () => {
@@ -115,6 +116,15 @@ describe('an owner', slow, () => {
     group = await open()
     for (const rank of [0, 1]) sites.start(rank, JSON.parse(stdout).fingerprint)
     await expectQuestion(table, /can reveal the sums of south$/)
+  })
+
+  it('removes a column while its words wait, and they do not leave', async () => {
+    reply = undefined
+    const waiting = expect(table()).rejects.toThrow('its rules have changed')
+    await vi.waitFor(() => expect(asked).toHaveLength(1), { timeout: 60_000 })
+    sites.rules(1, ({ tables }) => tables.patients.columns.splice(5, 1))
+    answer(dir, shortId(questionsIn(dir, 'open')[0]), true)
+    await waiting
   })
 
   it('answers after the command and the site have ended', async () => {

@@ -257,7 +257,9 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
 
 export function lackingColumns(table: string, absent: readonly string[], expected: readonly string[], got: readonly string[]): DataError {
   const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent)}`
-  const nearest = nearestName(absent[0], got)
+  const known = new Set(expected)
+  const unused = got.filter((name) => !known.has(name))
+  const nearest = nearestName(absent[0], unused)
   const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0]}`
   return new DataError(faultText(`data: ${table} lacks ${which}`, listed(expected), listed(got), fix))
 }

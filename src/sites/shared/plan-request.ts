@@ -22,6 +22,7 @@ import { encode } from '../link/codec.ts'
 import { digestOf } from '../link/identity.ts'
 import { requireOffered } from './offered.ts'
 import type { RequestFor } from './request.ts'
+import { effectOf } from './selection.ts'
 import type { Training } from './training.ts'
 
 /** The facts that are not in the request. */
@@ -47,8 +48,7 @@ export interface RequestPlan extends JobPlan {
 
 /** The hash of all that decides the result, so a resumed run may have another interval of checkpoints. */
 export function hashOfRequest(request: RequestFor<'train'>): string {
-  // Requests of 0.4.0 lack `ignoresCase`, which only predictions use.
-  const preparation = request.preparation.map((step) => ({ ...step, columns: step.columns.map(({ ignoresCase: _, ...column }) => column) }))
+  const preparation = effectOf(request.preparation)
   return digestOf(encode({ ...request, preparation, training: { ...request.training, checkpointEverySeconds: 0 } }))
 }
 

@@ -75,6 +75,10 @@ const preparation = v.strictObject({
   ),
 })
 
+/** For hashes. `ignoresCase` has no effect on rows in their agreed form, and the approvals and checkpoints of 0.4.0 lack it. */
+export const effectOf = (steps: readonly v.InferOutput<typeof preparation>[]): object[] =>
+  steps.map((step) => ({ ...step, columns: step.columns.map(({ ignoresCase: _, ...column }) => column) }))
+
 export const prepared = { ...selection, preparation: list(preparation, 8) }
 
 export const describeRequest = v.strictObject({

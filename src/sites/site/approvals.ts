@@ -19,6 +19,8 @@ const details = v.object({
   grants: v.optional(v.array(v.string())),
   /** `firstJob` identifies the categories and the preprocessing of the first private job of the plan. */
   plan: v.optional(v.object({ ...plan, columns: v.array(label), firstJob: v.optional(v.string()) })),
+  /** The id of the approval that came with this one, and is withdrawn with it. */
+  implies: v.optional(v.string()),
   /** The answers of the owner are numbered from 1, because a later one overrules an earlier one. */
   turn: v.optional(v.number()),
 })
@@ -79,6 +81,12 @@ export function decisionsIn(dir: string): Decision[] {
   return [...decided('withdrawn'), ...decided('approved')].sort((a, b) => (b.question.turn ?? 0) - (a.question.turn ?? 0))
 }
 
+/** Gives a question one state, or none. The site continues when a question is no longer open, so that file goes last. */
+export function settle(dir: string, question: Question, next: State | undefined): void {
+  if (next) writeQuestion(dir, question, next)
+  for (const state of states.toReversed()) if (state !== next) rmSync(pathOf(dir, question.id, state), { force: true })
+}
+
 /** A refusal also withdraws an earlier approval. @throws {ConfigError} unless there is a question with this short id */
 export function answer(dir: string, typed: string, isYes: boolean): Question {
   const question = states.flatMap((state) => questionsIn(dir, state)).find((each) => shortId(each) === typed.toLowerCase())
@@ -87,8 +95,8 @@ export function answer(dir: string, typed: string, isYes: boolean): Question {
   const next = isYes ? 'approved' : wasApproved ? 'withdrawn' : 'refused'
   appendLog(dir, { text: `the owner has ${next}: ${question.text}` })
   const turn = 1 + (decisionsIn(dir)[0]?.question.turn ?? 0)
-  if (next !== 'refused' || question.plan) writeQuestion(dir, { ...question, turn }, next)
-  // The site continues when the question is no longer open, so that file goes last.
-  for (const state of states.toReversed()) if (state !== next) rmSync(pathOf(dir, question.id, state), { force: true })
+  const implied = questionsIn(dir, 'approved').find((each) => each.id === question.implies && each.turn === undefined)
+  if (implied && !isYes) settle(dir, implied, 'withdrawn')
+  settle(dir, { ...question, turn }, next !== 'refused' || question.plan ? next : undefined)
   return question
 }

@@ -3,9 +3,9 @@ import { listed } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { RequestFor } from '../shared/request.ts'
-import type { Selection } from '../shared/selection.ts'
+import { effectOf, type Selection } from '../shared/selection.ts'
 import type { Network } from '../shared/training.ts'
-import { hasState, hexOf, type Question, questionsIn, writeDetails, writeQuestion } from './approvals.ts'
+import { hasState, hexOf, type Question, questionsIn, settle, writeDetails } from './approvals.ts'
 import { askOwner } from './ask-owner.ts'
 import { heldOutText, modelKindOf, requestText } from './request-text.ts'
 import { appendLog } from './site-log.ts'
@@ -25,9 +25,7 @@ const namesIn = ({ table, columns, target }: Selection): unknown => [table, colu
 /** With differential privacy, even a failure could reveal a row, so any change of the categories or the preprocessing is a new kind. */
 function usedIn(job: RequestFor<'train' | 'score'>): unknown {
   const { table, columns, target, epsilon, preparation } = job
-  // `ignoresCase` has no effect on rows in their agreed form, and the approvals of 0.4.0 lack it.
-  const steps = preparation.map((step) => ({ ...step, columns: step.columns.map(({ ignoresCase: _, ...column }) => column) }))
-  return epsilon === undefined ? namesIn(job) : [table, columns, target, epsilon, steps]
+  return epsilon === undefined ? namesIn(job) : [table, columns, target, epsilon, effectOf(preparation)]
 }
 
 function rowsText({ columns, epsilon, heldOut }: Selection, graph?: Graph): string {
@@ -43,7 +41,7 @@ export async function approveTraining(request: RequestFor<'train'>, task: Task):
   const text = `${requestText(request)}${rowsText(request, graph)}${again}`
   const approval = await approveKind(request, [usedIn(request), system, graph], text, task)
   const isOwnApproval = approval?.id === idOf([usedIn(request), system, graph], request.heldOut)
-  if (isOwnApproval) allowScoring(request, job.kind === 'train' ? graph : undefined, task)
+  if (isOwnApproval) allowScoring(request, job.kind === 'train' ? graph : undefined, approval, task)
 }
 
 const scoringStart = ({ table }: Selection): string => `score models on ${table}`
@@ -60,16 +58,17 @@ export async function approveProfile(request: RequestFor<'profile'>, task: Task)
 }
 
 /** The approval of a training covers the scores of its network, or of any estimator, unless the owner has withdrawn those of this table. */
-function allowScoring(request: RequestFor<'train'>, graph: Graph, { dir }: Task): void {
-  if (questionsIn(dir, 'withdrawn').some(({ text }) => text.startsWith(`${scoringStart(request)},`))) return
+function allowScoring(request: RequestFor<'train'>, graph: Graph, training: Question, { dir }: Task): void {
+  if (questionsIn(dir, 'withdrawn').some(({ text, turn }) => turn && text.startsWith(`${scoringStart(request)},`))) return
   const question = {
     id: idOf([usedIn(request), 'score', graph], request.heldOut),
     text: `${scoringStart(request)}${rowsText(request, graph)}`,
     grants: request.epsilon === undefined ? [idOf([namesIn(request), 'profile'], request.heldOut)] : [],
   }
+  writeDetails(dir, { ...training, implies: question.id })
   if (hasState(dir, question, 'approved')) return writeDetails(dir, question)
   appendLog(dir, { text: `the approval of the training also allows: ${question.text}` })
-  writeQuestion(dir, question, 'approved')
+  settle(dir, question, 'approved')
 }
 
 /** @returns the approval that covers the job, unless the owner is never asked */

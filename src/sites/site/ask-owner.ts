@@ -1,8 +1,9 @@
 /** Waits for the approvals that a request needs, and ends the request if the owner withdraws one. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { hasPassed } from '../link/calendar.ts'
 import { decisionsIn, hasState, hexOf, type Question, questionsIn, shortId, writeQuestion } from './approvals.ts'
-import { refuseUnless } from './rules.ts'
+import { readRules, refuseUnless } from './rules.ts'
 import type { Task } from './task.ts'
 
 /** A word, a risk or a job that the owner must allow. */
@@ -68,6 +69,8 @@ export async function askOwner<Kind extends Need>(
     approvals.every((each) => each !== undefined),
     'its owner has not approved the request',
   )
+  // The question may have shown the owner a column that should not be offered.
+  refuseUnless(missing.length === 0 || isDeepStrictEqual(readRules(dir), rules), 'its rules have changed (start again)')
   const ids = new Set(needs.map(({ id }) => id))
   const covers = (question: Question): boolean =>
     [question.id, ...(question.grants ?? [])].some((id) => ids.has(id)) || needs.some((need) => need.isCoveredBy?.(question))

@@ -1,5 +1,6 @@
 /** Checks a request against the rules of the owner, and carries it out. */
 import { errorToJSON } from '../../base/errors.ts'
+import { upTo } from '../../base/up-to.ts'
 import { offeredSystems, requireOffered, requireOfferedEstimator } from '../shared/offered.ts'
 import type { Request, RequestFor } from '../shared/request.ts'
 import { summarise } from '../shared/summary.ts'
@@ -13,6 +14,7 @@ import { expectModel } from './received-models.ts'
 import { modelKindOf } from './request-text.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
 import { scoreAtSite } from './score-at-site.ts'
+import { requireLeastRows } from './select-rows.ts'
 import type { Outcome, Task } from './task.ts'
 import { trainAtSite } from './train-at-site.ts'
 
@@ -21,8 +23,10 @@ export async function carryOut(request: Extract<Request, { table: string }>, tas
   const { attempt, rules, table } = task
   const isPrivate = request.task === 'describe' ? request.isPrivate : request.epsilon !== undefined
   refuseUnless(isPrivate || rules.epsilon === null, 'it accepts only requests with differential privacy (pass --epsilon)')
+  if (request.task === 'propose' || request.task === 'describe') for (const text of table.warnings) task.note(text)
   if (request.task === 'propose') return { planAnswer: considerPlan(request, task) }
   if (request.task === 'describe') {
+    requireLeastRows(table.countPersons(upTo(table.ids.length)), request.table, task)
     const description = describeAtSite(request, task)
     await approveWords(description, request, task)
     return { description }

@@ -75,7 +75,6 @@ export async function countAtSite(request: RequestFor<'count'>, task: Task, { tr
   const { rename, words, scale } = rules.tables[request.table]!
   if (rename ?? words ?? scale)
     note(`the model will expect the names, words and units of the group (to use it on your rows, run tutti site convert ${request.table})`)
-  for (const text of table.warnings) note(text)
   for (const column of columnsAndTarget(request))
     for (const text of wordWarnings(table, column, column.name === request.target?.name)) note(`warning: ${text}`)
   return { description: { columns: [], rows: [train.length, test.length], leastCount: rules.leastCount } }

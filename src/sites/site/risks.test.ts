@@ -79,6 +79,12 @@ describe('after a first job, the owner', () => {
       {},
       /'yes' of ill differs .* 1 row in/,
     ],
+    [
+      '81 more rows, of which one is ill',
+      [...first, ...healthy.slice(0, 80), { ...patient(999), ill: 'yes' }],
+      {},
+      /81 rows.*'yes'.* 1 row/,
+    ],
     ['a site less', first, { members: usual.members.slice(1) }, /the sums of north$/],
     ['two more sites', first, { members: [...usual.members, 'a', 'b'] }, /the sums of a and b$/],
   ])('is asked about %s', async (_, rows, options, text) => {

@@ -39,6 +39,7 @@ export interface Assessment {
 interface Finding {
   readonly topic: unknown
   readonly text: string
+  readonly size?: number
 }
 
 export function assessRisks(selection: Selection, selected: Selected, context: RiskContext): Assessment {
@@ -59,9 +60,12 @@ export function assessRisks(selection: Selection, selected: Selected, context: R
 
   const differences = smallDifferences(sets, setsOf(dir, hasSets ? earlier : []), rules)
   const changes = changedRows(differences) ?? changedFile(use, earlier, rules)
+  // If the table has changed in only a few rows, so have its groups, and the owner need not read that for each.
+  const isTiny = (changes?.size ?? Infinity) < rules.leastCount
+  const ofGroups = differences.filter(({ part, from }) => part !== 'table' && !(isTiny && from !== undefined))
   const findings = [
     ...(changes ? [changes] : []),
-    ...smallGroups(changes ? differences.filter(({ from }) => from === undefined) : differences, selection),
+    ...smallGroups(ofGroups, selection),
     ...(hasSets ? otherMembers(use, earlier, context) : []),
   ]
   const found = findings.map(({ topic, text }) => ({ id: hexOf(secret, rowsHash, JSON.stringify([members, topic])), text }))
@@ -84,7 +88,7 @@ function changedRows(differences: readonly SmallDifference[]): Finding | undefin
   const [closest] = byJob.toSorted(bySize)
   if (!closest) return undefined
   const text = `its values differ from those of an earlier request in only ${counted(closest.size, closest.name.unit)}, so the difference of the results can reveal them`
-  return { topic: byJob.map(({ from }) => from), text }
+  return { topic: byJob.map(({ from }) => from), text, size: closest.size }
 }
 
 /** Without sets, only the number of rows can show that a change is large. */

@@ -86,17 +86,22 @@ async function* readLog(dir: string): AsyncGenerator<LogEntry> {
   }
 }
 
-/** The trainings without noise for which a term has left. A resumed one counts once. */
-export async function countExactTrainings(dir: string): Promise<number> {
-  let [count, isPending] = [0, false]
+/** The requests without noise for which a term has left. A resumed training counts once. */
+export async function countExactRequests(dir: string): Promise<Record<'trainings' | 'others', number>> {
+  const counts = { trainings: 0, others: 0 }
+  let pending: keyof typeof counts | undefined
   for await (const { text, sent, request } of readLog(dir)) {
     if (text.startsWith('request: ')) {
       // The entries of 0.4.0 have only their text.
       const isExact = request ? !('epsilon' in request) : !text.includes('with differential privacy')
-      isPending = isExact && text.startsWith('request: train ') && !/, from step \d+$/.test(text)
-    } else if (isPending && sent === 'term') [count, isPending] = [count + 1, false]
+      const kind = text.startsWith('request: train ') ? 'trainings' : 'others'
+      pending = isExact && !/, from step \d+$/.test(text) ? kind : undefined
+    } else if (pending && sent === 'term') {
+      counts[pending]++
+      pending = undefined
+    }
   }
-  return count
+  return counts
 }
 
 /** The log as lines for a person. The many messages of one request become a single line. */

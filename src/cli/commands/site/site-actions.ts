@@ -12,7 +12,7 @@ import { receivedModels } from '../../../sites/site/received-models.ts'
 import { readRules, rulesPath } from '../../../sites/site/rules.ts'
 import { serveSite } from '../../../sites/site/serve-site.ts'
 import { findSite, readSite } from '../../../sites/site/site-folder.ts'
-import { countExactTrainings, logLines, logPath } from '../../../sites/site/site-log.ts'
+import { countExactRequests, logLines, logPath } from '../../../sites/site/site-log.ts'
 import { convertedCsv } from '../../../sites/site/table-csv.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { formatFacts } from '../../terminal/table.ts'
@@ -41,6 +41,7 @@ export async function join(
     await awaitAdmission(dir, stop.signal, note)
   }
   output.print(`${flags.name} has joined ${readSite(dir).contact.group}.`)
+  output.print('If the group has trained without you before, its old and new models together reveal your counts and means.')
   output.print('When all sites have joined, ask the coordinator for the fingerprint, and compare it with the other owners. Then run:')
   output.print('  tutti site run --trust FINGERPRINT')
 }
@@ -86,7 +87,7 @@ export async function show({ group }: Flags, { output }: CommandContext): Promis
   const [spent, address] = [spentEpsilon(dir, rules), withoutLogin(contact.url)]
   const budget = rules.epsilon === null ? 'requests without noise are allowed' : `the budget is ${rules.epsilon}`
   const [approved, withdrawn] = [questionLines(dir, 'approved'), questionLines(dir, 'withdrawn')]
-  const jobsWithoutNoise = await countExactTrainings(dir)
+  const { trainings: jobsWithoutNoise, others } = await countExactRequests(dir)
   const tables = Object.entries(rules.tables).map(
     ([table, own]) => [table, { ...own, file: isAddress(own.file) ? shownAddress(own.file) : own.file }] as const,
   )
@@ -107,7 +108,10 @@ export async function show({ group }: Flags, { output }: CommandContext): Promis
       ...approved.map((text) => ['approved', text] as const),
       ...withdrawn.map((text) => ['withdrawn', text] as const),
       ['shares', rules.share ? 'its own scores, and which of its columns differ' : 'no scores of its own'],
-      ['no noise', `${counted(jobsWithoutNoise, 'job')} trained without noise, which no epsilon covers`],
+      [
+        'no noise',
+        `${counted(jobsWithoutNoise, 'job')} trained without noise, and ${counted(others, 'other request')}; no epsilon covers them`,
+      ],
       ['privacy', `epsilon ${formatNumber(spent)} is spent at delta ${rules.delta}; ${budget}`],
       ['rules', rulesPath(dir)],
     ]),
@@ -121,7 +125,9 @@ export function models({ group }: Flags, { output }: CommandContext): void {
     [`${shownText(name)}, received on ${time.slice(0, 10)}`, `  folder  ${dir}`, ...(report ? [`  report  ${report}`] : [])].join('\n'),
   )
   output.result({ models: received }, () =>
-    texts.length === 0 ? 'The site has received no model yet.' : `${texts.join('\n')}\n\nTo use one: tutti predict FOLDER FILE`,
+    texts.length === 0
+      ? 'The site has received no model yet.'
+      : `${texts.join('\n')}\n\nTo use one: tutti predict FOLDER FILE\nIf your rules have rename, words or scale, first run: tutti site convert TABLE FILE`,
   )
 }
 
