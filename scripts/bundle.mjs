@@ -50,6 +50,7 @@ const inner = [
   'sites/coordinator/propose.js',
   'sites/site/approvals.js',
   'sites/coordinator/hub.js',
+  'sites/coordinator/score-model.js',
   'sites/site/serve-site.js',
 ]
 

@@ -1,115 +1,42 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as tutti from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
-import { freePort } from '../../dist/sites/local-group.js'
-import { startRelay } from '../../tests/sites/relay.ts'
-import { accuracyOf, startGroup } from './group.ts'
+import { scratchFolder } from './group.ts'
+import { run as intervals } from './intervals.ts'
+import { boosting, groupOf, manySites, run as pooled } from './pooled.ts'
+import { run as privacy } from './privacy.ts'
 import { measureRounds, type Round } from './rounds.ts'
-import { divide, target, writeCsv, writePrepared } from './rows.ts'
+import { byAge, divide, writePrepared } from './rows.ts'
+import { run as unequal } from './unequal.ts'
 
 export const threads = 'one for each site'
 
 const found: Record<string, string> = {}
 export const versions = () => found
 
-const byAge = (age: number): number => (age < 30 ? 0 : age < 50 ? 1 : 2)
 const alone = { peer: null, peerName: 'nothing', ratio: null, spread: 0 }
 
 /** Measures training between sites against pooled rows and against Flower. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const all = await tutti.data.load('adult', context.quick ? { rows: 6000 } : {})
-  const folder = mkdtempSync(join(tmpdir(), 'tutti-sites-'))
-  try {
-    yield* againstPooled(context, folder, all)
-    yield* fairSamples(context, folder, all)
-    yield* againstFlower(context, folder, all)
-    yield* manySites(context, folder, all)
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+  using folder = scratchFolder()
+  for (const part of [pooled, unequal, privacy, intervals]) yield* part(context)
+  yield* slowLine(context, folder.path, all)
+  yield* againstFlower(context, folder.path, all)
+  yield* manySites(context, folder.path, all)
 }
 
-/** Starts a group whose sites have these rows, behind a relay. */
-async function groupOf(folder: string, parts: readonly tutti.Dataset[]) {
-  const files = parts.map((rows, site) => writeCsv(join(folder, `raw-${site}.csv`), rows))
-  const port = await freePort()
-  const relay = await startRelay(port)
-  const group = await startGroup({ folder, files, port, relayPort: relay.port })
-  return { relay, table: group.table, [Symbol.asyncDispose]: () => group[Symbol.asyncDispose]().finally(() => relay[Symbol.dispose]()) }
-}
-
-type Learn = (rows: tutti.Dataset, isPooled: boolean, seed?: number) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
-
-const pipeline =
-  (estimator: tutti.Pipeline['estimator_']): Learn =>
-  (rows) =>
-    new tutti.Pipeline(['auto', estimator]).fit(rows)
-
-const boosting = (maxIter: number): Learn => pipeline(new tutti.HistGradientBoostingClassifier({ maxIter, earlyStopping: false }))
-
-const network =
-  (system: string, epochs: number): Learn =>
-  async (data, isPooled, seed = 1) => {
-    const model = (width: number, outputs: number) => tutti.nn.mlp([width, 64, outputs])
-    const learning = { optimizer: tutti.optim.adam({ learningRate: 0.002 }), schedule: tutti.schedule.cosine(), globalBatchSize: 192 }
-    return (await tutti.train({ data, seed, model, prepare: 'auto', ...learning, until: { epochs }, system: isPooled ? 'solo' : system }))
-      .model
-  }
-
-async function scoreRow(title: string, learn: Learn, table: tutti.Dataset, folder: string, all: tutti.Dataset): Promise<BenchRow> {
-  // The pooled rows pass through a file, too, so that both sides read their cells alike.
-  const [pooled, test] = await Promise.all(
-    [all, all.test!].map((rows, at) => tutti.data.readFile(writeCsv(join(folder, `pooled-${at}.csv`), rows), { target })),
-  )
-  let [ours, peer] = [0, 0]
-  const seeds = title.includes('network') ? 5 : 1
-  for (let seed = 1; seed <= seeds; seed++) {
-    ours += (100 * (await accuracyOf(await learn(table, false, seed), test!))) / seeds
-    peer += (100 * (await accuracyOf(await learn(pooled!, true, seed), test!))) / seeds
-  }
-  return { case: title, unit: '% correct', ours, peer, peerName: 'pooled rows', ratio: ours / peer, spread: 0 }
-}
-
-async function* againstPooled({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
+async function* slowLine({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
   await using group = await groupOf(folder, divide(all, byAge))
   const trees = quick ? 10 : 100
-  const cases: Record<string, Learn> = {
-    'logistic regression': pipeline(new tutti.LogisticRegression()),
-    [`${trees} boosted trees`]: boosting(trees),
-    ...Object.fromEntries(['fl-secagg', 'diloco', 'local', 'bsp'].map((system) => [`a network by ${system}`, network(system, 10)])),
-  }
-  for (const [name, learn] of Object.entries(cases)) {
-    log(`sites: ${name}`)
-    yield await scoreRow(`3 sites, ${name}`, learn, group.table, folder, all)
-  }
+  // The first fit starts the threads, and sums the statistics of the columns.
+  await boosting(trees)(group.table, false)
   log('sites: a slow line')
   group.relay.delayMs = 15
   const started = performance.now()
   await boosting(trees)(group.table, false)
   yield { case: `3 sites, ${trees} boosted trees, round trip of 30 ms`, unit: 's', ours: (performance.now() - started) / 1000, ...alone }
-}
-
-/** The control for `fl-secagg`. It shows how much of its gap comes from the differences between the sites. */
-async function* fairSamples({ log }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
-  log('sites: fair samples')
-  await using group = await groupOf(
-    folder,
-    divide(all, (_, place) => Math.round(place * all.rows) % 3),
-  )
-  yield await scoreRow('3 sites with fair samples, a network by fl-secagg', network('fl-secagg', 10), group.table, folder, all)
-}
-
-async function* manySites({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
-  const sites = quick ? 8 : 50
-  log(`sites: ${sites} sites`)
-  await using group = await groupOf(
-    folder,
-    divide(all, (_, place) => Math.floor(place * sites)),
-  )
-  yield await scoreRow(`${sites} sites, logistic regression`, pipeline(new tutti.LogisticRegression()), group.table, folder, all)
 }
 
 async function* againstFlower({ dir, log, quick, rounds = 3 }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {

@@ -3,7 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ColumnTransformer, data, type Dataset, OneHotEncoder, StandardScaler } from 'tutti'
 
-export const target = 'income'
+export const target = 'class'
+
+export const byAge = (age: number): number => (age < 30 ? 0 : age < 50 ? 1 : 2)
+
+export const columnsOf = (rows: Dataset): readonly string[] =>
+  rows.featureNames ?? Array.from({ length: data.widthOf(rows) }, (_, at) => `x${at}`)
 
 /** @param siteOf - The site of a row, from its age and its place in the order of ages, from 0 to 1 */
 export function divide(all: Dataset, siteOf: (age: number, place: number) => number): Dataset[] {
@@ -28,7 +33,7 @@ export function writeCsv(path: string, rows: Dataset): string {
   const cellsOf = (row: number) =>
     Array.from(values.subarray(row * width, (row + 1) * width), (value, at) => rows.categories?.[at]?.[value] ?? value)
   const lines = Array.from({ length: rows.rows }, (_, row) => [...cellsOf(row), rows.classes![rows.target!.values[row]!]])
-  writeFileSync(path, [[...rows.featureNames!, target], ...lines].join('\n'))
+  writeFileSync(path, [[...columnsOf(rows), target], ...lines].join('\n'))
   return path
 }
 
@@ -49,4 +54,18 @@ export function writePrepared(folder: string, all: Dataset, parts: readonly Data
   }
   const files = parts.map((rows, site) => write(`site-${site}`, rows))
   return { files, test: write('test', all.test!), width: steps.getFeatureNamesOut().length }
+}
+
+/** The rule `ranges` for `adult`. */
+export function rangesOf(all: Dataset): object {
+  const numbers = [
+    [17, 90],
+    [0, 500_000],
+    [1, 16],
+    [0, 20_000],
+    [0, 3000],
+    [1, 99],
+  ]
+  const columns = columnsOf(all).map((name, at) => [name, all.categories?.[at] ?? numbers.shift()])
+  return { ...Object.fromEntries(columns), [target]: all.classes }
 }
