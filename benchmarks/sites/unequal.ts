@@ -26,11 +26,12 @@ const ofVariance = { unit: '% of the variance' }
 /** Of 61 rows, two sites get 30 each, and the third gets one. */
 const siteOf = (row: number): number => Math.floor((row % 61) / 30)
 
+const isChosen = (model: string): boolean => new RegExp(process.env['TUTTI_BENCH_CASES'] ?? '').test(model)
+
 type Sites = Awaited<ReturnType<typeof runSites>>
 type Files = Readonly<Record<'pooled' | 'test', string>>
 
-/** @param kinds - The kinds of models to measure */
-export async function* run({ log, quick }: BenchContext, kinds = [networks, supervised, unsupervised]): AsyncGenerator<BenchRow> {
+export async function* run({ log, quick }: BenchContext): AsyncGenerator<BenchRow> {
   for (const name of quick ? ['pendigits'] : ['pendigits', 'adult']) {
     using folder = scratchFolder()
     const all = await tutti.data.load(name)
@@ -38,7 +39,7 @@ export async function* run({ log, quick }: BenchContext, kinds = [networks, supe
     const parts = divide(all, (_, place) => siteOf(Math.round(place * all.rows))).map((rows, site) => write(`site-${site}`, rows))
     const files = { pooled: write('pooled', all), test: write('test', all.test!) }
     using sites = await runSites(folder.path, parts)
-    for (const measure of kinds)
+    for (const measure of [networks, supervised, unsupervised])
       for await (const row of measure(sites, files, all)) {
         log(`sites: ${name}, ${row.case}: ${row.ours.toFixed(2)} against ${row.peer!.toFixed(2)}`)
         yield { ...row, case: `unequal sites, ${name}, ${row.case}` }
@@ -46,10 +47,11 @@ export async function* run({ log, quick }: BenchContext, kinds = [networks, supe
   }
 }
 
-export async function* networks(sites: Sites, { pooled, test }: Files): AsyncGenerator<BenchRow> {
+async function* networks(sites: Sites, { pooled, test }: Files): AsyncGenerator<BenchRow> {
   const accuracyOf = (...flags: string[]) => accuracyOfCommand(sites, ['run', '--model', 'mlp:64,32', ...flags], test)
+  if (!systems.some(isChosen)) return
   const peer = await accuracyOf('--data', pooled)
-  for (const system of systems)
+  for (const system of systems.filter(isChosen))
     yield compared(`a network by ${system}`, await accuracyOf('--group', sites.name, '--data', 'rows', '--system', system), peer)
 }
 
@@ -60,7 +62,7 @@ async function* supervised(sites: Sites, files: Files, all: tutti.Dataset): Asyn
     const options = { target: kind === classifiers ? target : columnsOf(all)[0] }
     const table = await group.table('rows', { ...options, test: 0 })
     const [pooled, test] = [await tutti.data.readFile(files.pooled, options), await tutti.data.readFile(files.test, options)]
-    for (const Estimator of kind) {
+    for (const Estimator of kind.filter(({ name }) => isChosen(name))) {
       const scoreOf = async (rows: tutti.Dataset) => 100 * (await new tutti.Pipeline(['auto', new Estimator()]).fit(rows)).score(test)
       yield compared(Estimator.name, await scoreOf(table), await scoreOf(pooled), kind === regressors ? ofVariance : {})
     }
@@ -77,6 +79,6 @@ async function* unsupervised(sites: Sites, files: Files, all: tutti.Dataset): As
     return 100 * (1 - estimator_.inertia_ / (rows.rows * estimator_.nFeaturesIn_))
   }
   const ofComponent = async (rows: tutti.Dataset) => 100 * (await new tutti.PCA().fit(rows)).explainedVarianceRatio_[0]!
-  yield compared('KMeans', await ofClusters(table), await ofClusters(pooled), ofVariance)
-  yield compared('PCA, first component', await ofComponent(table), await ofComponent(pooled), ofVariance)
+  if (isChosen('KMeans')) yield compared('KMeans', await ofClusters(table), await ofClusters(pooled), ofVariance)
+  if (isChosen('PCA')) yield compared('PCA, first component', await ofComponent(table), await ofComponent(pooled), ofVariance)
 }

@@ -1,6 +1,6 @@
 /** The defaults of a training that differ between sites. An option that the user has set always wins. */
 import { sumOf } from '../../base/sums.ts'
-import { autoBatchSize } from '../../estimators/networks/mlp-options.ts'
+import { autoBatchSize, mlpDefaults } from '../../estimators/networks/mlp-options.ts'
 import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { AnySystem } from '../../systems/define.ts'
@@ -18,11 +18,14 @@ const isPrivate = ({ selection }: SiteTable): boolean => selection.epsilon !== u
 /** The batch of a federated system is that of one site. With this one, an epoch has as many steps as with pooled rows. */
 const batchOfSite = ({ sizes }: SiteTable, pooledBatch: number): number => Math.ceil(pooledBatch / sizes.length)
 
-/** The batch with which the site of an average row takes `stepsPerRound` steps. */
-function privateBatch({ sizes }: SiteTable): number {
+/** The number of equal sites that the group resembles. A very small site hardly adds to it. */
+function effectiveSites({ sizes }: SiteTable): number {
   const rows = sizes.map(([train]) => train)
-  return Math.ceil(sumOf(rows.map((count) => count ** 2)) / sumOf(rows) / withNoise.stepsPerRound)
+  return sumOf(rows) ** 2 / sumOf(rows.map((count) => count ** 2))
 }
+
+/** The batch with which a typical site takes `stepsPerRound` steps. */
+const privateBatch = (table: SiteTable): number => Math.ceil(table.dataset().rows / effectiveSites(table) / withNoise.stepsPerRound)
 
 /** The default of `globalBatchSize`. @param pooledBatch - Its default for rows in one place */
 export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number): number {
@@ -43,6 +46,8 @@ export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system:
 export function estimatorDefaults(table: SiteTable, name: OfferedName): object {
   const { rounds: maxIter, learningRate: learningRateInit } = withNoise
   if (!name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
-  if (!isPrivate(table)) return { batchSize: batchOfSite(table, autoBatchSize) }
-  return { maxIter, learningRateInit, learningRate: 'cosine', batchSize: privateBatch(table) }
+  if (isPrivate(table)) return { maxIter, learningRateInit, learningRate: 'cosine', batchSize: privateBatch(table) }
+  // The smaller batch of a site has a noisier gradient, so Adam shortens its steps by this factor.
+  const factor = Math.sqrt(effectiveSites(table))
+  return { batchSize: batchOfSite(table, autoBatchSize), learningRateInit: Number((factor * mlpDefaults.learningRateInit).toPrecision(2)) }
 }
