@@ -48,7 +48,7 @@ export const results = {
   scalingOnMpi: read('scaling', 'mpi-skylake'),
   serve: read('serve', 'epyc-avx2'),
   size: newestOf('size', 'v0.4-epyc-avx2', 'epyc-avx2'),
-  sites: read('sites', 'epyc-avx2'),
+  sites: newestOf('sites', 'scores-epyc-avx2', 'epyc-avx2'),
   start: read('start', 'epyc-avx512'),
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),

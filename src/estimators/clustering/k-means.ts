@@ -60,7 +60,7 @@ export class KMeans extends Clusters<KMeansOptions> {
       super.learn(data, { ...plan, ...steps, seed: seed + start }, each),
     )
     const [found] = run.state['centers']?.shape ?? [k]
-    if (run.config.system === 'km-private' && found < k)
+    if (system && 'minRows' in system.options && found < k)
       warn(`KMeans: the model has only ${found} of ${k} clusters, because the others had too few rows (lower k, or remove extreme values)`)
     return run
   }

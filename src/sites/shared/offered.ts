@@ -52,11 +52,12 @@ function fixedOptions({ family }: AnySystem, sites: number): Readonly<Record<str
 
 /** The defaults that differ between sites. */
 export function defaultOptions(system: AnySystem, sites: number, leastCount: number): Record<string, unknown> {
+  const usual = resolveOptions(system, {})
   // With the μ of its paper, `fl-fedprox` would hardly move a network in one epoch.
-  if (system.family === 'federated') return { clients: sites, share: 1, epochs: 1, ...(system.id === 'fl-fedprox' && { mu: 0.01 }) }
-  // The outer momentum of the paper makes the steps seven times as long, and the network then overfits a table.
-  if (system.id === 'diloco') return { outerMomentum: 0.5 }
-  return 'minRows' in system.options ? { minRows: Math.max(leastCount, Number(resolveOptions(system, {})['minRows'])) } : {}
+  if (system.family === 'federated') return { clients: sites, share: 1, epochs: 1, ...(Number(usual['mu']) > 0 && { mu: 0.01 }) }
+  // The outer momentum of the DiLoCo paper makes the steps seven times as long, which costs accuracy on tables.
+  if ('outerMomentum' in usual) return { outerMomentum: 0.5 }
+  return 'minRows' in usual ? { minRows: Math.max(leastCount, Number(usual['minRows'])) } : {}
 }
 
 /** Checks a request without looking at any rows, so its errors may leave a site. @throws {ConfigError} */
