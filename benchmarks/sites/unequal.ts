@@ -20,6 +20,7 @@ const regressors = [
   tutti.HistGradientBoostingRegressor,
   tutti.MLPRegressor,
 ]
+const datasets = ['pendigits', 'adult'] as const
 const systems = ['bsp', 'local', 'diloco', 'fl-secagg', 'fl-fedavg', 'fl-fedprox']
 const ofVariance = { unit: '% of the variance' }
 
@@ -32,7 +33,7 @@ type Sites = Awaited<ReturnType<typeof runSites>>
 type Files = Readonly<Record<'pooled' | 'test', string>>
 
 export async function* run({ log, quick }: BenchContext): AsyncGenerator<BenchRow> {
-  for (const name of quick ? ['pendigits'] : ['pendigits', 'adult']) {
+  for (const name of datasets.slice(0, quick ? 1 : 2)) {
     using folder = scratchFolder()
     const all = await tutti.data.load(name)
     const write = (file: string, rows: tutti.Dataset): string => writeCsv(join(folder.path, `${file}.csv`), rows)
