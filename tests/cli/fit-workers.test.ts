@@ -19,8 +19,9 @@ import {
 } from '../../dist/index.js'
 import { availableCores } from '../../src/base/memory/machine.ts'
 import { word } from '../../src/base/rng.ts'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { slow } from '../slow.ts'
-import { runCommand } from './start-command.ts'
+import { tutti } from './run-command.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-workers-'))
 
@@ -38,7 +39,9 @@ function table(rows: number, width: number): string {
 
 async function fitFile(file: string, estimator: string, ...flags: string[]) {
   const out = mkdtempSync(join(folder, 'run-'))
-  const { exitCode, stdout, stderr } = await runCommand(['fit', file, '--estimator', estimator, '--out', out, '--json', ...flags])
+  const { result, warnings } = await withWarnings(() => tutti('fit', file, '--estimator', estimator, '--out', out, '--json', ...flags))
+  const { exitCode, stdout } = result
+  const stderr = [result.stderr, ...warnings].join('\n')
   expect(exitCode, stderr).toBe(0)
   const { importances } = JSON.parse(stdout) as { importances: { column: string }[] }
   return { out, stderr, learned: { importances, model: readFileSync(join(out, 'model.safetensors'), 'base64') } }

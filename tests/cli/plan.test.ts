@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { tutti } from './run-command.ts'
-import { runCommand } from './start-command.ts'
 import { slow } from '../slow.ts'
 
 let home: string
@@ -31,9 +31,9 @@ it('prints the best systems and a command that runs', async () => {
 })
 
 it('prints one JSON document, whose command includes the network', slow, async () => {
-  const { stdout, stderr } = await runCommand(['plan', ...small, '--network', 'wan', '--json'])
-  expect(stderr).toBe('')
-  const { workload, workers, command, ways, leftOut } = JSON.parse(stdout)
+  const { result, warnings } = await withWarnings(() => tutti('plan', ...small, '--network', 'wan', '--json'))
+  expect([result.stderr, warnings]).toEqual(['', []])
+  const { workload, workers, command, ways, leftOut } = JSON.parse(result.stdout)
   expect({ workload, workers }).toEqual({ workload: 'mlp/waveform', workers: 2 })
   expect(command).toBe(`tutti run --system ${ways[0].system} --workload mlp/waveform --rows 600 --workers 2 --network wan`)
   expect(leftOut.map(({ system }: { system: string }) => system)).toContain('fl-fedavg')

@@ -52,7 +52,7 @@ describe('tutti run', () => {
   })
 
   it('prints the expected resources before the run, and the results after it', async () => {
-    const { stdout, stderr } = await runCommand(['run', ...small, '--out', join(home, 'run')])
+    const { stdout, stderr } = await tutti('run', ...small, '--out', join(home, 'run'))
     expect(stderr).toMatch(/^1 worker, 1 thread · .* needed of .* free · 0 B sent per worker and step · \d+ steps/m)
     expect(stderr).toMatch(/^epoch 2: accuracy [\d.]+ %/m)
     expect(stdout).toMatch(/^accuracy +[\d.]+ %/m)
@@ -145,7 +145,7 @@ describe('tutti run', () => {
     expectOneLine(failed.stderr, line)
     const { step } = JSON.parse(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')) as { step: number }
     await writeFile(join(out, 'command.json'), JSON.stringify({ workload: 'mlp/waveform', workers: 2, steps: step + 5 }))
-    const resumed = await runCommand(['run', '--resume', out, '--json'])
+    const resumed = await tutti('run', '--resume', out, '--json')
     expect(resumed.stderr).toBe('')
     expect(JSON.parse(resumed.stdout)).toMatchObject({ status: 'done', steps: step + 5 })
   })

@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import type { CompareCase, CompareProgress, CompareSpec } from '../../src/experiments/compare/compare.ts'
-import { runCommand, startCommand } from '../cli/start-command.ts'
+import { tutti } from '../cli/run-command.ts'
+import { startCommand } from '../cli/start-command.ts'
 import { dist } from '../contracts/built.ts'
 import { slow } from '../slow.ts'
 
@@ -318,10 +319,10 @@ describe('tutti compare', () => {
 
   it('ends with code 1 and a report when a run failed', slow, async () => {
     const out = folder()
-    const { exitCode, stderr } = await runCommand([
+    const { exitCode, stderr } = await tutti(
       ...['compare', '--workloads', 'mlp/waveform', '--systems', 'bsp', '--workers', '1,2', '--rows', '600', '--epochs', '1'],
       ...['--learning-rate', '1e30', '--out', out],
-    ])
+    )
     expect(stderr).toMatch(/failed: /)
     expect(exitCode).toBe(1)
     expect(existsSync(join(out, 'report.html'))).toBe(true)

@@ -1,7 +1,11 @@
 """Loads exported folders with the lines that tutti printed, and prints their outputs and the weights that they lacked."""
+import gc
 import json
 import logging
 import sys
+
+# The imports create millions of objects, which the collector would visit again and again.
+gc.disable()
 
 import torch
 from PIL import Image

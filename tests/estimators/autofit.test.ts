@@ -83,7 +83,7 @@ describe('autofit', () => {
 
   it('is repeatable with a number of trials, and tuning beats the default', long, async () => {
     const options = { estimators: ['svm'], trials: 12, workers: 1, ensemble: false }
-    const [one, other] = [await autofit(ofValues(), options), await autofit(ofValues(), options)]
+    const [one, other] = [await autofit(ofValues(100), options), await autofit(ofValues(100), options)]
     expect(scores(one)).toEqual(scores(other))
     expect(one.leaderboard[0]).toMatchObject({ kind: 'tuned', isChosen: true })
     // Successive halving stops most models before the last fold.

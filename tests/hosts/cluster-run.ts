@@ -32,6 +32,8 @@ export function hostsWith(library: Library, count = 3): SimulatedHosts {
 export const threeWorkers = ({ addresses }: SimulatedHosts): string => `--workers 3 --hosts ${addresses.slice(0, 3).join()}`
 
 const shortWaits = ['TUTTI_HOSTS_POLL_MS=500', 'TUTTI_HOSTS_STABLE_MS=0']
+/** The hosts do not know that they share their cores, so a waiting worker would take the time of the others. */
+const yielding = 'OMPI_MCA_mpi_yield_when_idle=1'
 
 export class ClusterRun {
   readonly command: StartedCommand
@@ -45,7 +47,7 @@ export class ClusterRun {
     const args = flags === '--standby' ? [flags, out] : [...flags.split(' '), '--fabric', 'mpi', ...hosts.flags, '--out', out]
     this.#hosts = hosts
     this.dir = isShared ? out : hosts.localOf(driver, 'run')
-    this.command = startCommand(['run', ...args], undefined, (...words) => hosts.command(driver, ...shortWaits, ...words))
+    this.command = startCommand(['run', ...args], undefined, (...words) => hosts.command(driver, ...shortWaits, yielding, ...words))
     onTestFailed(() => console.log(this.command.stderr()))
   }
 

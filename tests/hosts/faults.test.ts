@@ -3,76 +3,77 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import type { LaunchResult } from '../../src/fabric/index.ts'
 import { rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
 
+const twoHosts = (): SimulatedHosts => new SimulatedHosts(2, { rate: '100mbit' })
+
 describe.skipIf(!canHaveHosts)('one of two hosts', () => {
-  let hosts: SimulatedHosts
   let module: URL
   beforeAll(async () => {
-    hosts = new SimulatedHosts(2, { rate: '100mbit' })
     module = await rankModule('../hosts/wire-rank.ts')
   })
-  afterAll(() => hosts?.close())
 
-  const launch = async (options: WireOptions, hostfile = false): Promise<LaunchResult<WireResult>> =>
+  const launch = (hosts: SimulatedHosts, options: WireOptions, hostfile = false): Promise<LaunchResult<WireResult>> =>
     launchOn(hosts, { ...options, module }, hostfile)
 
   it('a process that is killed on the other host is named', { timeout: 120_000 }, async () => {
+    using hosts = twoHosts()
     const fault = { rank: 1, kind: 'crash', afterOperations: 3 } as const
-    const { error, rankErrors } = await launch({ job: { length: 1000, algorithm: 'native', times: 1e6 }, faults: [fault] })
+    const { error, rankErrors } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1e6 }, faults: [fault] })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
     expect(rankErrors[0]).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
   })
 
   it('a host with another version is named', { timeout: 120_000 }, async () => {
+    using hosts = twoHosts()
     const [own, other] = [fileURLToPath(new URL('../../package.json', import.meta.url)), join(tmpdir(), `${hosts.names[1]}.json`)]
     writeFileSync(other, JSON.stringify({ ...JSON.parse(readFileSync(own, 'utf8')), version: '0.0.1' }))
     hosts.before(1, `mount --bind ${other} ${own}`)
-    const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
-    hosts.before(1, '')
+    const { error } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1 } })
     rmSync(other)
     expect(error?.code).toBe('PROTOCOL')
     expect(error?.message).toMatch(/expected tutti \S+ everywhere, got tutti 0\.0\.1 on host tutti-\d+-2 \(/)
   })
 
-  it('an address that both hosts have is named, with the network to use instead', { timeout: 120_000 }, async () => {
+  // These tests mostly wait for timeouts, so they run at the same time.
+  it.concurrent('an address that both hosts have is named, with the network to use instead', { timeout: 120_000 }, async () => {
+    using hosts = twoHosts()
     for (const host of [0, 1] as const) {
       hosts.ip(host, 'link', 'add', 'twin', 'type', 'bridge')
       hosts.ip(host, 'addr', 'add', '192.168.77.1/24', 'dev', 'twin')
       hosts.ip(host, 'link', 'set', 'twin', 'up')
     }
     const job = { length: 1000, algorithm: 'native', times: 1 } as const
-    const { error } = await launch({ job }, true)
+    const { error } = await launch(hosts, { job }, true)
     expect(error?.code).toBe('TRANSPORT')
     expect(error?.message).toMatch(
       /have the same address 192\.168\.77\.1 \(twin\) .*--mpirun-arg btl_tcp_if_include --mpirun-arg 10\.77\.0\.0\/24\)$/,
     )
-    const { results } = await launch({ job, mpirunArgs: ['--map-by', 'node', '--mca', 'btl_tcp_if_include', hosts.subnet] })
-    for (const host of [0, 1] as const) hosts.ip(host, 'link', 'delete', 'twin')
+    const { results } = await launch(hosts, { job, mpirunArgs: ['--map-by', 'node', '--mca', 'btl_tcp_if_include', hosts.subnet] })
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
   })
 
-  it('a firewall that allows only ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
+  it.concurrent('a firewall that allows only ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
+    using hosts = twoHosts()
     // Sends the packets of all other ports to a router that does not exist.
     hosts.ip(1, 'neigh', 'add', '10.77.0.99', 'lladdr', '02:00:00:00:00:77', 'dev', hosts.link, 'nud', 'permanent')
     hosts.ip(1, 'route', 'add', 'default', 'via', '10.77.0.99', 'table', '7')
     hosts.ip(1, 'rule', 'add', 'sport', '1024-65534', 'table', '7')
-    const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
-    hosts.ip(1, 'rule', 'delete', 'table', '7')
+    const { error } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1 } })
     expect(error?.code).toBe('TRANSPORT')
     expect(error?.message).toMatch(/^hosts: 10\.77\.0\.\d cannot connect to 10\.77\.0\.\d at 10\.77\.0\.\d, port \d+ — .* no answer/)
     expect(hosts.processes()).toEqual([])
   })
 
-  // This test must be the last, because the link stays down.
-  it('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
+  it.concurrent('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
+    using hosts = twoHosts()
     const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.link } as const
-    const { error } = await launch({ job, timeoutMs: 3_600_000, survives: true })
+    const { error } = await launch(hosts, { job, timeoutMs: 3_600_000, survives: true })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
     expect(error?.message).toContain('no response')
     expect(hosts.processes(0)).toEqual([])

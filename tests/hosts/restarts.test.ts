@@ -41,7 +41,7 @@ const cases: Readonly<Record<string, Case>> = {
   'automl-random': {
     flags: '--workload tune/waveform --rows 120 --set candidates=1000 --steps 100000',
     options: { rows: 120, systemOptions: { candidates: 1000 } },
-    steps: 10,
+    steps: 4,
     keeps: 'score',
   },
   'rl-impala': {

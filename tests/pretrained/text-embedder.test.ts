@@ -178,11 +178,11 @@ describe('tutti fit --embed', () => {
 
   it('searches with workers, explains the result, and says why there is no ONNX file', slow, async () => {
     const search = ['--estimator', 'logistic-regression,svm', '--trials', '4', '--workers', '2']
-    const fitted = await runCommand([...fit, ...search, '--embed', model, '--out', at('best')])
+    const fitted = await tutti(...fit, ...search, '--embed', model, '--out', at('best'))
     expect(fitted.exitCode).toBe(0)
     expect(fitted.stderr).toMatch(/model.onnx was not written: .*cannot be written as ONNX/)
-    expect(predicted((await runCommand(['predict', at('best'), at('new.csv')])).stdout)).toEqual(expected)
-    const explained = await runCommand(['explain', at('best'), at('new.csv')])
+    expect(predicted((await tutti('predict', at('best'), at('new.csv'))).stdout)).toEqual(expected)
+    const explained = await tutti('explain', at('best'), at('new.csv'))
     expect(explained).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('text') })
   })
 

@@ -1,24 +1,26 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it, vi } from 'vitest'
 import { readRun } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { writeSales } from './sales.ts'
 import { slow } from '../slow.ts'
+import { workingFolder } from '../working-folder.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = workingFolder('size')
 afterEach(() => vi.unstubAllEnvs())
 
-const tutti = (line: string) => runCommand(line.split(' '), folder)
+const run = (line: string) => tutti(...line.split(' '))
+/** For commands whose memory is measured. */
+const runAlone = (line: string) => runCommand(line.split(' '), folder)
 const modelIn = (dir: string): Buffer => readFileSync(join(folder, dir, 'model.safetensors'))
 
 it('fit trains in passes if the rows exceed --memory, reports it, and saves the same model', async () => {
   const fit = 'fit --estimator logistic-regression --data twonorm --rows 300k --workers 1'
-  const limited = await tutti(`${fit} --memory 6MB --out limited`)
+  const limited = await runAlone(`${fit} --memory 6MB --out limited`)
   expect(limited.stderr).toContain('training in passes: the rows do not fit into memory')
-  expect((await tutti(`${fit} --out whole`)).stderr).not.toContain('passes')
+  expect((await runAlone(`${fit} --out whole`)).stderr).not.toContain('passes')
   expect(modelIn('limited')).toEqual(modelIn('whole'))
   expect(limited.stderr).toContain('more than its limit of 5.72 MiB, because Node')
 })
@@ -27,13 +29,13 @@ it('fit --resume continues after a lost worker', slow, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)
   const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=40 --workers 2 --fabric threads'
-  expect((await tutti(`${fit} --out cut --fault crash:1@60`)).exitCode).toBe(1)
-  expect((await tutti('fit --resume cut --test 0.5')).stderr).toContain('--test differs from the first part')
-  expect((await tutti('fit --resume cut')).exitCode).toBe(0)
-  await tutti(`${fit} --out uncut`)
+  expect((await run(`${fit} --out cut --fault crash:1@60`)).exitCode).toBe(1)
+  expect((await run('fit --resume cut --test 0.5')).stderr).toContain('--test differs from the first part')
+  expect((await run('fit --resume cut')).exitCode).toBe(0)
+  await run(`${fit} --out uncut`)
   expect(modelIn('cut')).toEqual(modelIn('uncut'))
   expect(existsSync(join(folder, 'cut', 'refit-checkpoint'))).toBe(false)
-  expect((await tutti('fit --resume cut')).stderr).toContain('got a finished one')
+  expect((await run('fit --resume cut')).stderr).toContain('got a finished one')
 })
 
 it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])(
@@ -42,7 +44,7 @@ it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])
   async (command) => {
     // Only the start of the file is valid, so a command that read on would fail in another way.
     truncateSync(writeSales(join(folder, 'huge.csv'), 400_000), 2e10)
-    const { exitCode, stderr } = await tutti(`${command} --data huge.csv --memory 2GB`)
+    const { exitCode, stderr } = await run(`${command} --data huge.csv --memory 2GB`)
     expect(stderr).toMatch(
       /^tutti: memory: .* does not fit — expected at most 1.86 GiB \(--memory\).*ask for at most [\d.]+M rows with --rows.*\n$/,
     )
@@ -56,7 +58,7 @@ it.each(['fit --estimator logistic-regression', 'fit --estimator k-means --set k
   async (command) => {
     const line = (row: number): string => `${row % 2} ${1 + (row % 2)}:1 ${100_000 - row}:0.5\n`
     writeFileSync(join(folder, 'wide.svm'), Array.from({ length: 50_000 }, (_, row) => line(row)).join(''))
-    const { exitCode, stderr } = await tutti(`${command} --data wide.svm --out wide --force`)
+    const { exitCode, stderr } = await runAlone(`${command} --data wide.svm --out wide --force`)
     expect(exitCode, stderr).toBe(0)
     expect(readRun(join(folder, 'wide')).ranks[0]!.peakRssBytes).toBeLessThan(600e6)
   },

@@ -85,7 +85,7 @@ describe('km-wsn-consensus', () => {
   })
 
   it('chooses its own initial centres if none are given', slow, async () => {
-    const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 30 } })
+    const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })
 })

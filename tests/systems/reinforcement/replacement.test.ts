@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import type { Worker } from 'node:worker_threads'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { type FitSpec, fit as learn, readRun, type RunEvent, train } from '../../../dist/index.js'
-import { startCommand, runCommand } from '../../cli/start-command.ts'
+import { tutti } from '../../cli/run-command.ts'
+import { startCommand } from '../../cli/start-command.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
 import { resultOf } from '../../engine/message-systems.ts'
@@ -119,7 +120,7 @@ describe('a killed learner', slow, () => {
     run.child.kill('SIGKILL')
     await run.ended
     const step = savedStep()
-    const resumed = await runCommand(['run', '--resume', out, '--steps', String(step + 1000)])
+    const resumed = await tutti('run', '--resume', out, '--steps', String(step + 1000))
     expect(resumed.exitCode, resumed.stderr).toBe(0)
     expect(readRun(out).summary).toMatchObject({ status: 'done', resumedAt: step })
   })
