@@ -110,7 +110,7 @@ it('boosts on fewer workers if their number does not fit into memory', slow, asy
     '--workers',
     '32',
     '--memory',
-    '250MB',
+    '100MB',
     '--set',
     'n-estimators=1',
   )

@@ -28,6 +28,12 @@ for (const id of fileIds) {
   if (!found[id]) console.log(`data: ${id} is in none of ${dataRoots().join(', ')}; its tests are skipped`)
 }
 
+/** `every` would take seconds for the largest datasets. */
+function areFinite(values: ArrayLike<number>): boolean {
+  for (let at = 0; at < values.length; at++) if (!Number.isFinite(values[at])) return false
+  return true
+}
+
 describe('registry', () => {
   it('lists real datasets and generators with their licences', () => {
     expect(datasetIds).toContain('mnist')
@@ -54,7 +60,7 @@ describe.each(fileIds)('%s', slowExcept(1, 6), (id) => {
     expect(dataset.missingValues).toBeUndefined()
     for (const part of [dataset, dataset.test]) {
       if (!part) continue
-      if (part.features.dtype !== 'uint8') expect(part.features.values.every(Number.isFinite)).toBe(true)
+      if (part.features.dtype !== 'uint8') expect(areFinite(part.features.values)).toBe(true)
       expect(part.features.shape.slice(1)).toEqual(dataset.features.shape.slice(1))
       if (!dataset.classes) continue
       const labels = new Set(Array.from(part.target!.values).filter((label) => label >= 0))

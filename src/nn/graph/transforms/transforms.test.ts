@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { ConfigError } from '../../../base/errors.ts'
 import { arrayConstructor, type NumericArray } from '../../../base/memory/dtype.ts'
 import { initialise } from '../../initialise.ts'
@@ -44,7 +44,7 @@ const subjects: readonly Subject[] = [
   { name: 'LeNet-5', model: lenet5(), boundaries: [['c5'], ['c3', 'c5', 'f6'], ['tanh-1', 's2', 'flatten-1', 'out']], classes: 10 },
   {
     name: 'ResNet-20',
-    model: resnetCifar(20),
+    model: resnetCifar(20, { size: 8, widths: [4, 8, 16] }),
     boundaries: [['layer1.2.conv1', 'layer2.1.bn1', 'layer3.0.conv2']],
     classes: 10,
     normalisesBatches: true,
@@ -138,10 +138,14 @@ function expectClose(got: ArrayLike<number> | undefined, expected: ArrayLike<num
 describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s', slowExcept(0, 2, 5), (_, subject) => {
   const whole = trainingGraph(subject.model, 'cross-entropy')
   const cases = subject.boundaries.map((boundaries) => [boundaries.join(', '), boundaries] as const)
+  let arrays: Arrays
+  let expected: Arrays
+  beforeAll(async () => {
+    arrays = inputsOf(subject, whole)
+    expected = await run([whole], arrays)
+  })
 
   test.each(cases)('a cut before %s is bit-identical to the uncut graph', async (__, boundaries) => {
-    const arrays = inputsOf(subject, whole)
-    const expected = await run([whole], arrays)
     const pieces = cut(whole, boundaries)
     expect(pieces.segments.map(({ stage, direction }) => `${direction} ${stage}`)).toEqual([
       ...boundaries.map((___, k) => `forward ${k}`),
@@ -158,8 +162,6 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 
   test.each(cases)('remat with a cut before %s gives the same values and stashes nothing that it can recompute', async (__, boundaries) => {
-    const arrays = inputsOf(subject, whole)
-    const expected = await run([whole], arrays)
     const pieces = cut(whole, boundaries)
     for (const policy of ['always', 'except-last'] as const) {
       const again = remat(pieces, policy)
@@ -171,8 +173,6 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 
   test.skipIf(subject.normalisesBatches)('micro-batches add up to the full batch', async () => {
-    const arrays = inputsOf(subject, whole)
-    const expected = await run([whole], arrays)
     const { graph, parts } = micro(whole, batchSize, 3)
     expect(parts.map(({ start, end }) => end - start)).toEqual([1, 1, 2])
     let sums: Arrays = {}
@@ -194,21 +194,17 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 
   test.each(cases)('segments of a cut before %s accumulate in place', async (__, boundaries) => {
-    const arrays = inputsOf(subject, whole)
-    const once = await run([whole], arrays)
     const learned = whole.outputs.filter(({ name }) => name === 'loss' || name.startsWith('gradient:'))
-    const sums = Object.fromEntries(learned.map(({ name }) => [name, Float32Array.from(once[name] as Float32Array)]))
+    const sums = Object.fromEntries(learned.map(({ name }) => [name, Float32Array.from(expected[name] as Float32Array)]))
     const inPlace = Object.fromEntries(Object.entries(sums).map(([name, array]) => [summedPrefix + name, array]))
     await run(graphsOf(cut(whole, boundaries)).map(addingUp), { ...arrays, ...inPlace, ...sums })
     for (const { name } of learned) {
-      const twice = (once[name] as Float32Array).map((value) => 2 * value)
+      const twice = (expected[name] as Float32Array).map((value) => 2 * value)
       expectClose(sums[name], twice, 1e-5, name)
     }
   })
 
   test('a segment reads the version of the parameters that it is bound to', async () => {
-    const arrays = inputsOf(subject, whole)
-    const expected = await run([whole], arrays)
     const pieces = cut(whole, subject.boundaries[0])
     const versioned = pieces.segments.map(({ graph, direction }) => version(graph, direction === 'forward' ? 'latest' : 'stashed'))
     const bind = (stashed: (values: NumericArray) => NumericArray): Arrays => {
@@ -247,7 +243,6 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     const last = subject.boundaries[0]?.length as number
     expect(firstTick(late)).toEqual(pieces.segments.map(({ stage, direction }) => (direction === 'backward' ? 2 * (last - stage) : 0)))
     const queues = new Map<string, NumericArray[]>()
-    const arrays = inputsOf(subject, whole)
     const feature = whole.inputs.find(({ name }) => name in subject.model.inputs)?.name as string
     const ticks = await Promise.all(
       [0, 1, 2].map(async (tick) => {
@@ -282,15 +277,12 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 
   test('simplify gives bit-identical results', async () => {
-    const arrays = inputsOf(subject, whole)
     const simpler = simplify(whole)
     expect(simpler.nodes.length).toBeLessThanOrEqual(whole.nodes.length)
-    expectSameBits(await run([simpler], arrays), await run([whole], arrays), whole)
+    expectSameBits(await run([simpler], arrays), expected, whole)
   })
 
   test('buckets are bit-identical to the uncut graph', async () => {
-    const arrays = inputsOf(subject, whole)
-    const expected = await run([whole], arrays)
     const order = backwardOrder(whole)
     const thirds = [order.slice(0, 2), order.slice(2, 5), order.slice(5)].filter((names) => names.length > 0)
     // Small models are also tested with one bucket per parameter.
@@ -309,9 +301,9 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 })
 
+/** Wide enough that every segment runs on oneDNN. */
 const onOnednn: readonly Subject[] = [
-  ...subjects.filter(({ name }) => name === 'ResNet-20'),
-  // Wide enough that every segment runs on oneDNN.
+  ...subjects.filter(({ name }) => name === 'ResNet-20').map((subject) => ({ ...subject, model: resnetCifar(20) })),
   {
     name: 'a wide LSTM',
     model: lstmLm({ vocabulary: 500, width: 128, steps: 9 }),
