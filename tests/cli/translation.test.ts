@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { readLines } from '../../src/data/corpora/read-content.ts'
-import { whereIs } from '../../src/data/registry/load.ts'
 import { runWorkload, workloadData } from '../../dist/experiments/workloads/run.js'
-import { metrics, workloads } from '../../dist/index.js'
+import { data, metrics, workloads } from '../../dist/index.js'
 import { slow } from '../slow.ts'
 
-const { found, paths } = await whereIs('multi30k')
+const { found, paths } = await data.whereIs('multi30k')
 
 it.skipIf(!found)('records the BLEU score of the translations that it saves', slow, async () => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-translation-'))
