@@ -105,7 +105,7 @@ describe('a seed', () => {
 
 describe('resuming', () => {
   it('runs only what is missing or added, and never mixes runs with other options', async () => {
-    const first = await compared(`${small} --systems bsp --fabrics virtual --workers 2`)
+    const first = await compared(`${small} --systems bsp --workers 2`)
     const more = await compared(`--resume ${first.out} --systems local --reach accuracy=0.5 --format all`)
     expect(more.rows.map(({ id, system, reach }) => [id === first.rows[0].id, system, reach])).toEqual([
       [true, 'bsp', 0.5],
@@ -115,14 +115,14 @@ describe('resuming', () => {
 
     const longer = await compared(`--resume ${first.out} --steps 21`)
     expect(longer.rows.map(({ steps }) => steps)).toEqual([21, 21])
-    writeFileSync(join(first.out, 'mlp-waveform-local-virtual-2-600-s1', 'summary.json'), '{')
+    writeFileSync(join(first.out, 'mlp-waveform-local-threads-2-600-s1', 'summary.json'), '{')
     const again = await compared(`--resume ${first.out} --steps 20`)
     expect(again.rows.map(({ id }, at) => id === more.rows[at].id)).toEqual([true, false])
     expect(readdirSync(first.out).filter((name) => name.startsWith('mlp-'))).toHaveLength(4)
   })
 
   it('keeps the runs on all rows and updates the exported files when sizes are added', async () => {
-    const first = await compared('--workloads mlp/waveform --systems bsp --fabrics virtual --workers 2 --steps 5 --format csv')
+    const first = await compared('--workloads mlp/waveform --systems bsp --workers 2 --steps 5 --format csv')
     const more = await compared(`--resume ${first.out} --rows 200`)
     expect(more.rows.map(({ rows }) => rows)).toEqual([first.rows[0].rows, 200])
     expect(readFileSync(join(first.out, 'runs.csv'), 'utf8').trim().split('\n')).toHaveLength(3)

@@ -9,7 +9,7 @@ import { compare } from '../../dist/index.js'
 import { defaultComparison, manyRuns } from './synthetic-comparison.ts'
 import { syntheticRecord } from './synthetic-record.ts'
 import type { RunRecord } from '../../src/engine/records/record.ts'
-import { writeReport } from '../../src/experiments/compare/report/write-report.ts'
+import { writeReport } from '../../dist/experiments/compare/report/write-report.js'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
 import { slow, slowExcept } from '../slow.ts'
 

@@ -18,6 +18,7 @@ import gradientDescent from '../../examples/my-statistic.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { run } from '../systems/small-run.ts'
+import { useOwnProcesses } from '../own-processes.ts'
 import { slow, slowExcept } from '../slow.ts'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
@@ -195,6 +196,14 @@ describe('a one-line error reports', () => {
     expect(exitCode).toBe(2)
     expect(stderr.trim()).toBe('tutti: run: counts has no default workload — expected --workload (see tutti workloads)')
   })
+})
+
+it("starts each run with fresh variables in the system's file", async () => {
+  using _ = useOwnProcesses()
+  const source = counting('calls').replace('range.end - range.start', '++calls')
+  const own = await loadSystem(system(`let calls = 0\nexport default defineStatisticSystem(${source})`))
+  const calls = async () => (await learn({ system: own, data: rows, workers: 1 })).summary.finalMetric
+  expect(await calls()).toBe(await calls())
 })
 
 describe('a checkpoint', () => {
