@@ -74,7 +74,7 @@ describe('an owner', slow, () => {
     await expectQuestion(table, /in only 1 row,/)
     expect(sites.termsFrom(1)).toEqual([])
     await table()
-    withdraw('use patients')
+    withdraw('use the table patients')
     await expectQuestion(table, /in only 1 row,/)
   })
 
@@ -159,7 +159,16 @@ describe('an owner', slow, () => {
     await expectQuestion(() => fitted(planned, new Ridge()), /^train a linear model/)
   })
 
+  it('withdraws a plan, and then approves one training with its scores', async () => {
+    await proposePlan(group, planOf('patients', { target: 'stroke', estimators: ['gaussian-nb'], until: '2999-12-31' }))
+    answer(dir, shortId(questionsIn(dir, 'open')[0]), true)
+    withdraw('until')
+    await (await table()).score(await fitted())
+    expect(asked).toEqual([expect.stringMatching(/^tell/), expect.stringMatching(/^train/)])
+  })
+
   it('receives the model and its report, and finds the job in the log', async () => {
+    sites.rules(1, ({ tables }) => Object.assign(tables.patients, { words: { town: { Aach: 'Bonn' } } }))
     await fitted()
     await group.close()
     const [out, file] = [join(root, 'stroke study'), join(sites.local.sites[1].home, 'patients.csv')]
@@ -167,7 +176,9 @@ describe('an owner', slow, () => {
     await commandIn(sites.local.home, 'fit', '--group', 'demo', ...flags)
     const [received] = JSON.parse(await asOwner('models', '--json')).models
     expect(readFileSync(received.report, 'utf8')).toBe(readFileSync(join(out, 'report.html'), 'utf8'))
-    expect((await commandIn(root, 'predict', received.dir, file)).stdout).toBe((await tutti('predict', out, file)).stdout)
+    const { stdout, stderr } = await commandIn(root, 'predict', received.dir, file)
+    expect([stdout, stderr]).toEqual([(await tutti('predict', out, file)).stdout, expect.stringContaining('tutti site convert patients')])
+    expect(await asOwner('convert', 'patients')).toBe(readFileSync(file, 'utf8').replaceAll('Aach', 'Bonn'))
     expect(await asOwner('log')).toMatch(/run: stroke study\n +members: north, east, south\n +columns: age, .*town; 20 %.*\n +options: /)
     expect(JSON.parse(await asOwner('show', '--json')).jobsWithoutNoise).toBe(3)
 

@@ -36,6 +36,8 @@ export interface Profile {
   readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
+  /** A profile without columns may have this note for all predictions instead. */
+  readonly caution?: string
   readonly columns: readonly ColumnProfile[]
 }
 

@@ -21,6 +21,7 @@ const details = v.object({
   plan: v.optional(v.object({ ...plan, columns: v.array(label), firstJob: v.optional(v.string()) })),
   /** The id of the approval that came with this one, and is withdrawn with it. */
   implies: v.optional(v.string()),
+  isImplied: v.optional(v.boolean()),
   /** The answers of the owner are numbered from 1, because a later one overrules an earlier one. */
   turn: v.optional(v.number()),
 })
@@ -93,10 +94,13 @@ export function answer(dir: string, typed: string, isYes: boolean): Question {
   if (!question) throw new ConfigError(`site approve: no request with the id ${typed} is waiting (tutti site approve lists the open ones)`)
   const wasApproved = hasState(dir, question, 'approved') || hasState(dir, question, 'withdrawn')
   const next = isYes ? 'approved' : wasApproved ? 'withdrawn' : 'refused'
-  appendLog(dir, { text: `the owner has ${next}: ${question.text}` })
+  const log = (): void => appendLog(dir, { text: `the owner has ${next}: ${question.text}` })
+  // The log must show an approval before its first message, and a withdrawal after the last one.
+  if (next !== 'withdrawn') log()
   const turn = 1 + (decisionsIn(dir)[0]?.question.turn ?? 0)
-  const implied = questionsIn(dir, 'approved').find((each) => each.id === question.implies && each.turn === undefined)
+  const implied = questionsIn(dir, 'approved').find((each) => each.id === question.implies && each.isImplied)
   if (implied && !isYes) settle(dir, implied, 'withdrawn')
-  settle(dir, { ...question, turn }, next !== 'refused' || question.plan ? next : undefined)
+  settle(dir, { ...question, turn, isImplied: false }, next !== 'refused' || question.plan ? next : undefined)
+  if (next === 'withdrawn') log()
   return question
 }

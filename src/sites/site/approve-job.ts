@@ -5,7 +5,7 @@ import { upTo } from '../../base/up-to.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { effectOf, type Selection } from '../shared/selection.ts'
 import type { Network } from '../shared/training.ts'
-import { hasState, hexOf, type Question, questionsIn, settle, writeDetails } from './approvals.ts'
+import { hexOf, type Question, questionsIn, settle, writeDetails } from './approvals.ts'
 import { askOwner } from './ask-owner.ts'
 import { heldOutText, modelKindOf, requestText } from './request-text.ts'
 import { appendLog } from './site-log.ts'
@@ -59,16 +59,18 @@ export async function approveProfile(request: RequestFor<'profile'>, task: Task)
 
 /** The approval of a training covers the scores of its network, or of any estimator, unless the owner has withdrawn those of this table. */
 function allowScoring(request: RequestFor<'train'>, graph: Graph, training: Question, { dir }: Task): void {
-  if (questionsIn(dir, 'withdrawn').some(({ text, turn }) => turn && text.startsWith(`${scoringStart(request)},`))) return
+  if (questionsIn(dir, 'withdrawn').some(({ text, isImplied }) => !isImplied && text.startsWith(`${scoringStart(request)},`))) return
   const question = {
     id: idOf([usedIn(request), 'score', graph], request.heldOut),
     text: `${scoringStart(request)}${rowsText(request, graph)}`,
     grants: request.epsilon === undefined ? [idOf([namesIn(request), 'profile'], request.heldOut)] : [],
   }
   writeDetails(dir, { ...training, implies: question.id })
-  if (hasState(dir, question, 'approved')) return writeDetails(dir, question)
+  const earlier = questionsIn(dir, 'approved').find(({ id }) => id === question.id)
+  const turn = Math.max(earlier?.turn ?? 0, training.turn ?? 0)
+  if (earlier) return writeDetails(dir, { ...question, turn, isImplied: earlier.isImplied ?? true })
   appendLog(dir, { text: `the approval of the training also allows: ${question.text}` })
-  settle(dir, question, 'approved')
+  settle(dir, { ...question, turn, isImplied: true }, 'approved')
 }
 
 /** @returns the approval that covers the job, unless the owner is never asked */

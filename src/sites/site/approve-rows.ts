@@ -46,14 +46,17 @@ export function risksAtSite(selection: Selection, selected: Selected, { dir, rul
   return assessRisks(selection, selected, { dir, rules, table, ...group, secret: attempt.secretFor('questions') })
 }
 
-export const risksText = (risks: readonly Risk[]): string =>
-  `results may describe single persons or sites: ${[...new Set(risks.map(({ text }) => text))].join('; ')}`
+/** Of the risks that differ only in their counts, it names the first. */
+export function risksText(risks: readonly Risk[]): string {
+  const texts = groupBy(risks, ({ text }) => text.replace(/ only \d.*/, '')).map(([first]) => first.text)
+  return `results may describe single persons or sites: ${texts.join('; ')}`
+}
 
 /** Every request gets its rows here. @throws {Refusal} if they are too few, or if the owner does not accept their risks */
 export async function approvedRows(selection: Omit<RequestFor<'count'>, 'task'>, task: Task): Promise<Selected> {
   const selected = selectRows(selection, task)
   const { risks, remember } = risksAtSite(selection, selected, task)
-  await askOwner(task, risks, (missing) => questionFor(missing, `use ${selection.table}, although ${risksText(missing)}`))
+  await askOwner(task, risks, (missing) => questionFor(missing, `use the table ${selection.table}, although ${risksText(missing)}`))
   // A tally sums no values, and the classes may still change.
   if (!remember || selection.tally) return selected
   if (risks.length > 0 && !task.rules.approve)

@@ -31,8 +31,10 @@ function questionOf({ task: _, ignore, ...given }: RequestFor<'propose'>, task: 
   // A class that is rare here is used if it is frequent elsewhere. That is not known yet, so the plan has the risks of both cases.
   const risks = [description, describeAtSite(describing, { ...task, rules: { ...task.rules, leastCount: 1 } })].flatMap(({ classes }) => {
     const { leastCount } = task.rules
-    const selection = { table, columns, target: target === undefined ? undefined : { name: target, classes }, heldOut, leastCount, epsilon }
-    return risksAtSite(selection, selectRows(selection, task), task).risks
+    const rows = { table, columns, target: target === undefined ? undefined : { name: target, classes }, leastCount, epsilon }
+    // `tutti group describe` holds out no rows.
+    const selections = [...new Set([heldOut, 0])].map((tenths) => ({ ...rows, heldOut: tenths }))
+    return selections.flatMap((selection) => risksAtSite(selection, selectRows(selection, task), task).risks)
   })
   const words = wordsIn(description, describing, task)
 
@@ -40,7 +42,7 @@ function questionOf({ task: _, ignore, ...given }: RequestFor<'propose'>, task: 
   const goal = `${target === undefined ? '' : ` to predict ${target}`}${privacyText(epsilon)}`
   const sentences = [
     `until ${until}, train and score ${joinWords(models.map((kind) => modelKinds[kind]))} on ${table}${goal}, any number of times`,
-    `The jobs use some of the columns ${joinWords(plan.columns)}, with ${heldOutText(heldOut)}${heldOut > 0 ? ', or none' : ''}`,
+    `The jobs use some of the columns ${joinWords(plan.columns)}, with ${heldOutText(heldOut)}${heldOut > 0 ? ' for scoring, or with all rows' : ''}`,
     ...(words.length > 0 ? [`The group learns these categories: ${wordsText(words)}`] : []),
     ...(risks.length > 0 ? [`The ${risksText(risks)}`] : []),
   ]

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { isPageWithoutScripts } from '../../base/text/page.ts'
+import { readProfile, saveProfile } from '../../estimators/trust/profile.ts'
 import { makePrivateFolder, readChecked, writePrivate } from '../link/private-files.ts'
-import { reportFile } from '../shared/delivery.ts'
+import { modelFiles, reportFile } from '../shared/delivery.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { hexOf } from './approvals.ts'
-import { refuseUnless } from './rules.ts'
+import { refuseUnless, type Rules } from './rules.ts'
 
 const receipt = v.object({ name: v.string(), time: v.string(), hash: v.string() })
 const receiptFile = 'received.json'
@@ -39,7 +40,7 @@ export function receivedModels(site: string): ReceivedModel[] {
 }
 
 /** It never replaces an earlier model. @returns the folder */
-export function receiveModel(site: string, { name, files }: RequestFor<'deliver'>): string {
+export function receiveModel(site: string, { name, files }: RequestFor<'deliver'>, rules: Rules): string {
   const hash = hexOf(name, ...Object.entries(files).flat())
   const known = receivedModels(site).find((each) => each.hash === hash)
   if (known) return known.dir
@@ -51,10 +52,20 @@ export function receiveModel(site: string, { name, files }: RequestFor<'deliver'
   const unfinished = join(site, 'next-model')
   rmSync(unfinished, { recursive: true, force: true })
   for (const [file, bytes] of Object.entries(files)) replaceFile(join(unfinished, file), bytes)
+  addCaution(unfinished, rules)
   writePrivate(join(unfinished, receiptFile), { name, time: new Date().toISOString(), hash })
   writePrivate(tallyPath(site), { trained, received: received + 1 })
   const dir = join(site, 'models', `${received + 1}-${name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60)}`)
   makePrivateFolder(join(site, 'models'))
   renameSync(unfinished, dir)
   return dir
+}
+
+/** The model cannot tell if a number has the owner's unit instead of the group's, so its predictions come with a note. */
+function addCaution(dir: string, { tables }: Rules): void {
+  const profile = readProfile(join(dir, modelFiles[0]))
+  const table = profile?.table?.name ?? ''
+  if (!profile || !(tables[table]?.words ?? tables[table]?.scale)) return
+  const caution = `this model expects the words and units of the group, so its answers are right only for the output of: tutti site convert ${table} FILE`
+  saveProfile(dir, { ...profile, caution })
 }

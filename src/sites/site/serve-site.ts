@@ -143,7 +143,7 @@ class SiteServer implements AsyncDisposable {
     refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
     if (request.task === 'overview') return { overview: overviewAtSite(this.#dir, rules) }
     if (request.task === 'deliver') {
-      this.#note(`received the model ${request.name}, in ${receiveModel(this.#dir, request)}`)
+      this.#note(`received the model ${request.name}, in ${receiveModel(this.#dir, request, rules)}`)
       return {}
     }
     const offered = Object.keys(rules.tables)

@@ -107,6 +107,7 @@ export async function show({ group }: Flags, { output }: CommandContext): Promis
       ['approval', rules.approve ? 'needed for each new kind of job' : 'not needed'],
       ...approved.map((text) => ['approved', text] as const),
       ...withdrawn.map((text) => ['withdrawn', text] as const),
+      ...questionLines(dir, 'refused').map((text) => ['refused', text] as const),
       ['shares', rules.share ? 'its own scores, and which of its columns differ' : 'no scores of its own'],
       [
         'no noise',
