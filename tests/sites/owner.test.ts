@@ -2,8 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { GaussianNB, type Group, MLPClassifier, openGroup, Pipeline, Ridge } from '../../dist/index.js'
+import { GaussianNB, MLPClassifier, openGroup, Pipeline, Ridge } from '../../dist/index.js'
 import { deliver } from '../../dist/sites/coordinator/deliver.js'
+import type { Group } from '../../dist/sites/coordinator/group.js'
 import { planOf, proposePlan } from '../../dist/sites/coordinator/propose.js'
 import { answer, questionsIn, shortId } from '../../dist/sites/site/approvals.js'
 import { tutti } from '../cli/run-command.ts'
@@ -24,12 +25,12 @@ describe('an owner', slow, () => {
     asked.push(question.text)
     if (reply !== undefined) answer(dir, shortId(question), reply)
   }
-  const open = () => openGroup('demo', { home: sites.local.home, onNote })
+  const open = (home = sites.local.home) => openGroup('demo', { home, onNote }) as Promise<Group>
 
   beforeEach(async () => {
     const local = await formClinics(join(root, String(groups++)), undefined, { leastSites: 2 })
     ;[dir, asked, reply] = [local.sites[1].dir, [], true]
-    group = await openGroup('demo', { home: local.home, onNote })
+    group = await open(local.home)
     sites = new RunningSites(local)
     sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
   })

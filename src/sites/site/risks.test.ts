@@ -42,10 +42,10 @@ function newSite(secret = new Uint8Array(32)) {
     const file = join(dir, `${++batch}.csv`)
     writeFileSync(file, [header, ...rows.map((row, at) => [...Object.values(row), batch, 10_000 * batch + at])].join('\n'))
     const rules = completeRules({ tables: { own: { file, columns: [...columns, 'ill'], person } } })
-    const table = await OwnTable.open(rules.tables.own)
+    const table = await OwnTable.open(rules.tables.own!)
     const target = hasTarget ? { name: 'ill', classes: ['no', 'yes'] } : undefined
     const selection = { table: name, columns: columns.map((each) => ({ name: each })), target, heldOut, leastCount: 10, epsilon }
-    const part = (isHeldOut: boolean) => Int32Array.from(upTo(rows.length).filter((at) => rows[at].id % 10 < heldOut === isHeldOut))
+    const part = (isHeldOut: boolean) => Int32Array.from(upTo(rows.length).filter((at) => rows[at]!.id % 10 < heldOut === isHeldOut))
     const group = { members: members.map((each) => ({ name: each, key: each.padEnd(43, '_') })), hasNewMembers }
     const { risks, remember } = assessRisks(selection, { train: part(false), test: part(true) }, { dir, rules, table, secret, ...group })
     remember?.()
@@ -65,9 +65,9 @@ describe('after a first job, the owner', () => {
   it.each([
     ['one more row', oneMore, {}, /in only 1 row,/],
     ['a row less', first.slice(1), {}, /in only 1 row,/],
-    ['a repeated row', [...first, first[0]], {}, /in only 1 row,/],
-    ['a corrected cell', first.with(7, { ...first[7], weight: 1 }), {}, /in only 1 row,/],
-    ['a corrected class', first.with(7, { ...first[7], ill: first[7].ill === 'no' ? 'yes' : 'no' }), {}, /in only 1 row,/],
+    ['a repeated row', [...first, patient(0)], {}, /in only 1 row,/],
+    ['a corrected cell', first.with(7, { ...patient(7), weight: 1 }), {}, /in only 1 row,/],
+    ['a corrected class', first.with(7, { ...patient(7), ill: patient(7).ill === 'no' ? 'yes' : 'no' }), {}, /in only 1 row,/],
     ['99 more rows', patients(0, 499), {}, /in only 99 rows,/],
     ['one more row, a time stamp and a running number', oneMore, { columns }, /in only 1 row,/],
     ['one more row and no target', oneMore, { hasTarget: false }, /in only 1 row,/],
