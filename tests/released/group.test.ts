@@ -11,6 +11,7 @@ import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { like } from './like.ts'
 import { fitCosts, fitPrivately } from './programs/0.4.0/group.ts'
+import { fitNetwork } from './programs/0.4.0/group-run.ts'
 
 const answers = JSON.parse(readFileSync(new URL('./0.4.0/group/answers.json', import.meta.url), 'utf8'))
 const root = tempFolder('released')
@@ -87,5 +88,12 @@ describe('the running sites', slow, () => {
     await withBudget(10, fitPrivately)
     const { spentEpsilon } = JSON.parse(await printed(sites[0].home, 'site', 'show', '--json'))
     expect(spentEpsilon).toBeGreaterThan(1.3 * answers.site.spentEpsilon)
+  })
+
+  it('resume a network with the defaults that it began with', async () => {
+    cpSync(new URL('./0.4.0/group-run', import.meta.url), root, { recursive: true })
+    for (const rank of sites.keys()) running.rules(rank, (rules) => Object.assign(rules, { approve: false, epsilon: null }))
+    await fitNetwork(group, { resume: join(root, 'run') })
+    expect(running.notes[0].at(-1)).toMatch(/^request: train a network .* from step \d+$/)
   })
 })

@@ -24,6 +24,7 @@ import { hashOfRequest, type Place, planRequest } from '../shared/plan-request.t
 import { type RequestFor, request as anyRequest } from '../shared/request.ts'
 import { gather, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
+import { isLegacyRun } from './site-defaults.ts'
 
 /** The options of a run that apply at the coordinator. */
 export type RecordSpec = Pick<JobSpec, 'out' | 'resume' | 'overwrite' | 'restarts' | 'timeoutMs'>
@@ -54,13 +55,14 @@ export async function runAtSites(
       `resume: ${spec.resume} was written for other options, sites or rows — expected the same (or start a new run)`,
     )
   const run = String(saved?.state['run'] ?? newToken())
+  const isLegacy = isLegacyRun(spec.resume)
   const waiting: Patience = {
     signal: options.signal ?? patience.signal,
     timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
     onNote: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onNote(message)),
   }
   const launch = (attempt: LaunchOptions<Job>) =>
-    launchAttempt(attempt, { hub, request, patience: waiting, run, hash, steps: plan.described.steps })
+    launchAttempt(attempt, { hub, request, patience: waiting, run, isLegacy, hash, steps: plan.described.steps })
   const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))
   const { record, results } = await runJob(spec, { ...options, launch }, async () => plan, models)
   return { record, state: results[0]?.state ?? {} }
@@ -72,13 +74,14 @@ interface SiteRun {
   readonly request: RequestFor<'train'>
   readonly patience: Patience
   readonly run: string
+  readonly isLegacy: boolean
   readonly hash: string
   readonly steps: number
 }
 
 /** Carries out one attempt. The checkpoint of the coordinator has no arrays. It names the step that all sites have saved. */
 async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOptions<Job>, shared: SiteRun): Promise<Launched> {
-  const { hub, request, patience, run, hash, steps } = shared
+  const { hub, request, patience, run, isLegacy, hash, steps } = shared
   const names = siteNames(hub)
   const emit = (event: RunEvent): void => onEvent?.(event, 0)
   const manifestPath = checkpoint?.resume && join(checkpoint.resume, 'latest.json')
@@ -110,7 +113,7 @@ async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOpt
             worldSize: names.length,
             programHash: hash,
             perRank: false,
-            state: { run },
+            state: { run, isLegacy },
           })
         })
         emit(

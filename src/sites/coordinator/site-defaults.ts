@@ -1,8 +1,10 @@
-/** The defaults of a training that differ between sites. An option that the user has set always wins. */
+/** The defaults of a training that differ between sites. An option that the user has set always wins. A resumed run of 0.4.0 keeps its own. */
 import { sumOf } from '../../base/sums.ts'
+import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { autoBatchSize, mlpDefaults } from '../../estimators/networks/mlp-options.ts'
 import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { OfferedName } from '../shared/offered.ts'
 import type { SiteTable } from './site-table.ts'
@@ -12,6 +14,12 @@ import type { SiteTable } from './site-table.ts'
  * noise, so one learning rate suits any epsilon and any table, as long as the number of steps is the same.
  */
 const withNoise = { rounds: 10, stepsPerRound: 16, learningRate: 0.02 } as const
+
+/** Whether `resume` has the checkpoint of a run that 0.4.0 has started. */
+export function isLegacyRun(resume: string | undefined): boolean {
+  const dir = resume && checkpointSpec({ resume }).checkpoint?.resume
+  return !!dir && readManifest(dir).state['isLegacy'] !== false
+}
 
 const isPrivate = ({ selection }: SiteTable): boolean => selection.epsilon !== undefined
 
@@ -28,24 +36,26 @@ function effectiveSites({ sizes }: SiteTable): number {
 const privateBatch = (table: SiteTable): number => Math.ceil(table.dataset().rows / effectiveSites(table) / withNoise.stepsPerRound)
 
 /** The default of `globalBatchSize`. @param pooledBatch - Its default for rows in one place */
-export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number): number {
+export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number, isLegacy: boolean): number {
   if (system.kind === 'deep') return Math.max(pooledBatch, table.selection.leastCount * table.sizes.length)
+  if (isLegacy) return pooledBatch
   return isPrivate(table) ? Math.min(pooledBatch, privateBatch(table)) : batchOfSite(table, pooledBatch)
 }
 
 /** Adapts the workload of `tutti run` to the sites. A model that is trained already keeps its small learning rate. */
-export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system: AnySystem): OwnWorkload {
+export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system: AnySystem, isLegacy: boolean): OwnWorkload {
   const { recipe } = workload
+  if (isLegacy && system.kind === 'roles') return { ...workload, epochs: Math.min(10, workload.epochs) }
   if (!isPrivate(table) || workload.model(table.dataset()) instanceof TrainedModel)
-    return { ...workload, recipe: { ...recipe, globalBatchSize: defaultBatch(table, system, recipe.globalBatchSize) } }
+    return { ...workload, recipe: { ...recipe, globalBatchSize: defaultBatch(table, system, recipe.globalBatchSize, isLegacy) } }
   const optimizer = { ...recipe.optimizer, learningRate: withNoise.learningRate }
   return { ...workload, epochs: withNoise.rounds, recipe: { ...recipe, optimizer, globalBatchSize: privateBatch(table) } }
 }
 
 /** The options of an estimator whose defaults differ. */
-export function estimatorDefaults(table: SiteTable, name: OfferedName): object {
+export function estimatorDefaults(table: SiteTable, name: OfferedName, isLegacy: boolean): object {
   const { rounds: maxIter, learningRate: learningRateInit } = withNoise
-  if (!name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
+  if (isLegacy || !name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
   if (isPrivate(table)) return { maxIter, learningRateInit, learningRate: 'cosine', batchSize: privateBatch(table) }
   // The smaller batch of a site has a noisier gradient, so Adam shortens its steps by this factor.
   const factor = Math.sqrt(effectiveSites(table))

@@ -24,7 +24,7 @@ import type { Agreement } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
 import { runAtSites } from './launch-sites.ts'
-import { estimatorDefaults } from './site-defaults.ts'
+import { estimatorDefaults, isLegacyRun } from './site-defaults.ts'
 import { automaticAtSites, needsQuantiles, requireOfferedStep, standIn, summaryOfRanges } from './stand-in.ts'
 import { trainNetwork } from './train-network.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
@@ -130,7 +130,7 @@ export class SiteTable implements EstimatorDelegate {
 
   async fitEstimator<Last extends Estimator<object, unknown>>(given: Last, steps: readonly unknown[], y: unknown, how: FitOptions) {
     const name = requireOfferedEstimator(given.constructor.name)
-    const last = given.withDefaults(estimatorDefaults(this, name))
+    const last = given.withDefaults(estimatorDefaults(this, name, isLegacyRun(how.resume)))
     if ((y ?? how.sampleWeight) !== undefined)
       throw new ConfigError('sites: the coordinator has no rows, so it cannot pass y or sampleWeight (name the target in group.table)')
     const isPrivate = this.selection.epsilon !== undefined

@@ -14,7 +14,7 @@ import { asTokens, pretrainedHash } from '../shared/pretrained.ts'
 import type { AgreedColumn } from '../shared/selection.ts'
 import type { Network, Training } from '../shared/training.ts'
 import { runAtSites } from './launch-sites.ts'
-import { defaultBatch } from './site-defaults.ts'
+import { defaultBatch, isLegacyRun } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 
@@ -35,7 +35,7 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
     metric,
     gradClipNorm,
     gradClipValue,
-    globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64),
+    globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64, isLegacyRun(spec.resume)),
   }
   const job = { kind: 'train', network: networkOf(network), until, ...present(settings) } as unknown as Training['job']
   const request = { ...table.trainingRequest(steps, { ...common, job }), ...(columns && { columns }) }

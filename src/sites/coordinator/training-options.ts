@@ -7,6 +7,7 @@ import { findSystem, isOwnSystem } from '../../systems/index.ts'
 import { defaultOptions, offeredSystem } from '../shared/offered.ts'
 import type { Training } from '../shared/training.ts'
 import type { RecordSpec } from './launch-sites.ts'
+import { isLegacyRun } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 
 /** The sites are the workers, and their owners set their limits. Scores come from the method `score` of the table. */
@@ -28,14 +29,17 @@ export function recordSpec(spec: SpreadOptions): RecordSpec {
 /** A lost site costs little more than this much work, in seconds. */
 const checkpointSeconds = 10
 
-type Given = Pick<TrainSpec, 'seed' | 'systemOptions' | 'checkpointEverySeconds'>
+type Given = Pick<TrainSpec, 'resume' | 'seed' | 'systemOptions' | 'checkpointEverySeconds'>
 
 /** @throws {ConfigError} unless the sites offer the system */
 export function commonTraining(spec: Given, named: string | AnySystem, { sizes, selection }: SiteTable): Omit<Training, 'job'> {
   const found = findSystem(named)
   if (!isOwnSystem(found)) throw new ConfigError(`sites: ${found.id} is not built in, and no code is sent to a site`)
   const system = offeredSystem(found.id)
-  const systemOptions = { ...defaultOptions(system, sizes.length, selection.leastCount), ...present(spec.systemOptions ?? {}) }
+  const systemOptions = {
+    ...defaultOptions(system, sizes.length, selection.leastCount, isLegacyRun(spec.resume)),
+    ...present(spec.systemOptions ?? {}),
+  }
   const { seed = 1, checkpointEverySeconds = checkpointSeconds } = spec
   return { system: system.id, systemOptions: systemOptions as Training['systemOptions'], seed, checkpointEverySeconds }
 }

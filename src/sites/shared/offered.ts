@@ -50,13 +50,14 @@ function fixedOptions({ family }: AnySystem, sites: number): Readonly<Record<str
   return family === 'boosting' ? { parallel: 'rows', loss: 'auto' } : { aggregate: 'all-reduce', allReduce: 'auto', threshold: 0 }
 }
 
-/** The defaults that differ between sites. */
-export function defaultOptions(system: AnySystem, sites: number, leastCount: number): Record<string, unknown> {
+/** The defaults that differ between sites. @param isLegacy - Gives those of 0.4.0 */
+export function defaultOptions(system: AnySystem, sites: number, leastCount: number, isLegacy: boolean): Record<string, unknown> {
   const usual = resolveOptions(system, {})
   // With the μ of its paper, `fl-fedprox` would hardly move a network in one epoch.
-  if (system.family === 'federated') return { clients: sites, share: 1, epochs: 1, ...(Number(usual['mu']) > 0 && { mu: 0.01 }) }
+  if (system.family === 'federated')
+    return { clients: sites, share: 1, epochs: 1, ...(!isLegacy && Number(usual['mu']) > 0 && { mu: 0.01 }) }
   // The outer momentum of the DiLoCo paper makes the steps seven times as long, which costs accuracy on tables.
-  if ('outerMomentum' in usual) return { outerMomentum: 0.5 }
+  if (!isLegacy && 'outerMomentum' in usual) return { outerMomentum: 0.5 }
   return 'minRows' in usual ? { minRows: Math.max(leastCount, Number(usual['minRows'])) } : {}
 }
 

@@ -15,7 +15,7 @@ import { automatic } from '../../../run/options/spec.ts'
 import { deliverAfterRun, runNameOf } from '../../../sites/coordinator/deliver.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/group-network.ts'
-import { workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
+import { isLegacyRun, workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
 import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
 import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
@@ -55,7 +55,7 @@ export async function runAtSites(
   const table = await group.siteTable(data, { target: String(target), task, ignore: ignore?.flat().map(String), epsilon })
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
   const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
-  const workload = workloadAtSites(table, pooled, system)
+  const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
   group.hub.runName = runNameOf(dir)
