@@ -12,6 +12,8 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/ --minutes \S+/, ''],
   [/^(fit (?!.*--estimator [\w-]+( |$))(?!--resume).*)/, '$1 --trials 2'],
   [/^(fit (?!.*--(estimator|time) ).* --trials 2)$/, '$1 --estimator decision-tree'],
+  [/^fit .*--estimator random-forest /, '$&--set n-estimators=5 '],
+  [/--estimator hist-gradient-boosting /, '$&--set max-iter=5 '],
   [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|quest|cifar10)) /, '$1 --rows 1000 '],
