@@ -67,12 +67,15 @@ function filesLeftOut(set: string | undefined): readonly string[] {
 
 const leftOut = filesLeftOut(process.env.TUTTI_TESTS)
 
+/** Many slow tests wait for a timeout or a server, and another file can use their core meanwhile. */
+const waitingWorkers = process.env.TUTTI_TESTS === 'slow' ? 1 : 0
+
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
   const exclude = [...(test.exclude ?? []), ...leftOut]
   // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   // Node 20 has no `using` declarations, so sources are lowered as in the build.
-  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 60_000, ...test, exclude, env } }
+  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 90_000, ...test, exclude, env } }
 }
 
 // Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.
@@ -80,7 +83,7 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
 export default defineConfig({
   test: {
     // More would not help, because many tests start several workers of their own.
-    maxWorkers: Math.max(2, Math.min(4, availableParallelism())),
+    maxWorkers: Math.max(2, Math.min(4, availableParallelism() + waitingWorkers)),
     // Otherwise each project of each run would compile the same sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: '.build/modules' },
     projects: [

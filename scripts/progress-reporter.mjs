@@ -1,6 +1,7 @@
 // A reporter for Vitest that scripts/test.mjs uses. It prints each failure when it happens, and a line after each tenth of the files.
 // It records the time and the outcome of each file, and writes the counts to .build/counts-SET.json.
 import { writeFileSync, writeSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { relative, sep } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { at, root } from './project.mjs'
@@ -28,12 +29,15 @@ export default class ProgressReporter {
   #files = 0
   #done = 0
   #runsWholeFiles = true
+  /** The budgets are seconds of one core, and more files than cores may run at once. */
+  #coresPerFile = 1
   /** The start time of each file that has not ended, in ms. */
   #running = new Map()
   #counts = { passed: 0, failed: 0, skipped: 0, failedOutsideFiles: false }
 
   onInit(vitest) {
     this.#runsWholeFiles = vitest.config.testNamePattern === undefined
+    this.#coresPerFile = Math.min(1, availableParallelism() / vitest.config.maxWorkers)
   }
 
   onTestRunStart(files) {
@@ -59,7 +63,8 @@ export default class ProgressReporter {
     if (file.errors().length > 0) this.#fail(file.moduleId, 'loading or a hook', file.errors())
     if (this.#runsWholeFiles) rememberOutcome({ kind: 'file', name, set }, file.state() !== 'failed')
     const ms = performance.now() - this.#running.get(file.moduleId)
-    recordTime(set, name, ms / 1000, file.diagnostic().collectDuration / 1000)
+    const inSeconds = (ms) => (this.#coresPerFile * ms) / 1000
+    recordTime(set, name, inSeconds(ms), inSeconds(file.diagnostic().collectDuration))
     this.#running.delete(file.moduleId)
     const tenths = (done) => Math.floor((10 * done) / this.#files)
     if (tenths(this.#done) < tenths(++this.#done)) print(`  ${this.#done} of ${this.#files} files (${process.uptime().toFixed(0)} s)`)
