@@ -7,9 +7,10 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { data, LogisticRegression, Pipeline } from '../../dist/index.js'
+import { data, LogisticRegression, openGroup, Pipeline } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { withWarnings } from '../estimators/with-warnings.ts'
+import { formClinics, RunningSites } from '../sites/clinics.ts'
 import { startRelay } from '../sites/relay.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -166,6 +167,18 @@ describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
     expect((await data.readFile(address(), { query: all })).hash).toBe((await data.readFile(file)).hash)
     const { stdout, stderr } = await tutti('predict', model, address(), '--query', all)
     expect([stdout, stderr]).toEqual([(await tutti('predict', model, file)).stdout, 'read 1,200 rows from postgres\n'])
+  })
+
+  it('gives sites their rows, and their logs no password', async () => {
+    const tables = { customers: { file: address(), query: all, columns: ['age', 'stays'] } }
+    const local = await formClinics(join(home, 'group'), undefined, { tables })
+    await using group = await openGroup(local.name, { home: local.home, onNote() {} })
+    await using _ = new RunningSites(local)
+    expect((await group.table('customers')).rows).toBe(3 * 1200)
+    vi.stubEnv('TUTTI_HOME', local.sites[0].home)
+    const { stdout } = await tutti('site', 'show', '--json').finally(vi.unstubAllEnvs)
+    expect(stdout).toContain('postgresql://')
+    expect(stdout + readFileSync(join(local.sites[0].dir, 'log.jsonl'), 'utf8')).not.toContain('23cret')
   })
 
   it.each(['sslmode=require', 'ssl=true'])('refuses to work without TLS for %s', async (setting) => {

@@ -56,7 +56,7 @@ describe('with differential privacy', slow, () => {
     expect(stepsAt(length).steps).toBeGreaterThan(20 * Math.ceil(1 / stepsAt(length).sampleRate))
   })
 
-  it('trains and scores with the whole budget', async () => {
+  it('trains and scores with the whole budget, which covers all tables', async () => {
     const local = await formClinics(join(now.root, 'whole'), undefined, { epsilon: 3 })
     await using group = await openGroup(local.name, { home: local.home, onNote() {} })
     await using sites = new RunningSites(local)
@@ -65,6 +65,8 @@ describe('with differential privacy', slow, () => {
     const model = await new Pipeline(['auto', new LogisticRegression({ maxIter: 2 })]).fit(rows)
     await rows.score(model)
     await expect(rows.score(model)).rejects.toThrow(/its privacy budget is 3/)
+    for (const rank of [0, 1, 2]) sites.rules(rank, ({ tables }) => Object.assign(tables, { other: tables.patients }))
+    await expect((await group.table('other', { target: 'stroke', epsilon: 3 })).score(model)).rejects.toThrow(/its privacy budget is 3/)
   })
 
   it('refuses a run above the budget, also after a restart of the site', async () => {

@@ -53,5 +53,9 @@ export function readSets(dir: string, { id }: Use): RowSet[] {
   const index = JSON.parse(bytes.toString('utf8', 0, end)) as [SetName, number[]][]
   const words = new Int32Array(new Uint8Array(bytes.subarray(end + 1)).buffer)
   let at = 0
-  return index.map(([name, lengths]) => ({ name, sketches: lengths.map((length) => words.subarray(at, (at += length))) }))
+  function next(length: number): Int32Array {
+    at += length
+    return words.subarray(at - length, at)
+  }
+  return index.map(([name, lengths]) => ({ name, sketches: lengths.map(next) }))
 }
