@@ -27,7 +27,16 @@ const buckets = { table: 1024, group: 64 }
 
 const missing = 1
 
-export function rowSetsOf(selection: Selection, table: OwnTable, { train, test }: Selected): RowSet[] {
+/** A fit has several requests for the same rows, so each table keeps its last sets. */
+const lastSets = new WeakMap<OwnTable, { readonly key: string; readonly sets: readonly RowSet[] }>()
+
+export function rowSetsOf(selection: Selection, table: OwnTable, selected: Selected): readonly RowSet[] {
+  const key = JSON.stringify([selection.columns, selection.target, selection.heldOut])
+  if (lastSets.get(table)?.key !== key) lastSets.set(table, { key, sets: sketchSets(selection, table, selected) })
+  return lastSets.get(table)!.sets
+}
+
+function sketchSets(selection: Selection, table: OwnTable, { train, test }: Selected): RowSet[] {
   const { columns, target } = selection
   const rows = new Int32Array(train.length + test.length)
   rows.set(train)
