@@ -23,7 +23,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti suite /, 'tests/suite runs the preset smoke'],
   [/ --environment gym:/, 'needs Python; tests/systems/reinforcement/gymnasium.test.ts runs such commands'],
   [
-    /^tutti (site |group (?!demo --data examples.*--out)|.*--group )/,
+    /^tutti (site |predict FOLDER |group (?!demo --data examples.*--out)|.*--group )/,
     'needs owners; tests/sites and tests/hosts/sites.test.ts run such commands',
   ],
   [/(https|s3|postgres):\/\/|^sqlite3 |^curl |^MLFLOW|(^tutti|--) serve /, 'needs a server; tests/connections runs such commands'],
