@@ -1,6 +1,6 @@
 import { askedColumns, type TrainedColumns } from './column-block.ts'
 import { looseName } from './column-places.ts'
-import { lackingColumns } from './table.ts'
+import { lackingColumns } from './column-names.ts'
 
 /** An error lists at most this many keys. */
 const mostKeys = 1000

@@ -5,7 +5,8 @@ import { applySteps, densePieces } from './apply-steps.ts'
 import { denseWriter } from './feature-writer.ts'
 import { type Fitted, outputNames } from './fitted.ts'
 import type { Step } from './rule.ts'
-import { type Column, type ColumnInfo, matchColumns, type Table, type TableRows, tableOf, uniqueNames } from './table.ts'
+import { uniqueNames } from './column-names.ts'
+import { type Column, type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from './table.ts'
 
 /** The output of a transformer: rows, or all their numbers in one flat array, such as the predictions of a model. */
 export type TransformedRows = TableRows | readonly number[] | Float32Array | Float64Array

@@ -1,6 +1,7 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
 import { cellFault } from '../cell-fault.ts'
 import { numbersAmong } from '../readers/table-options.ts'
+import { lackingColumns, uniqueNames } from './column-names.ts'
 import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
@@ -11,9 +12,8 @@ import { missingWords } from '../readers/table-columns.ts'
 import { warnOnce } from '../../base/warn.ts'
 import { anyCaseFinder, findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
-import { faultText, listed, shownText, brief } from '../../base/text/fault-text.ts'
-import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
-import { nearestName } from '../../base/nearest-name.ts'
+import { faultText, shownText, brief } from '../../base/text/fault-text.ts'
+import { ConfigError, type DataError, ShapeError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { warningOfRounding, withZeros } from './lost-digits.ts'
 import { remembered } from './remembered.ts'
@@ -195,20 +195,6 @@ function placeNames(width: number): readonly string[] {
   return lastPlaceNames
 }
 
-/** Makes column names unique: the second `a` becomes `a.1`. */
-export const uniqueNames = remembered((names: readonly string[]): readonly string[] => {
-  const taken = new Set<string>()
-  const next = new Map<string, number>()
-  return names.map((name) => {
-    let unique = name
-    let i = next.get(name) ?? 1
-    for (; taken.has(unique); i++) unique = `${name}.${i}`
-    taken.add(unique)
-    next.set(name, i)
-    return unique
-  })
-})
-
 /**
  * Returns a view of `table` with the columns and category codes of `like`. Columns are matched by name, or by position if either side has
  * no names. New categories get codes after the known ones. Extra columns are left out.
@@ -253,15 +239,6 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
       return translate ? values.map((value, i) => (Number.isNaN(value) ? value : translate(value, start + i))) : values
     },
   }
-}
-
-export function lackingColumns(table: string, absent: readonly string[], expected: readonly string[], got: readonly string[]): DataError {
-  const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent)}`
-  const known = new Set(expected)
-  const unused = got.filter((name) => !known.has(name))
-  const nearest = nearestName(absent[0], unused)
-  const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0]}`
-  return new DataError(faultText(`data: ${table} lacks ${which}`, listed(expected), listed(got), fix))
 }
 
 /** Whether both lists have the same columns of plain numbers. This shortcut matters for sparse rows with very many columns. */
