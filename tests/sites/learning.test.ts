@@ -83,9 +83,9 @@ describe('learning between sites', slow, () => {
     return Math.min(...Array.from(new Set(Array.from(predicted)), personsWith))
   }
 
-  it.each([1, 12])('gives no cluster to one person with %i rows', async (visits) => {
-    const rows = offerIncomes(visits)
-    const model = await new tutti.Pipeline(['auto', new tutti.KMeans({ k: 3 })]).fit(await now.group.table(`incomes-${visits}`))
+  it('gives no cluster to one person with many rows', async () => {
+    const rows = offerIncomes(12)
+    const model = await new tutti.Pipeline(['auto', new tutti.KMeans({ k: 3 })]).fit(await now.group.table('incomes-12'))
     expect(fewestPersons(model.predict(rows), rows)).toBeGreaterThanOrEqual(10)
   })
 

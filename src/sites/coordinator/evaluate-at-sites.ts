@@ -26,7 +26,7 @@ interface EvaluateOptions extends Pick<TableOptions, 'target' | 'test' | 'epsilo
 
 /** Whether the model was fitted on the scored rows. */
 const seenTexts = {
-  no: 'Its fit held out the same rows.',
+  no: 'Its fit held out the same rows, unless the tables have changed since.',
   yes: 'It was fitted on this table, so it has probably seen these rows, and the score is too good.',
   unknown: 'If it was fitted on some of these rows, the score is too good.',
 } as const

@@ -1,5 +1,6 @@
 /** The questions that depend on the rows of a site. Their ids leave, so they are keyed with its secret. */
 import { groupBy } from '../../base/group-by.ts'
+import { foldCase } from '../../data/spellings.ts'
 import type { RequestFor } from '../shared/request.ts'
 import type { Description, Selection } from '../shared/selection.ts'
 import { hexOf } from './approvals.ts'
@@ -24,7 +25,7 @@ export function wordsIn({ columns, classes = [] }: Description, request: Request
     if (!words) return []
     const declared = new Set(declaredWords(table.column(column)))
     const all = [...new Set([...words, ...(column === target ? classes : [])])].filter((word) => !declared.has(word))
-    return all.map((word) => ({ id: hexOf(secret, request.table, column, word.toLowerCase()), column, word }))
+    return all.map((word) => ({ id: hexOf(secret, request.table, column, foldCase(word)), column, word }))
   })
 }
 

@@ -25,7 +25,7 @@ function approvalsFor(dir: string, needs: readonly Need[]): (Question | undefine
   })
 }
 
-export function notAllowed<Kind extends Need>(dir: string, needs: readonly Kind[]): Kind[] {
+function notAllowed<Kind extends Need>(dir: string, needs: readonly Kind[]): Kind[] {
   const approvals = approvalsFor(dir, needs)
   return needs.filter((_, at) => !approvals[at])
 }

@@ -26,3 +26,15 @@ it('counts the rows without a person as one person', async () => {
   const visits = await OwnTable.open({ file, columns: ['age'], person: 'name', ranges: {}, read: {} })
   expect(visits.countPersons([0, 1, 2, 3, 4])).toBe(3)
 })
+
+it('lets no earlier export decide which rows are held out under a privacy budget', async () => {
+  async function heldOutOf(batch: number, memory: string): Promise<Int32Array> {
+    const file = join(root, `${batch}.csv`)
+    writeFileSync(file, ['age,batch', ...Array.from({ length: 200 }, (_, row) => `${row % 70},${batch}`)].join('\n'))
+    const own = await OwnTable.open({ file, columns: ['age'], ranges: {}, read: {} })
+    own.recallExports(join(root, memory))
+    return own.select({ columns: [{ name: 'age' }], heldOut: 2, epsilon: 1 } as Selection, 'north', new Uint8Array(32)).test
+  }
+  await heldOutOf(1, 'old')
+  expect(await heldOutOf(2, 'old')).toEqual(await heldOutOf(2, 'new'))
+})

@@ -127,7 +127,9 @@ export class OwnTable {
     const words = target && (epsilon === undefined ? target.classes : this.#ownClasses(target))
     const targets = target && this.valuesOf({ name: target.name, words })
     const usable = Int32Array.from(upTo(this.ids.length)).filter((row) => !targets || !Number.isNaN(targets[row]))
-    const ids = this.persons ?? this.#firstIds ?? this.ids
+    // Whether an export is recognised depends on all its rows. With differential privacy, one row must not move the others.
+    const recalled = epsilon === undefined ? this.#firstIds : undefined
+    const ids = this.persons ?? recalled ?? this.ids
     const salt = crc32(site)
     const lots = epsilon === undefined ? ids.map((id) => word(id, 2, salt, 0)) : encrypted(ids, secret)
     const isHeldOut = (row: number): boolean => lots[row]! % 10 < heldOut

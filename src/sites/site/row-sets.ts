@@ -1,5 +1,6 @@
 /** The sets of rows over which the results of a job are sums. Each column stands alone, so that a time stamp cannot hide a small change. */
 import { crc32 } from 'node:zlib'
+import { foldCase } from '../../data/spellings.ts'
 import type { Selection } from '../shared/selection.ts'
 import type { OwnTable, Selected } from './own-table.ts'
 import { addHash, emptySketch, mixed, type Sketch } from './sketch.ts'
@@ -64,7 +65,7 @@ function sketchSets(selection: Selection, table: OwnTable, { train, test }: Sele
       if (!target?.classes) continue
       const byClass = groups(target.classes.length, (at) => labels[at]!)
       for (const [at, label] of target.classes.entries())
-        sets.push({ name: { ...name, label: label.toLowerCase() }, sketches: byClass.slice(2 * at, 2 * at + 2) })
+        sets.push({ name: { ...name, label: foldCase(label) }, sketches: byClass.slice(2 * at, 2 * at + 2) })
     }
   }
 
@@ -86,7 +87,7 @@ function sketchSets(selection: Selection, table: OwnTable, { train, test }: Sele
 
 /** The codes of words differ between jobs, so the words themselves are hashed. */
 function hashesOf(length: number, valueAt: (at: number) => number, words: readonly string[] | undefined): Uint32Array {
-  const ofWords = words?.map((word) => crc32(word.toLowerCase()))
+  const ofWords = words?.map((word) => crc32(foldCase(word)))
   const numbers = new Float32Array(length).map((_, at) => valueAt(at))
   return new Uint32Array(numbers.buffer).map((bits, at) => (Number.isNaN(numbers[at]) ? missing : (ofWords?.[numbers[at]!] ?? bits)))
 }
