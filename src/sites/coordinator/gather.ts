@@ -101,7 +101,7 @@ async function runAttempt(hub: Hub, request: Request, options: GatherOptions): P
   /** The sites take their turns together, so each has at most one message here. */
   const turns = new Map<string, { readonly message: Turn; readonly bytes: number }>()
   const saved = new Map<number, Set<string>>()
-  let [hasProgress, isFinished] = [false, false]
+  let [hasProgress, isFinished, isRefused] = [false, false, false]
 
   /** @returns the results, after the last turn */
   function takeTurn(): Done[] | undefined {
@@ -164,10 +164,13 @@ async function runAttempt(hub: Hub, request: Request, options: GatherOptions): P
     })
     isFinished = !results.some(({ usage }) => usage?.interrupted)
     return results
+  } catch (error) {
+    isRefused = isRefusal(error)
+    throw error
   } finally {
     ended.abort()
     hub.listener = {}
-    hub.send(names, { type: 'end', attempt, isFinished })
+    hub.send(names, { type: 'end', attempt, isFinished, isRefused })
   }
 }
 

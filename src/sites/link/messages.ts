@@ -89,7 +89,7 @@ export const fromCoordinator = v.variant('type', [
   message('commit', { attempt, step: count }),
   /** Asks the workers to save and stop. */
   message('stop', { attempt }),
-  message('end', { attempt, isFinished: v.boolean() }),
+  message('end', { attempt, isFinished: v.boolean(), isRefused: v.optional(v.boolean()) }),
 ])
 
 export type FromSite = v.InferOutput<typeof fromSite>

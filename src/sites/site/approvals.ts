@@ -31,11 +31,11 @@ export interface Question extends Readonly<v.InferOutput<typeof details>> {
   readonly text: string
 }
 
-/** A question that is asked again is open, and also keeps its last state. Only a plan stays refused. */
+/** A question that is asked again is open, and also keeps its last state. */
 const states = ['open', 'approved', 'withdrawn', 'refused'] as const
 export type State = (typeof states)[number]
 
-const pathOf = (dir: string, id: string, ending: State | 'json'): string => join(dir, 'approvals', `${id}.${ending}`)
+const pathOf = (dir: string, id: string, ending: State | 'json' | 'due'): string => join(dir, 'approvals', `${id}.${ending}`)
 
 export const hexOf = (...parts: readonly (string | Uint8Array)[]): string => Buffer.from(hashOf(...parts)).toString('hex')
 
@@ -43,6 +43,17 @@ export const hexOf = (...parts: readonly (string | Uint8Array)[]): string => Buf
 export const shortId = ({ id }: Question): string => id.slice(0, 6)
 
 export const hasState = (dir: string, { id }: Question, state: State): boolean => existsSync(pathOf(dir, id, state))
+
+/** The coordinator is owed the answer to a question until its request is approved, or until any site has refused it. */
+export function setAnswerDue(dir: string, { id }: Question, isDue: boolean): void {
+  makePrivateFolder(join(dir, 'approvals'))
+  if (isDue) replaceFile(pathOf(dir, id, 'due'), new Uint8Array(0))
+  else rmSync(pathOf(dir, id, 'due'), { force: true })
+}
+
+/** Whether the owner has refused a question while no request was waiting for the answer. */
+export const hasKeptRefusal = (dir: string, question: Question): boolean =>
+  existsSync(pathOf(dir, question.id, 'due')) && !hasState(dir, question, 'open')
 
 const readDetails = (dir: string, id: string) => (existsSync(pathOf(dir, id, 'json')) ? readChecked(details, pathOf(dir, id, 'json')) : {})
 
@@ -82,9 +93,10 @@ export function decisionsIn(dir: string): Decision[] {
   return [...decided('withdrawn'), ...decided('approved')].sort((a, b) => (b.question.turn ?? 0) - (a.question.turn ?? 0))
 }
 
-/** Gives a question one state, or none. The site continues when a question is no longer open, so that file goes last. */
-export function settle(dir: string, question: Question, next: State | undefined): void {
-  if (next) writeQuestion(dir, question, next)
+/** Gives a question one state. The site continues when a question is no longer open, so that file goes last. */
+export function settle(dir: string, question: Question, next: State): void {
+  writeQuestion(dir, question, next)
+  if (next === 'approved') setAnswerDue(dir, question, false)
   for (const state of states.toReversed()) if (state !== next) rmSync(pathOf(dir, question.id, state), { force: true })
 }
 
@@ -100,7 +112,7 @@ export function answer(dir: string, typed: string, isYes: boolean): Question {
   const turn = 1 + (decisionsIn(dir)[0]?.question.turn ?? 0)
   const implied = questionsIn(dir, 'approved').find((each) => each.id === question.implies && each.isImplied)
   if (implied && !isYes) settle(dir, implied, 'withdrawn')
-  settle(dir, { ...question, turn, isImplied: false }, next !== 'refused' || question.plan ? next : undefined)
+  settle(dir, { ...question, turn, isImplied: false }, next)
   if (next === 'withdrawn') log()
   return question
 }

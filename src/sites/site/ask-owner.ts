@@ -2,7 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { hasPassed } from '../link/calendar.ts'
-import { decisionsIn, hasState, hexOf, type Question, questionsIn, shortId, writeQuestion } from './approvals.ts'
+import {
+  decisionsIn,
+  hasKeptRefusal,
+  hasState,
+  hexOf,
+  type Question,
+  questionsIn,
+  setAnswerDue,
+  shortId,
+  writeQuestion,
+} from './approvals.ts'
 import { readRules, refuseUnless } from './rules.ts'
 import type { Task } from './task.ts'
 
@@ -44,6 +54,22 @@ export function putQuestion({ dir, note }: Task, question: Question): void {
   note(`a request waits for you: ${question.text}. To allow it, run: tutti site approve ${shortId(question)}`)
 }
 
+/** A refusal ends one request. If that request is repeated, the owner is asked again. */
+async function awaitAnswer(task: Task, question: Question, needs: readonly Need[]): Promise<void> {
+  const { attempt, dir, note } = task
+  const id = shortId(question)
+  try {
+    if (hasKeptRefusal(dir, question)) return note(`you have refused this request. To allow it after all, run: tutti site approve ${id}`)
+    setAnswerDue(dir, question, true)
+    putQuestion(task, question)
+    attempt.send({ type: 'waiting', reason: `its owner must approve the request ${id}` })
+    // The owner may approve a plan instead.
+    while (hasState(dir, question, 'open') && notAllowed(dir, needs).length > 0) await sleep(200, undefined, { signal: attempt.signal })
+  } finally {
+    if (!attempt.signal.aborted || attempt.isRefused) setAnswerDue(dir, question, false)
+  }
+}
+
 /**
  * @param questionOf - Builds the question for the needs that are not allowed yet
  * @returns the approvals on which the request relies
@@ -57,13 +83,7 @@ export async function askOwner<Kind extends Need>(
   const { attempt, dir, rules } = task
   if (!rules.approve || needs.length === 0) return []
   const missing = notAllowed(dir, needs)
-  if (missing.length > 0) {
-    const question = questionOf(missing)
-    putQuestion(task, question)
-    attempt.send({ type: 'waiting', reason: `its owner must approve the request ${shortId(question)}` })
-    // The owner may approve a plan instead.
-    while (hasState(dir, question, 'open') && notAllowed(dir, missing).length > 0) await sleep(200, undefined, { signal: attempt.signal })
-  }
+  if (missing.length > 0) await awaitAnswer(task, questionOf(missing), missing)
   const approvals = [...new Set(approvalsFor(dir, needs))]
   refuseUnless(
     approvals.every((each) => each !== undefined),

@@ -107,6 +107,7 @@ class SiteServer implements AsyncDisposable {
     else if (message.attempt !== this.#attempt?.start.attempt) return
     else if (message.type !== 'end') this.#attempt.receive(message)
     else {
+      this.#attempt.isRefused = message.isRefused === true
       this.#attempt.end()
       if (message.isFinished) this.#onFinished?.()
     }

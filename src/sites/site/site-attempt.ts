@@ -25,6 +25,8 @@ export class SiteAttempt {
   onCommand: (message: OfType<FromCoordinator, 'commit' | 'stop'>) => void = () => {}
   /** Each runs before every message, and throws if nothing but a refusal may leave. */
   readonly guards: (() => void)[] = []
+  /** Whether the attempt has ended because a site refused it. */
+  isRefused = false
   readonly #line: Line
   readonly #watch: Watcher | undefined
   readonly #end = new AbortController()
