@@ -1,5 +1,5 @@
 /** The scores, warnings and reports of the commands of a group. */
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
@@ -104,7 +104,8 @@ describe('the commands of a group', slow, () => {
     for (const rank of [0, 1, 2]) sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { ranges }))
     const fitted = await command('private', ...fit, '--epsilon', '2', '--json')
     expect(JSON.parse(fitted.stdout)).toMatchObject({ noise: { epsilon: 2 }, interval: { length: 2 }, siteScores: [] })
-    expect(existsSync(join(root, 'private', 'confusion.svg'))).toBe(false)
+    expect(JSON.parse(fitted.stdout).confusion).toMatchObject([{ length: 2 }, { length: 2 }])
+    expect(readFileSync(join(root, 'private', 'confusion.svg'), 'utf8')).toContain('with noise')
     const run = await command('network', 'run', ...table, '--model', 'mlp:4', '--epsilon', '2')
     expect(run.stdout).toMatch(/test accuracy \d+ % to \d+ % \(with noise\)/)
     for (const { page } of [fitted, run]) expect(page).toMatch(/epsilon 2.*Accuracy, with noise/s)

@@ -7,6 +7,8 @@ import { colours, greys, image, narrow, roomFor, shortened } from '../../base/ch
 /** With more classes, zeros are left out. */
 const fewClasses = 4
 
+export const matrixTitle = 'True (rows) and predicted classes'
+
 /**
  * Draws a confusion matrix as an SVG image. Rows are true classes and columns are predictions. The darker a cell, the larger its fraction
  * of the true class.
@@ -16,6 +18,10 @@ const fewClasses = 4
  * ```
  */
 export function confusionMatrix(truth: Truth, answers: ArrayLike<Label>, options: ConfusionOptions = {}): string {
+  return titledMatrix(matrixTitle, truth, answers, options)
+}
+
+export function titledMatrix(title: string, truth: Truth, answers: ArrayLike<Label>, options: ConfusionOptions): string {
   const labels = options.labels ?? pairsOf('confusionMatrix', truth, answers, options).labels
   const counts = count(truth, answers, { ...options, labels })
   const shares = count(truth, answers, { ...options, labels, normalize: 'true' })
@@ -48,8 +54,5 @@ ${(value !== 0 || !isSmall) && html`<text x="${middle(column)}" y="${y + cell.he
 ${cells}`
   })
   const width = margin + names.length * cell.width + (isTurned ? Math.max(0, margin * 0.7 - cell.width / 2) : 0) + 12
-  return image(Math.max(narrow, Math.ceil(width)), Math.ceil(top + names.length * cell.height + 12), 'True (rows) and predicted classes', [
-    ...heads,
-    ...rows,
-  ])
+  return image(Math.max(narrow, Math.ceil(width)), Math.ceil(top + names.length * cell.height + 12), title, [...heads, ...rows])
 }

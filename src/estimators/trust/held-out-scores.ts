@@ -17,7 +17,7 @@ interface Scored {
   readonly persons?: number | undefined
   /**
    * Present if the accuracy has the noise of differential privacy, with this standard deviation. `interval` and `lead` include it.
-   * The lists `cells`, `support` and `hits` are then empty.
+   * The lists `cells`, `support` and `hits` are then rough estimates.
    */
   readonly noise?: { readonly epsilon: number; readonly deviation: number }
 }

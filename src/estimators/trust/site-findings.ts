@@ -32,6 +32,6 @@ export function noiseText({ noise, persons }: Scores): string {
     `The sites have added noise for differential privacy at epsilon ${epsilon}, with a standard deviation of ${formatNumber(100 * deviation, 2)} points.`,
     'The interval includes it.',
     ...(persons === undefined ? [] : ['Each person has the same weight.']),
-    'There are no scores for single classes, because they would need more noise.',
+    'The scores of single classes are not shown, because they have more noise.',
   ].join(' ')
 }

@@ -133,7 +133,7 @@ export class FitFolder {
     const nameOf = namesInFile(fit.parts.all)
     const importances = fit.importances.map(({ column, importance }) => ({ column: nameOf(column), importance }))
     const pictures = [
-      fit.scores?.task === 'classes' && !fit.scores.noise && this.#write('confusion.svg', confusionChart(fit.scores)),
+      fit.scores?.task === 'classes' && this.#write('confusion.svg', confusionChart(fit.scores)),
       importances.length > 0 && this.#write('importance.svg', importanceChart(importances)),
     ]
     this.#files.pictures.push(...pictures.filter((path) => typeof path === 'string'))

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { slow } from '../../../tests/slow.ts'
 import { type Rng, rng } from '../../base/rng.ts'
+import { sumOf } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
 import { verdictOf } from '../../estimators/trust/verdict.ts'
 import { noisyScores, noisyTerm } from './noisy-scores.ts'
@@ -47,12 +48,11 @@ describe('a score with noise', slow, () => {
   )
 
   it('has a cautious interval near 1, where it can miss only on one side', () => {
-    // This seed gives 199.
     expect(trials(5, 0.97).filter(({ interval: [low, high] }) => low <= 0.97 && 0.97 <= high).length).toBeGreaterThanOrEqual(190)
   })
 
   it('keeps a wide interval if the noise moves it far above 1', () => {
-    const { accuracy, interval } = noisyScores({ classes, epsilon: 1, heldOut: 2 }, [200, 800, 500, 400, 400], [50, 50, 50, 50])
+    const { accuracy, interval } = noisyScores({ classes, epsilon: 1, heldOut: 2 }, [200, 800, 500, 400, 400, 0, 0, 0, 0], [50, 50, 50, 50])
     expect([accuracy, ...interval]).toEqual([1, expect.closeTo(0.85, 1), 1])
   })
 
@@ -63,17 +63,42 @@ describe('a score with noise', slow, () => {
     expect(count('better', trials(5, 0.8))).toBeGreaterThanOrEqual(190)
   })
 
-  it('hides a person with any number of rows behind the noise that the ledger counts', () => {
-    const [person, none] = [drawn(rng(1, 0), 1, 1, 12), drawn(rng(1, 0), 0, 1, 1)]
-    for (const [heldOut, test, train] of [
-      [2, person, none],
-      [2, none, person],
-      [0, person, person],
-    ] as const) {
-      const scoring = { classes, epsilon: 2, heldOut }
-      const change = Math.hypot(...noisyTerm(scoring, test, train, { normal: () => 0 }).slice(2))
-      for (const noise of noisyTerm(scoring, none, none, { normal: () => 1 }).slice(2))
-        expect(noise / change).toBeCloseTo(scoringCost(2).noise, 9)
+  it('has whole counts that agree with its rows and its accuracy', () => {
+    for (const { cells, support, hits, rows, accuracy } of trials(1, 0.8, 3)) {
+      expect(cells.every((cell) => Number.isInteger(cell.rows) && cell.rows > 0)).toBe(true)
+      expect([sumOf(support), sumOf(hits)]).toEqual([rows, Math.round(accuracy * rows)])
     }
+  })
+
+  it('has the true confusion matrix if the noise is 0', () => {
+    const scoring = { classes: ['a', 'b', 'c'], epsilon: 1, heldOut: 2 }
+    const test = { truth: [0, 0, 0, 1, 2, 2], predicted: [0, 0, 1, 1, 0, 0], persons: upTo(6).map((row) => [row]) }
+    expect(noisyScores(scoring, noisyTerm(scoring, test, test, { normal: () => 0 }), [6]).cells).toEqual([
+      { truth: 0, predicted: 0, rows: 2 },
+      { truth: 1, predicted: 1, rows: 1 },
+      { truth: 0, predicted: 1, rows: 1 },
+      { truth: 2, predicted: 0, rows: 2 },
+    ])
+  })
+
+  it.each([2, 3, 7])('hides a person with any rows behind the noise that the ledger counts, with %d classes', (count) => {
+    const none = drawn(rng(1, 0), 0, 1, 1)
+    /** The changes by one person in each part of the rows. The ledger allows 1. */
+    function changes(truth: number[], predicted: number[]): number[] {
+      const person = { truth, predicted, persons: [upTo(truth.length)] }
+      const parts = [
+        [2, person, none],
+        [2, none, person],
+        [0, person, person],
+      ] as const
+      return parts.map(([heldOut, test, train]) => {
+        const scoring = { classes: upTo(count).map(String), epsilon: 2, heldOut }
+        const noise = noisyTerm(scoring, none, none, { normal: () => 1 })
+        const change = noisyTerm(scoring, test, train, { normal: () => 0 }).map((value, at) => value / noise[at]!)
+        return Math.hypot(...change.slice(2)) * scoringCost(2).noise
+      })
+    }
+    for (const change of [...changes([1, 1], [1, 1]), ...changes([0], [1])]) expect(change).toBeCloseTo(1, 9)
+    for (const change of changes([0, 1, 1], [0, 0, 1])) expect(change).toBeLessThan(1)
   })
 })

@@ -26,7 +26,7 @@ const bins = 100
 /** The rows of a site on which the columns are ranked. */
 const rankedRows = 2000
 
-/** The cost of one private scoring. `noise` is the standard deviation that a site adds to each of its counts. */
+/** The cost of one private scoring. `noise` is the standard deviation for counts that one person changes by a norm of 1. */
 export const scoringCost = (epsilon: number): NoisySteps => ({ noise: Math.max(1, Math.min(1000, 30 / epsilon)), sampleRate: 1, steps: 1 })
 
 /** The scored rows of a site, with the answers of the model. */

@@ -106,11 +106,6 @@ export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolea
     }
   }
   const { classes, cells, accuracy } = scores
-  if (noise)
-    return {
-      text: wrapText(`The accuracy is probably ${intervalText(interval)} (95 % interval). ${noiseText(scores)}`),
-      facts: { accuracy, interval, persons, noise, classes },
-    }
   // Each pair of a true and a predicted class becomes one row, with its count as the weight.
   const given = [
     cells.map(({ truth }) => classes[truth]!),
@@ -118,6 +113,11 @@ export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolea
     { classes, sampleWeight: cells.map(({ rows }) => rows) },
   ] as const
   const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
+  if (noise)
+    return {
+      text: wrapText(`The accuracy is probably ${intervalText(interval)} (95 % interval). ${noiseText(scores)}`),
+      facts: { accuracy, interval, persons, noise, classes, confusion },
+    }
   // Sums of weights would be printed with all their digits.
   const text = classesReport(...given, terminalWidth()).replaceAll(
     / +(\d+\.\d{4,})$/gm,

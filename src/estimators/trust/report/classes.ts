@@ -1,5 +1,6 @@
 import { sumOf } from '../../../base/sums.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
+import { matrixTitle, titledMatrix } from '../../charts/confusion-matrix.ts'
 import * as charts from '../../charts/index.ts'
 import { shortened } from '../../../base/charts/svg.ts'
 import { formatCount, formatPercent, formatShort } from '../../../base/text/format.ts'
@@ -35,7 +36,8 @@ export function confusionChart(scores: ClassScores): string {
   // Each cell becomes one row, with its count as the weight. All classes that are not shown get one name, which is longer than any label.
   const other = `${labels.join('')}…`
   const nameOf = (at: number): string => (shown.has(scores.classes[at]) ? scores.classes[at] : other)
-  return charts.confusionMatrix(
+  return titledMatrix(
+    scores.noise ? 'True (rows) and predicted, with noise' : matrixTitle,
     scores.cells.map(({ truth }) => nameOf(truth)),
     scores.cells.map(({ predicted }) => nameOf(predicted)),
     { labels, sampleWeight: scores.cells.map(({ rows }) => rows) },
