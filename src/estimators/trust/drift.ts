@@ -78,9 +78,8 @@ export class DriftCheck implements RowCheck {
   }
 
   notes(): Warning[] {
-    const { caution } = this.#profile
-    if (typeof caution === 'string') return [{ code: 'sites', message: caution }]
-    return this.#sampled < fewestRows && !this.#tallies.some(({ far }) => far > 0) ? [] : this.warnings()
+    const mayDiffer = this.#sampled >= fewestRows || this.#tallies.some(({ far }) => far > 0)
+    return [...(this.#profile.notes ?? []), ...(mayDiffer ? this.warnings() : [])]
   }
 
   /**

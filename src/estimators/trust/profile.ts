@@ -9,6 +9,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { type SampledColumn, sampleColumns } from './sample.ts'
 import { timeDirection } from './time-order.ts'
+import type { Warning } from './warning.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories. */
 export interface ColumnProfile extends ColumnInfo {
@@ -36,8 +37,8 @@ export interface Profile {
   readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
-  /** A profile without columns may have this note for all predictions instead. */
-  readonly caution?: string
+  /** Notes for all predictions, whatever their rows. */
+  readonly notes?: readonly Warning[]
   readonly columns: readonly ColumnProfile[]
 }
 
@@ -134,5 +135,8 @@ export function readProfile(modelPath: string): Profile | undefined {
   const found: Partial<Profile> | undefined = objectIn(readFileSync(path, 'utf8'))
   const isColumn = (column?: Partial<ColumnProfile>): boolean =>
     typeof column?.name === 'string' && Array.isArray(column.shares) && Array.isArray(column.words ?? column.edges)
-  return found?.version === 1 && Array.isArray(found.columns) && found.columns.every(isColumn) ? (found as Profile) : undefined
+  const isNote = (note?: Partial<Warning>): boolean => typeof note?.message === 'string'
+  const { version, columns, notes = [] } = found ?? {}
+  const isWhole = Array.isArray(columns) && columns.every(isColumn) && Array.isArray(notes) && notes.every(isNote)
+  return version === 1 && isWhole ? (found as Profile) : undefined
 }

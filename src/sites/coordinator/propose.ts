@@ -3,6 +3,7 @@ import { ConfigError, PeerLostError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { hasPassed } from '../link/calendar.ts'
 import { requireName } from '../link/identity.ts'
+import { offers, requireNoise } from '../shared/offered.ts'
 import type { ModelKind, PlanAnswer } from '../shared/plan.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { awaitSites, gather } from './gather.ts'
@@ -17,16 +18,6 @@ export interface PlanOptions {
   readonly epsilon?: number | undefined
 }
 
-const kindsOfEstimators = new Map<string, ModelKind>([
-  ...['linear-regression', 'ridge', 'lasso', 'elastic-net', 'logistic-regression'].map((id) => [id, 'linear'] as const),
-  ['gaussian-nb', 'bayes'],
-  ['multinomial-nb', 'bayes'],
-  ['k-means', 'clustering'],
-  ['pca', 'decomposition'],
-  ['hist-gradient-boosting', 'boosting'],
-  ['mlp', 'network'],
-])
-
 /** @throws {ConfigError} if no job could follow the plan */
 export function planOf(table: string, options: PlanOptions): RequestFor<'propose'> {
   const { estimators, until, target, ignore = [], epsilon, test = target === undefined ? 0 : 0.2 } = options
@@ -39,16 +30,16 @@ export function planOf(table: string, options: PlanOptions): RequestFor<'propose
 }
 
 function kindOf(id: string, { target, epsilon }: PlanOptions): ModelKind {
-  const kind = kindsOfEstimators.get(id)
-  const ids = [...kindsOfEstimators.keys()]
-  if (!kind)
+  const offer = offers().find((each) => each.id === id)
+  const ids = offers().map((each) => each.id)
+  if (!offer)
     throw new ConfigError(`--estimator: sites do not offer '${id}'${didYouMean(id, ids) || ` — expected some of ${ids.join(', ')}`}`)
+  const { kind } = offer
   if (target === undefined && kind !== 'clustering' && kind !== 'decomposition')
     throw new ConfigError(`--target: expected the name of the column that ${id} predicts`)
   if (epsilon === undefined) return kind
-  // A private logistic regression is trained as a network with one layer.
-  if (id === 'logistic-regression' || id === 'mlp') return 'network'
-  throw new ConfigError(`--estimator: ${id} adds no noise for differential privacy — expected logistic-regression or mlp`)
+  requireNoise(offer, `--estimator: ${id}`)
+  return 'network'
 }
 
 export interface SiteAnswer {

@@ -1,9 +1,8 @@
 import { ConfigError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
-import { estimators } from '../../estimators/table.ts'
 import { estimatorClasses } from '../../estimators/workflow/choose-estimator.ts'
-import { offeredEstimators } from '../shared/offered.ts'
+import { offers } from '../shared/offered.ts'
 import type { Selection } from '../shared/selection.ts'
 import { classesAdvice } from './agree.ts'
 
@@ -12,8 +11,7 @@ export function requireTaskOf(id: string, { target, epsilon }: Selection): void 
   const byTask = estimatorClasses(id)
   const task = target?.classes ? 'classes' : 'values'
   if (!target || 'nothing' in byTask || task in byTask) return
-  const offered = Object.keys(estimators).filter((other) => (estimators[other]![task]?.name ?? '') in offeredEstimators)
-  const others = offered.filter((other) => epsilon === undefined || other === 'logistic-regression' || other === 'mlp')
+  const others = offers(task).flatMap((other) => (epsilon === undefined || other.addsNoise ? other.id : []))
   const problem = `sites: ${id} does not learn ${task}, which ${target.name} holds — expected ${others.join(', ')}`
   if (!target.classes) throw new ConfigError(shownText(`${problem} (${classesAdvice})`))
   const mayBeValues = epsilon === undefined && target.classes.every(isNumber)

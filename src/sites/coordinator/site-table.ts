@@ -15,7 +15,7 @@ import { findSystem } from '../../systems/index.ts'
 import { encode } from '../link/codec.ts'
 import { digestOf } from '../link/identity.ts'
 import { agreedDataset } from '../shared/agreed-dataset.ts'
-import { offeredEstimators, requireOfferedEstimator } from '../shared/offered.ts'
+import { offerOf, requireNoise, requireOfferedEstimator } from '../shared/offered.ts'
 import type { Request, RequestFor } from '../shared/request.ts'
 import type { Selection } from '../shared/selection.ts'
 import type { Training } from '../shared/training.ts'
@@ -134,13 +134,12 @@ export class SiteTable implements EstimatorDelegate {
     if ((y ?? how.sampleWeight) !== undefined)
       throw new ConfigError('sites: the coordinator has no rows, so it cannot pass y or sampleWeight (name the target in group.table)')
     const isPrivate = this.selection.epsilon !== undefined
-    if (isPrivate && !/^(MLP|Logistic)/.test(name))
-      throw new ConfigError(`sites: ${name} adds no noise for differential privacy — expected logistic-regression or mlp`)
+    if (isPrivate) requireNoise(offerOf(name), `sites: ${name}`)
     recordSpec(how)
     if (how.system !== undefined && findSystem(how.system).kind === 'deep')
       throw new ConfigError(`sites: ${findSystem(how.system).id} trains networks, not estimators (use tutti run --group, or train)`)
     const prepared = await this.prepare(steps, last.takes, how.signal)
-    const system = how.system ?? (isPrivate ? 'fl-secagg' : offeredEstimators[name])
+    const system = how.system ?? (isPrivate ? 'fl-secagg' : offerOf(name).system)
     const delegate = { fit: (spec: FitSpec, options: RunOptions) => this.#fit(prepared, spec, options), train: this.train }
     await last.fit(this.#marked(prepared.rows, delegate), { ...how, ...present({ system }) })
     if (last.lastRun?.config.fabric !== 'sites') throw new ConfigError(`sites: ${name} cannot use the rows of sites with these options`)

@@ -1,37 +1,64 @@
 /** The systems and estimators that may run between sites. The coordinator checks this first, and each site again. */
 import { ConfigError } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
+import type { Task } from '../../estimators/matrix.ts'
 import { estimators } from '../../estimators/table.ts'
 import { type AnySystem, resolveOptions } from '../../systems/define.ts'
 import { systems } from '../../systems/index.ts'
+import type { ModelKind } from './plan.ts'
 import type { RequestFor } from './request.ts'
 
-/** These estimators read their rows only through a system. Each has the system that replaces its own default, if that sends rows. */
-export const offeredEstimators = {
-  LinearRegression: undefined,
-  Ridge: undefined,
-  Lasso: undefined,
-  ElasticNet: undefined,
-  LogisticRegression: undefined,
-  GaussianNB: undefined,
-  MultinomialNB: undefined,
-  PCA: undefined,
-  KMeans: 'km-private',
-  HistGradientBoostingClassifier: undefined,
-  HistGradientBoostingRegressor: undefined,
-  MLPClassifier: 'fl-secagg',
-  MLPRegressor: 'fl-secagg',
-} as const
+interface Offer {
+  readonly kind: ModelKind
+  /** The system that replaces the default of the estimator, if that sends rows. */
+  readonly system?: string
+  /** Whether it can train with differential privacy. It is then trained as a network. */
+  readonly addsNoise?: boolean
+}
+
+/** These estimators read their rows only through a system. */
+const offeredEstimators = {
+  LinearRegression: { kind: 'linear' },
+  Ridge: { kind: 'linear' },
+  Lasso: { kind: 'linear' },
+  ElasticNet: { kind: 'linear' },
+  LogisticRegression: { kind: 'linear', addsNoise: true },
+  GaussianNB: { kind: 'bayes' },
+  MultinomialNB: { kind: 'bayes' },
+  PCA: { kind: 'decomposition' },
+  KMeans: { kind: 'clustering', system: 'km-private' },
+  HistGradientBoostingClassifier: { kind: 'boosting' },
+  HistGradientBoostingRegressor: { kind: 'boosting' },
+  MLPClassifier: { kind: 'network', system: 'fl-secagg', addsNoise: true },
+  MLPRegressor: { kind: 'network', system: 'fl-secagg', addsNoise: true },
+} satisfies Record<string, Offer>
 
 export type OfferedName = keyof typeof offeredEstimators
 
+const isOffered = (name: string): name is OfferedName => Object.hasOwn(offeredEstimators, name)
+
+export const offerOf = (name: OfferedName): Offer => offeredEstimators[name]
+
+/** The offered estimators, with their ids for `--estimator`. @param task - Keeps only those that learn it */
+export function offers(task?: Task): (Offer & { readonly id: string })[] {
+  return Object.entries(estimators).flatMap(([id, row]) => {
+    const name = (task ? row[task] : Object.values(row)[0])?.name ?? ''
+    return isOffered(name) ? { id, ...offerOf(name) } : []
+  })
+}
+
+/** @param subject - The start of the error @throws {ConfigError} unless the estimator can train with differential privacy */
+export function requireNoise(offer: Offer, subject: string): void {
+  if (offer.addsNoise) return
+  const ids = offers().flatMap(({ id, addsNoise }) => (addsNoise ? id : []))
+  throw new ConfigError(`${subject} adds no noise for differential privacy — expected ${ids.join(' or ')}`)
+}
+
 /** @throws {ConfigError} unless the name is that of an offered estimator */
 export function requireOfferedEstimator(name: string): OfferedName {
-  if (Object.hasOwn(offeredEstimators, name)) return name as OfferedName
-  const ids = Object.entries(estimators).filter(([, row]) =>
-    Object.values(row).some(({ name, prototype }) => name in offeredEstimators && 'predict' in prototype),
-  )
-  throw new ConfigError(`sites: ${name} needs all rows in one place — expected one of ${ids.map(([id]) => id).join(', ')}`)
+  if (isOffered(name)) return name
+  const ids = offers().flatMap(({ id, kind }) => (kind === 'decomposition' ? [] : id))
+  throw new ConfigError(`sites: ${name} needs all rows in one place — expected one of ${ids.join(', ')}`)
 }
 
 export const offeredSystems = (): AnySystem[] => Object.values<AnySystem>(systems).filter(({ reveals }) => reveals === 'sums')

@@ -66,6 +66,6 @@ function addCaution(dir: string, { tables }: Rules): void {
   const profile = readProfile(join(dir, modelFiles[0]))
   const table = profile?.table?.name ?? ''
   if (!profile || !(tables[table]?.words ?? tables[table]?.scale)) return
-  const caution = `this model expects the words and units of the group, so its answers are right only for the output of: tutti site convert ${table} FILE`
-  saveProfile(dir, { ...profile, caution })
+  const message = `this model expects the words and units of the group, so its answers are right only for the output of: tutti site convert ${table} FILE`
+  saveProfile(dir, { ...profile, notes: [{ code: 'sites', message }] })
 }
