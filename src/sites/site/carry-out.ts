@@ -3,11 +3,13 @@ import { errorToJSON } from '../../base/errors.ts'
 import { upTo } from '../../base/up-to.ts'
 import { offeredSystems, requireOffered, requireOfferedEstimator } from '../shared/offered.ts'
 import type { Request, RequestFor } from '../shared/request.ts'
+import { scoringCost } from '../shared/scores.ts'
 import { summarise } from '../shared/summary.ts'
 import { approveProfile, approveScoring, approveTraining } from './approve-job.ts'
 import { approvedRows, approveWords } from './approve-rows.ts'
 import { considerPlan } from './consider-plan.ts'
 import { countAtSite, describeAtSite } from './describe-at-site.ts'
+import { requireBudget } from './ledger.ts'
 import type { Selected } from './own-table.ts'
 import { profileAtSite } from './profile/profile-at-site.ts'
 import { expectModel } from './received-models.ts'
@@ -71,6 +73,9 @@ async function train(request: RequestFor<'train'>, task: Task, rows: Selected): 
     request.rows.length === task.attempt.start.members.length && request.rows[task.rank] === rows.train.length,
     'its table has changed (start again)',
   )
+  // The exact cost depends on the prepared rows, so it is checked after the approval.
+  const [budget, epsilon = 0] = [task.rules.epsilon, request.epsilon]
+  refuseUnless(budget === null || epsilon <= budget, `its privacy budget is ${budget}, and the request alone needs epsilon ${epsilon}`)
   await approveTraining(request, task)
   const outcome = await trainAtSite(request, task, rows.train)
   expectModel(task.dir)
@@ -83,6 +88,7 @@ async function score(request: RequestFor<'score'>, task: Task, rows: Selected): 
   const allowsNetworks = offeredSystems().some(({ id }) => modelKindOf(id) === 'network' && allows(task.rules, id))
   if ('estimator' in model) openly(() => requireOfferedEstimator(model.estimator))
   else refuseUnless(allowsNetworks, 'its rules allow no system for networks')
+  if (epsilon !== undefined) requireBudget(task.dir, task.rules, scoringCost(epsilon))
   await approveScoring(request, task)
   return await scoreAtSite(request, task, rows)
 }

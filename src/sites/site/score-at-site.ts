@@ -6,7 +6,7 @@ import { noisyTerm } from '../shared/noisy-scores.ts'
 import { asTokens } from '../shared/pretrained.ts'
 import type { RequestFor } from '../shared/request.ts'
 import { scoringCost, sendScores } from '../shared/scores.ts'
-import { requireBudget, spend } from './ledger.ts'
+import { spend } from './ledger.ts'
 import { estimatorAt, networkAt, ownEstimator, ownNetwork, prepared } from './own-model.ts'
 import { mayShare, tellOwnScores } from './own-scores.ts'
 import type { OwnTable, Selected } from './own-table.ts'
@@ -19,15 +19,13 @@ export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { tr
   const { attempt, dir, rules, table } = task
   const { model, epsilon, columns, target, heldOut } = request
   const numbers = heldOut > 0 ? test : train
-  const cost = epsilon === undefined ? undefined : scoringCost(epsilon)
-  if (cost) requireBudget(dir, rules, cost)
   const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
   await using network = given instanceof TrainedModel ? given : undefined
   const texts = network?.table.text && table.textsOf(columns[0]?.name ?? '', numbers)
   refuseUnless(!texts || !request.ranksColumns, 'a model of texts has no columns to rank')
   const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)
   // A graph can mix the rows of a batch, but the noise covers only one prediction for each row.
-  const options = { intraOpThreads: rules.cores, ...(cost && { batchSize: 1 }) }
+  const options = { intraOpThreads: rules.cores, ...(epsilon !== undefined && { batchSize: 1 }) }
   const own = 'estimator' in model ? ownEstimator(model.estimator, model.bytes) : network!
   const predicting = own instanceof TrainedModel ? networkAt(own, prepare, options) : estimatorAt(own, prepare)
   const labelled = labelledRows(request, table, numbers)
