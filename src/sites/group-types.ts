@@ -2,6 +2,7 @@
 import type { Dataset } from '../data/dataset.ts'
 import type { Estimator } from '../estimators/estimator.ts'
 import type { Pipeline } from '../estimators/pipeline.ts'
+import type { Warning } from '../estimators/trust/warning.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 
 /** The options of `openGroup`. */
@@ -20,6 +21,18 @@ export interface GroupOptions {
 export interface GroupTable extends Dataset {
   /** The accuracy or R² of a fitted model on the rows that the sites hold out, or on their training rows if they hold out none. */
   score(model: ScoredModel, options?: { readonly signal?: AbortSignal }): Promise<number>
+  /**
+   * Lets the sites look for leaks and duplicates, and compare their columns. Each site also warns its owner. With `epsilon`, only the owners
+   * get the warnings about their rows.
+   * @throws {ConfigError} if a site refuses
+   */
+  check(options?: { readonly signal?: AbortSignal }): Promise<Warning[]>
+  /**
+   * Gives each owner a copy of a model that was fitted on this table. A site accepts one model for each training.
+   * @param name - The name in `tutti site models`
+   * @throws {ConfigError} if a site refuses, or if the model is too large
+   */
+  send(model: ScoredModel, name: string): Promise<void>
 }
 
 /** The options of `group.table`. */

@@ -16,7 +16,7 @@ import type { Inputs } from '../../nn/inference/answerer.ts'
 import type { TableOptions } from '../group-types.ts'
 import type { AgreedColumn } from '../shared/selection.ts'
 import type { Group } from './group.ts'
-import { doubtWarnings } from './judge-at-sites.ts'
+import { doubtWarnings } from './site-warnings.ts'
 import { scoreModel } from './score-model.ts'
 
 /** The defaults are those of the fit. A model from elsewhere is scored on all rows. */

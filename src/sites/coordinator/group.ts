@@ -6,11 +6,13 @@ import type { GroupOptions, GroupTable, Group as PublicGroup, TableOptions } fro
 import { requireName } from '../link/identity.ts'
 import type { Description } from '../shared/selection.ts'
 import { agreeOn } from './agree.ts'
+import { deliverModel } from './deliver.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
 import { Hub } from './hub.ts'
 import { scoreModel } from './score-model.ts'
 import { SiteTable } from './site-table.ts'
+import { doubtWarnings, warningsAtSites } from './site-warnings.ts'
 import { tallyWords } from './tally-words.ts'
 
 const tableOptions = {
@@ -53,7 +55,9 @@ export class Group implements PublicGroup {
   async table(name: string, options: TableOptions = {}): Promise<GroupTable> {
     const table = await this.siteTable(name, options)
     const score: GroupTable['score'] = async (model, { signal } = {}) => mainScore((await scoreModel(table, model, false, signal)).scores)
-    return Object.assign(table.dataset(), { score })
+    const check: GroupTable['check'] = async ({ signal } = {}) => [...(await warningsAtSites(table, signal)), ...doubtWarnings(table)]
+    const send: GroupTable['send'] = (model, modelName) => deliverModel(table, model, modelName)
+    return Object.assign(table.dataset(), { score, check, send })
   }
 
   /** @param only - The columns to use besides the target (default: all that are not ignored) */

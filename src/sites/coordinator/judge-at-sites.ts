@@ -1,5 +1,4 @@
 /** The scores, the warnings and the verdict of a model, from the sums of the sites. */
-import { capital } from '../../base/text/format.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
 import type { ColumnUse } from '../../estimators/trust/column-uses.ts'
 import { driversOf } from '../../estimators/trust/drivers.ts'
@@ -14,7 +13,7 @@ import type { AgreedColumn } from '../shared/selection.ts'
 import { isRefusal } from './gather.ts'
 import { countClusters, readsText, scoreModel } from './score-model.ts'
 import type { SiteTable } from './site-table.ts'
-import { warningsAtSites } from './site-warnings.ts'
+import { doubtWarnings, warningsAtSites } from './site-warnings.ts'
 
 /** Judges a model that was just fitted on the table. The model is complete, so a site that refuses does not end the command. */
 export async function judgeAtSites(table: SiteTable, model: ScoredModel, signal?: AbortSignal): Promise<Judgement> {
@@ -33,8 +32,6 @@ export async function judgeAtSites(table: SiteTable, model: ScoredModel, signal?
     return { ...known, verdict: untested(`The ${error.message}.`) }
   }
 }
-
-export const doubtWarnings = ({ doubts }: SiteTable): Warning[] => doubts.map((doubt) => ({ code: 'sites', message: `${capital(doubt)}.` }))
 
 function unchecked(error: unknown): Warning[] {
   if (!isRefusal(error)) throw error

@@ -1,4 +1,4 @@
-import { counted, joinWords } from '../../base/text/format.ts'
+import { capital, counted, joinWords } from '../../base/text/format.ts'
 import type { Warning } from '../../estimators/trust/warning.ts'
 import { type DifferenceKind, differenceKinds, findingsOfTotals, warningsOfFindings } from '../shared/profile.ts'
 import { siteNames } from './gather.ts'
@@ -11,6 +11,8 @@ const causes: Readonly<Record<DifferenceKind, string>> = {
   effect: 'its effect on the target has the opposite direction',
   reversed: 'most columns have the opposite effect on it, so it may be reversed',
 }
+
+export const doubtWarnings = ({ doubts }: SiteTable): Warning[] => doubts.map((doubt) => ({ code: 'sites', message: `${capital(doubt)}.` }))
 
 /**
  * Lets the sites check their rows and compare their columns. Each site warns its owner. With differential privacy, nothing else
