@@ -7,11 +7,41 @@ import { startRelay } from '../../tests/sites/relay.ts'
 import { accuracyOf, compared, scratchFolder, startGroup } from './group.ts'
 import { byAge, divide, target, writeCsv } from './rows.ts'
 
-export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
-  const all = await tutti.data.load('adult', context.quick ? { rows: 6000 } : {})
+const systems = ['fl-secagg', 'diloco', 'local', 'bsp']
+
+export async function* run({ log, quick }: BenchContext): AsyncGenerator<BenchRow> {
+  const all = await tutti.data.load('adult', quick ? { rows: 6000 } : {})
   using folder = scratchFolder()
-  yield* againstPooled(context, folder.path, all)
-  yield* fairSamples(context, folder.path, all)
+  // The pooled rows pass through a file, too, so that both sides read their cells alike.
+  const throughFile = (name: string, rows: tutti.Dataset) => tutti.data.readFile(writeCsv(join(folder.path, name), rows), { target })
+  const [pooled, test] = [await throughFile('pooled.csv', all), await throughFile('test.csv', all.test!)]
+  async function scoreOf({ learn, seeds }: Omit<Case, 'name' | 'peer'>, rows: tutti.Dataset): Promise<number> {
+    let score = 0
+    for (let seed = 1; seed <= seeds; seed++) score += (100 * (await accuracyOf(await learn(rows, seed), test))) / seeds
+    return score
+  }
+  const caseOf = async (name: string, learn: Learn, seeds = 1): Promise<Case> => ({
+    name,
+    learn,
+    seeds,
+    peer: await scoreOf({ learn, seeds }, pooled),
+  })
+  async function* atSites(title: string, siteOf: Parameters<typeof divide>[1], cases: readonly Case[]): AsyncGenerator<BenchRow> {
+    await using group = await groupOf(folder.path, divide(all, siteOf))
+    for (const each of cases) {
+      log(`sites: ${title}, ${each.name}`)
+      yield compared(`${title}, ${each.name}`, await scoreOf(each, group.table), each.peer)
+    }
+  }
+  const [trees, manySites, seeds] = quick ? [10, 8, 1] : [100, 50, 5]
+  const logistic = await caseOf('logistic regression', pipeline(new tutti.LogisticRegression()))
+  const boosted = await caseOf(`${trees} boosted trees`, boosting(trees))
+  const solo = await caseOf('a network', network('solo'), seeds)
+  const networkBy = (system: string): Case => ({ ...solo, name: `${solo.name} by ${system}`, learn: network(system) })
+  yield* atSites('3 sites', byAge, [logistic, boosted, ...systems.map(networkBy)])
+  // This control shows how much of the gap of `fl-secagg` comes from the differences between the sites.
+  yield* atSites('3 sites with fair samples', (_, place) => Math.round(place * all.rows) % 3, [networkBy('fl-secagg')])
+  yield* atSites(`${manySites} sites`, (_, place) => Math.floor(place * manySites), [logistic])
 }
 
 /** Starts a group whose sites have these rows, behind a relay. */
@@ -23,7 +53,16 @@ export async function groupOf(folder: string, parts: readonly tutti.Dataset[]) {
   return { relay, table: group.table, [Symbol.asyncDispose]: () => group[Symbol.asyncDispose]().finally(() => relay[Symbol.dispose]()) }
 }
 
-type Learn = (rows: tutti.Dataset, isPooled: boolean, seed?: number) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
+interface Case {
+  readonly name: string
+  readonly learn: Learn
+  /** A score is the mean of this many seeds. */
+  readonly seeds: number
+  /** The score with pooled rows. */
+  readonly peer: number
+}
+
+type Learn = (rows: tutti.Dataset, seed?: number) => Promise<Pick<tutti.TrainedModel, 'predictRows'>>
 
 const pipeline =
   (estimator: tutti.Pipeline['estimator_']): Learn =>
@@ -33,58 +72,9 @@ const pipeline =
 export const boosting = (maxIter: number): Learn => pipeline(new tutti.HistGradientBoostingClassifier({ maxIter, earlyStopping: false }))
 
 const network =
-  (system: string, epochs: number): Learn =>
-  async (data, isPooled, seed = 1) => {
+  (system: string): Learn =>
+  async (data, seed = 1) => {
     const model = (width: number, outputs: number) => tutti.nn.mlp([width, 64, outputs])
     const learning = { optimizer: tutti.optim.adam({ learningRate: 0.002 }), schedule: tutti.schedule.cosine(), globalBatchSize: 192 }
-    return (await tutti.train({ data, seed, model, prepare: 'auto', ...learning, until: { epochs }, system: isPooled ? 'solo' : system }))
-      .model
+    return (await tutti.train({ data, seed, model, prepare: 'auto', ...learning, until: { epochs: 10 }, system })).model
   }
-
-async function scoreRow(title: string, learn: Learn, table: tutti.Dataset, folder: string, all: tutti.Dataset): Promise<BenchRow> {
-  // The pooled rows pass through a file, too, so that both sides read their cells alike.
-  const [pooled, test] = await Promise.all(
-    [all, all.test!].map((rows, at) => tutti.data.readFile(writeCsv(join(folder, `pooled-${at}.csv`), rows), { target })),
-  )
-  let [ours, peer] = [0, 0]
-  const seeds = title.includes('network') ? 5 : 1
-  for (let seed = 1; seed <= seeds; seed++) {
-    ours += (100 * (await accuracyOf(await learn(table, false, seed), test!))) / seeds
-    peer += (100 * (await accuracyOf(await learn(pooled!, true, seed), test!))) / seeds
-  }
-  return compared(title, ours, peer)
-}
-
-async function* againstPooled({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
-  await using group = await groupOf(folder, divide(all, byAge))
-  const trees = quick ? 10 : 100
-  const cases: Record<string, Learn> = {
-    'logistic regression': pipeline(new tutti.LogisticRegression()),
-    [`${trees} boosted trees`]: boosting(trees),
-    ...Object.fromEntries(['fl-secagg', 'diloco', 'local', 'bsp'].map((system) => [`a network by ${system}`, network(system, 10)])),
-  }
-  for (const [name, learn] of Object.entries(cases)) {
-    log(`sites: ${name}`)
-    yield await scoreRow(`3 sites, ${name}`, learn, group.table, folder, all)
-  }
-}
-
-/** The control for `fl-secagg`. It shows how much of its gap comes from the differences between the sites. */
-async function* fairSamples({ log }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
-  log('sites: fair samples')
-  await using group = await groupOf(
-    folder,
-    divide(all, (_, place) => Math.round(place * all.rows) % 3),
-  )
-  yield await scoreRow('3 sites with fair samples, a network by fl-secagg', network('fl-secagg', 10), group.table, folder, all)
-}
-
-export async function* manySites({ log, quick }: BenchContext, folder: string, all: tutti.Dataset): AsyncGenerator<BenchRow> {
-  const sites = quick ? 8 : 50
-  log(`sites: ${sites} sites`)
-  await using group = await groupOf(
-    folder,
-    divide(all, (_, place) => Math.floor(place * sites)),
-  )
-  yield await scoreRow(`${sites} sites, logistic regression`, pipeline(new tutti.LogisticRegression()), group.table, folder, all)
-}

@@ -7,7 +7,8 @@ export const reports = []
 /** The rows of one file. Each row refers to its `report`, which names the machine. */
 function read(benchmark, file) {
   const path = `benchmarks/${benchmark}/results/${file}-2-cores.json`
-  const { rows, ...report } = { ...readJson(at(path)), path }
+  // If only a part of a benchmark has run, its report has the name of that file.
+  const { rows, ...report } = { ...readJson(at(path)), name: benchmark, path }
   reports.push(report)
   return rows.map((row) => ({ ...row, report }))
 }
