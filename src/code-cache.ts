@@ -2,12 +2,13 @@
  * Runs a script with the bytecode that the build has saved next to it, because parsing took most of the time to load the package. Node 20
  * can do this only for scripts, so scripts/cached-chunks.mjs turns the large modules of dist/ into functions.
  *
- * Only the build writes caches. A cache that is missing, damaged, or made for other code or another Node is ignored.
+ * Only the build and the tests write caches. A cache that is missing, damaged, or made for other code or another Node is ignored.
  */
 import { Buffer } from 'node:buffer'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { cachedDataVersionTag } from 'node:v8'
 import { runInThisContext, Script } from 'node:vm'
 import zlib from 'node:zlib'
 import { bundledFault } from './base/bundled.ts'
@@ -39,18 +40,19 @@ export function loadScript(url: URL): Script {
 }
 
 /** Saves the bytecode of a script for this version of Node. @returns the path of the cache */
-export function writeCodeCache(file: string): string {
+export function writeCodeCache(file: string, cache = cacheOf(file)): string {
   const source = readFileSync(file)
   const bytecode = new Script(source.toString(), { filename: nameOf(file) }).createCachedData()
   const head = Buffer.alloc(checksumBytes)
   head.writeUInt32LE(checksumOf(source, bytecode) ?? 0)
-  writeFileSync(cacheOf(file), Buffer.concat([head, bytecode]))
-  return cacheOf(file)
+  writeFileSync(cache, Buffer.concat([head, bytecode]))
+  return cache
 }
 
 function bytecodeOf(file: string, source: Buffer): Buffer | undefined {
   try {
-    const cache = readFileSync(cacheOf(file))
+    const own = cacheForFlags(file)
+    const cache = readFileSync(existsSync(own) ? own : cacheOf(file))
     const bytecode = cache.subarray(checksumBytes)
     return cache.readUInt32LE() === checksumOf(source, bytecode) ? bytecode : undefined
   } catch {
@@ -65,6 +67,11 @@ function nameOf(file: string): string {
 
 function cacheOf(file: string): string {
   return `${file}.${process.version}-${process.platform}-${process.arch}.cache`
+}
+
+/** V8 rejects bytecode that was saved under other flags. A cache at this path serves the processes that have the flags of this one. */
+export function cacheForFlags(file: string): string {
+  return `${file}.${cachedDataVersionTag()}.flags`
 }
 
 /** Undefined in Node 21 to 22.1, which lack `crc32`. */

@@ -1,7 +1,11 @@
 /** Vitest's global setup for tests/: builds dist/ if a source has changed, because these tests import the built package. */
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import type { TestProject } from 'vitest/node'
 
-export function setup(): void {
-  execFileSync(process.execPath, [fileURLToPath(new URL('../scripts/build.mjs', import.meta.url)), '--if-needed'], { stdio: 'inherit' })
+const script = (name: string) => fileURLToPath(new URL(`../scripts/${name}`, import.meta.url))
+
+export function setup({ config }: TestProject): void {
+  execFileSync(process.execPath, [script('build.mjs'), '--if-needed'], { stdio: 'inherit' })
+  if (config.execArgv.length > 0) execFileSync(process.execPath, [...config.execArgv, script('cache-for-flags.mjs')], { stdio: 'inherit' })
 }

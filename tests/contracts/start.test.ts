@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
+import { loadScript } from '../../dist/code-cache.js'
 import { run } from '../pack/run.ts'
 import { dist } from './built.ts'
 
@@ -24,6 +25,11 @@ it('the build leaves an intact code cache for each large file', async () => {
     const urls = [${scripts.map((name) => addressOf(`shared/${name}`))}]
     console.log(urls.filter((url) => loadScript(new URL(url)).cachedDataRejected !== undefined).length)`)
   expect(output).toBe(String(scripts.length))
+})
+
+it('the processes of the tests load bytecode, although they have other flags for V8', () => {
+  const name = readdirSync(join(dist, 'shared')).find((each) => each.endsWith('.script.js'))!
+  expect(loadScript(pathToFileURL(join(dist, 'shared', name))).cachedDataRejected).toBe(false)
 })
 
 it('a run starts its thread before planning, and the next run uses it if planning fails', async () => {
