@@ -5,8 +5,11 @@ import { type Duplex, duplexPair } from 'node:stream'
 import { Aedes } from 'aedes'
 import { WebSocketServer } from 'ws'
 import { TransportError } from '../../base/errors.ts'
+import { within } from '../../fabric/within.ts'
+import { farewellMs } from './connection.ts'
 import { mostFrameBytes, streamOf } from './dial.ts'
 import type { topicsOf } from './identity.ts'
+import { resetPacket } from './session.ts'
 
 /** The login of a site needs far fewer bytes. */
 const mostBytesBeforeLogin = 4096
@@ -42,9 +45,19 @@ function readingAll(connection: Duplex): Duplex {
   return connection
 }
 
+/** Resolves when the sites have received all packets, and have closed their connections. */
+async function dismissSites(broker: Aedes, { clients }: WebSocketServer, topic: string): Promise<void> {
+  // aedes passes packets on in their order, so all others are written before this one.
+  const last = { cmd: 'publish', topic, payload: resetPacket, qos: 0, retain: false, dup: false } as const
+  await new Promise((resolve) => broker.publish(last, resolve))
+  await Promise.all(Array.from(clients, (webSocket) => new Promise((resolve) => webSocket.once('close', resolve).close())))
+}
+
 /** @throws {TransportError} if the port cannot be used */
 export async function startBroker({ host, port, certificate, key, topics, admits }: BrokerOptions): Promise<Broker> {
   const [stream, own] = duplexPair()
+  // Unlike a socket, one end of a pair does not notice that the other is destroyed.
+  own.on('close', () => stream.destroy())
   const known = new WeakSet<object>([own])
   const broker = await Aedes.createBroker({
     maxClientsIdLength: 64,
@@ -72,10 +85,11 @@ export async function startBroker({ host, port, certificate, key, topics, admits
     broker.handle(readingAll(connection), request)
   })
   async function close(): Promise<void> {
+    server.close()
+    await within(farewellMs, dismissSites(broker, sockets, topics.all))
     await new Promise<void>((resolve) => broker.close(resolve))
     for (const webSocket of sockets.clients) webSocket.terminate()
     server.closeAllConnections()
-    server.close()
   }
   await once(server.listen({ port, ...(host !== undefined && { host }) }), 'listening').catch(async ({ code }: NodeJS.ErrnoException) => {
     await close()

@@ -3,7 +3,9 @@ import type { MqttClient } from 'mqtt'
 import type { TuttiError } from '../../base/errors.ts'
 
 /** The pause before the next try, in ms. It begins short, because a coordinator often starts again at once. */
-const pauseMs = { least: 250, most: 2000 }
+const pauseMs = { least: 100, most: 2000 }
+/** The longest wait for the last packets to leave, in ms. */
+export const farewellMs = 1000
 
 export interface ConnectionListener {
   dial(signal: AbortSignal): Promise<MqttClient>
@@ -37,8 +39,7 @@ export class Connection implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort()
     this.#client?.end()
-    // The last packets get a moment to leave.
-    const timer = setTimeout(() => this.reconnect(), 1000)
+    const timer = setTimeout(() => this.reconnect(), farewellMs)
     await this.ended.catch(() => {})
     clearTimeout(timer)
   }
