@@ -24,6 +24,9 @@ const sharingCommands = [
   'tests/systems/reinforcement/!(gymnasium|replacement|units).test.ts',
 ]
 
+/** Tests of groups. Their sites need the same threads and packages. */
+const sharingSites = ['tests/sites/*.test.ts']
+
 /** Tests that download models or packages. They share processes, too. */
 const online = ['tests/{pack,pretrained}/**/*.test.ts']
 
@@ -87,11 +90,17 @@ export default defineConfig({
     // Otherwise each project of each run would compile the same sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: '.build/modules' },
     projects: [
-      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [...alone, ...sharing, ...sharingCommands, ...online], ...built }),
+      project({
+        name: 'dist',
+        include: ['tests/**/*.test.ts'],
+        exclude: [...alone, ...sharing, ...sharingCommands, ...sharingSites, ...online],
+        ...built,
+      }),
       project({ name: 'dist-alone', include: alone, ...built, execArgv: [], setupFiles: [] }),
       project({ name: 'dist-commands', include: sharingCommands, isolate: false, ...built }),
       project({ name: 'dist-online', include: online, isolate: false, ...built }),
       project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
+      project({ name: 'dist-sites', include: sharingSites, isolate: false, ...built }),
       project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
       project({
         name: 'src-shared',

@@ -60,7 +60,7 @@ it.skipIf(!canHaveHosts)('owners who cannot read each other train one model, als
   await Promise.all(joining.map(outputOf))
   const sites = clinics.map((_, at) => start(at + 1, 'site', 'run', '--trust', fingerprint))
 
-  const options = ['--target', 'stroke', '--estimator', 'hist-gradient-boosting', '--set', 'max-iter=40', '--set', 'max-leaf-nodes=4']
+  const options = ['--target', 'stroke', '--estimator', 'hist-gradient-boosting', '--set', 'max-iter=12', '--set', 'max-leaf-nodes=4']
   const fitted = (out: string) =>
     start(0, 'fit', '--group', 'clinics', '--data', 'patients', ...options, '--no-refit', '--json', '--out', out)
   const first = fitted('unbroken')

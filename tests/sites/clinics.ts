@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll } from 'vitest'
+import { afterAll, beforeAll, vi } from 'vitest'
 import { type Group, openGroup } from '../../dist/index.js'
 import { formGroup, type LocalGroup } from '../../dist/sites/local-group.js'
 import { serveSite } from '../../dist/sites/site/serve-site.js'
@@ -25,7 +25,7 @@ export function formClinics(root: string, sizes = [400, 300, 200], rules = {}, w
 type Content = ReturnType<typeof JSON.parse>
 
 /** A term before it is masked, or any other message. */
-type Leaving = Int32Array | Float32Array | Float64Array | { readonly type: string }
+type Leaving = Int32Array | Float32Array | Float64Array | { readonly type: string; readonly reason?: string }
 
 /** Changes a JSON file, and returns the means to undo that. */
 export function edit(path: string, change: (content: Content) => void): Disposable {
@@ -41,6 +41,8 @@ export class RunningSites {
   /** By rank: the lines for the owner, and the terms before masking with all other messages. */
   readonly notes: string[][]
   readonly left: Leaving[][]
+  /** Sees the notice that an owner is asked. If it answers the question, the site need not wait. */
+  onWaiting: (reason: string) => void = () => {}
   readonly #running = new Map<number, { stop: AbortController; ended: Promise<void> }>()
 
   constructor(local: LocalGroup) {
@@ -53,7 +55,10 @@ export class RunningSites {
   start(rank: number, trust = this.local.fingerprint): void {
     const stop = new AbortController()
     const note = (text: string): void => void this.notes[rank].push(text)
-    const watch = (leaving: Leaving): void => void this.left[rank].push(structuredClone(leaving))
+    const watch = (leaving: Leaving): void => {
+      this.left[rank].push(structuredClone(leaving))
+      if ('type' in leaving && leaving.type === 'waiting') this.onWaiting(leaving.reason!)
+    }
     const ended = serveSite(this.local.sites[rank].dir, { trust, signal: stop.signal, note, watch })
     this.#running.set(rank, { stop, ended: ended.catch((error: Error) => note(`ended: ${error.message}`)) })
   }
@@ -94,6 +99,20 @@ export function useClinics(sizes?: number[], rules?: object) {
   afterAll(async () => {
     await now.sites[Symbol.asyncDispose]()
     await now.group.close()
+  })
+  return now
+}
+
+/** Keeps three clinics running, and lets the commands of the tests be their coordinator. */
+export function useGroupCommands(rules?: object) {
+  const now = { root: tempFolder('clinics') } as { root: string; sites: RunningSites }
+  beforeAll(async () => {
+    now.sites = new RunningSites(await formClinics(now.root, undefined, rules))
+    vi.stubEnv('TUTTI_HOME', now.sites.local.home)
+  })
+  afterAll(async () => {
+    await now.sites[Symbol.asyncDispose]()
+    vi.unstubAllEnvs()
   })
   return now
 }

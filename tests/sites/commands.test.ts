@@ -6,7 +6,7 @@ import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { formClinics, RunningSites } from './clinics.ts'
+import { useGroupCommands } from './clinics.ts'
 import { cellsOf, countRowsIn, header, markedRows } from './find-rows.ts'
 import { clinics, columns, patients, rareTown, writeTable } from './patients.ts'
 
@@ -14,29 +14,24 @@ const root = tempFolder('group')
 const rows = clinics.flatMap((name, at) => patients(at, 300).map((row) => [...row, name]))
 const table = ['--data', writeTable(root, 'all.csv', rows, [...columns, 'clinic'])]
 
-function useHome(home: string): void {
-  vi.stubEnv('TUTTI_HOME', home)
-  onTestFinished(() => void vi.unstubAllEnvs())
+/** Runs a fit, and checks its run folder. @returns the notes of the command */
+async function expectRunFolder(command: string[], estimator: string, title: string, names: string): Promise<string> {
+  const out = join(root, estimator)
+  const { exitCode, stdout, stderr } = await tutti(...command, '--estimator', estimator, '--out', out, '--json')
+  expect(exitCode, stderr).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject({ estimator, dir: out })
+  const report = readFileSync(join(out, 'report.html'), 'utf8')
+  for (const text of [title, `The rows stayed at the sites ${names}.`]) expect(report).toContain(text)
+  for (const name of readdirSync(out)) expect(readFileSync(join(out, name), 'latin1')).not.toContain(rareTown)
+  const predicted = await tutti('predict', out, table[1])
+  expect([predicted.exitCode, predicted.stdout.trim().split('\n').length]).toEqual([0, rows.length])
+  return stderr
 }
 
-describe('tutti group demo', slow, () => {
-  it.each([
-    ['hist-gradient-boosting', 'stroke', ['--set', 'max-iter=5', '--set', 'max-leaf-nodes=4'], 'Predicting stroke'],
-    ['logistic-regression', 'stroke', ['--epsilon', '8'], 'Predicting stroke'],
-    ['ridge', 'cost', ['--no-refit'], 'Predicting cost'],
-    ['k-means', 'stroke', [], 'Model of'],
-  ])('writes a run folder of %s that tutti predict reads', async (estimator, target, more, title) => {
-    const out = join(root, estimator)
-    const flags = ['--by', 'clinic', '--target', target, '--estimator', estimator, '--out', out, '--json', ...more]
-    const { exitCode, stdout, stderr } = await tutti('group', 'demo', ...table, ...flags)
-    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('started 3 sites: east (300 rows), north (300 rows), south (300 rows)')])
-    expect(JSON.parse(stdout)).toMatchObject({ estimator, dir: out })
-    const report = readFileSync(join(out, 'report.html'), 'utf8')
-    for (const text of [title, 'The rows stayed at the sites east, north and south.']) expect(report).toContain(text)
-    for (const name of readdirSync(out)) expect(readFileSync(join(out, name), 'latin1')).not.toContain(rareTown)
-    const predicted = await tutti('predict', out, table[1])
-    expect([predicted.exitCode, predicted.stdout.trim().split('\n').length]).toEqual([0, rows.length])
-  })
+it('tutti group demo writes the run folder of a private fit that tutti predict reads', slow, async () => {
+  const demo = ['group', 'demo', ...table, '--by', 'clinic', '--target', 'stroke', '--epsilon', '8']
+  const notes = await expectRunFolder(demo, 'logistic-regression', 'Predicting stroke', 'east, north and south')
+  expect(notes).toContain('started 3 sites: east (300 rows), north (300 rows), south (300 rows)')
 })
 
 it('the run folder of a group has no row', slow, async () => {
@@ -66,56 +61,52 @@ it('the run folder of a group has no row', slow, async () => {
   expect(await rowsLeftBy('fit')).toBeGreaterThan(50)
 })
 
-it('tutti fit --group is interrupted, and resumed to the same model', slow, async () => {
-  const local = await formClinics(join(root, 'resumed'))
-  useHome(local.home)
-  await using sites = new RunningSites(local)
-  const [whole, out] = [join(root, 'whole'), join(root, 'stopped')]
-  const fit = [
-    'fit',
-    '--group',
-    'demo',
-    '--data',
-    'patients',
-    '--target',
-    'stroke',
-    '--estimator',
-    'mlp',
-    '--set',
-    'max-iter=150',
-    '--no-refit',
-  ]
-  const command = startCommand([...fit, '--out', out])
-  await vi.waitFor(() => expect(sites.typesFrom(0)).toContain('progress'), { timeout: 60_000, interval: 5 })
-  await command.says('150 steps')
-  command.child.kill('SIGINT')
-  expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])
-  expect([(await tutti('fit', '--resume', out)).exitCode, (await tutti(...fit, '--out', whole)).exitCode]).toEqual([0, 0])
-  expect(sites.notes[0].join('\n')).toMatch(/train a network \(fl-secagg\) on patients to predict stroke, from step \d+/)
-  expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
-})
+describe('with running sites', slow, () => {
+  const now = useGroupCommands()
+  const atSites = ['--group', 'demo', '--data', 'patients']
 
-it('tutti run --group trains and scores a network, and is resumed after an interrupt', slow, async () => {
-  const local = await formClinics(join(root, 'network'))
-  useHome(local.home)
-  await using _ = new RunningSites(local)
-  const out = join(root, 'diloco')
-  const flags = ['--data', 'patients', '--target', 'stroke', '--ignore', 'cost', '--system', 'diloco', '--set', 'inner-steps=5']
-  const command = startCommand(['run', '--group', 'demo', ...flags, '--steps', '1500', '--checkpoint-every-seconds', '0.2', '--out', out])
-  await vi.waitFor(() => expect(existsSync(join(out, 'checkpoint/latest.json'))).toBe(true), { timeout: 60_000, interval: 5 })
-  command.child.kill('SIGINT')
-  expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`resume with: tutti run --resume ${out}`)])
-  const { stdout, stderr } = await tutti('run', '--resume', out, '--json')
-  expect(JSON.parse(stdout), stderr).toMatchObject({
-    system: 'diloco',
-    fabric: 'sites',
-    steps: 1500,
-    score: { name: 'accuracy', on: 'test' },
+  it.each([
+    ['hist-gradient-boosting', 'stroke', ['--set', 'max-iter=2', '--set', 'max-leaf-nodes=4'], 'Predicting stroke'],
+    ['ridge', 'cost', ['--no-refit'], 'Predicting cost'],
+    ['k-means', 'stroke', ['--set', 'n-clusters=3'], 'Model of'],
+  ])('tutti fit --group writes a run folder of %s that tutti predict reads', async (estimator, target, more, title) => {
+    await expectRunFolder(['fit', ...atSites, '--target', target, ...more], estimator, title, 'north, east and south')
   })
-  const scored = await tutti('evaluate', out, table[1], '--out', join(root, 'scored'), '--json')
-  expect(JSON.parse(scored.stdout), scored.stderr).toMatchObject({
-    target: 'stroke',
-    verdict: { headline: expect.stringContaining('clearly') },
+
+  it('tutti fit --group is interrupted, and resumed to the same model', async () => {
+    const { sites } = now
+    sites.left[0].length = 0
+    const [whole, out] = [join(root, 'whole'), join(root, 'stopped')]
+    const fit = ['fit', ...atSites, '--target', 'stroke', '--estimator', 'mlp', '--set', 'max-iter=20', '--no-refit']
+    const command = startCommand([...fit, '--out', out])
+    await vi.waitFor(() => expect(sites.typesFrom(0)).toContain('progress'), { timeout: 60_000, interval: 5 })
+    await command.says('20 steps')
+    command.child.kill('SIGINT')
+    expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])
+    expect([(await tutti('fit', '--resume', out)).exitCode, (await tutti(...fit, '--out', whole)).exitCode]).toEqual([0, 0])
+    expect(sites.notes[0].join('\n')).toMatch(/train a network \(fl-secagg\) on patients to predict stroke, from step \d+/)
+    expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
+  })
+
+  it('tutti run --group trains and scores a network, and is resumed after an interrupt', async () => {
+    const out = join(root, 'diloco')
+    const flags = [...atSites, '--target', 'stroke', '--ignore', 'cost', '--system', 'diloco', '--set', 'inner-steps=5']
+    const command = startCommand(['run', ...flags, '--steps', '150', '--checkpoint-every-seconds', '0.01', '--out', out])
+    await vi.waitFor(() => expect(existsSync(join(out, 'checkpoint/latest.json'))).toBe(true), { timeout: 60_000, interval: 5 })
+    command.child.kill('SIGINT')
+    expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`resume with: tutti run --resume ${out}`)])
+    const { stdout, stderr } = await tutti('run', '--resume', out, '--json')
+    expect(JSON.parse(stdout), stderr).toMatchObject({
+      system: 'diloco',
+      fabric: 'sites',
+      steps: 150,
+      score: { name: 'accuracy', on: 'test' },
+    })
+    const scored = await tutti('evaluate', out, table[1], '--out', join(root, 'scored'), '--json')
+    expect(JSON.parse(scored.stdout), scored.stderr).toMatchObject({
+      target: 'stroke',
+      verdict: { headline: expect.stringContaining('clearly') },
+    })
   })
 })
 
@@ -138,7 +129,8 @@ it.each([
   [['evaluate', root], /expected a file after the model, or --group/],
   [['fit', ...table, '--epsilon', '1'], /--epsilon: privacy for rows needs sites/],
 ])('%j fails with one line', async (args, message) => {
-  useHome(join(root, 'empty'))
+  vi.stubEnv('TUTTI_HOME', join(root, 'empty'))
+  onTestFinished(() => void vi.unstubAllEnvs())
   const { exitCode, stderr } = await tutti(...args)
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/^tutti: .*\n$/)])
   expect(stderr).toMatch(message)

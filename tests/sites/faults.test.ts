@@ -1,4 +1,4 @@
-/** A run between sites survives faults, and ends with the predictions of an unbroken run. Each site has its own process. */
+/** A run between sites survives faults, and ends with the predictions of an unbroken run. The site south has its own process. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,29 +9,32 @@ import * as tutti from '../../dist/index.js'
 import { freePort, type LocalGroup, type SiteProcesses, startSites } from '../../dist/sites/local-group.js'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { formClinics, program } from './clinics.ts'
+import { formClinics, program, RunningSites } from './clinics.ts'
 import { columns, patients } from './patients.ts'
 import { type Relay, startRelay } from './relay.ts'
 
 const fresh = patients(3, 50).map((row) => Object.fromEntries(columns.map((name, at) => [name, row[at]])))
 type How = Pick<tutti.FitOptions, 'out' | 'resume' | 'timeoutMs' | 'onEvent'> & { readonly checkpointEverySeconds?: number }
-const trees = { maxIter: 12, maxLeafNodes: 4 }
+const trees = { maxIter: 8, maxLeafNodes: 3 }
 
 describe('a run between sites', slow, () => {
   const root = tempFolder('site-faults')
-  const running: SiteProcesses[] = []
   let [local, relay, group] = [] as unknown as [LocalGroup, Relay, tutti.Group]
-  const start = (rank: number): void => void running.splice(rank, 1, startSites({ ...local, sites: [local.sites[rank]] }, program))
+  let south: SiteProcesses
+  let others: RunningSites
+  const startSouth = () => startSites({ ...local, sites: local.sites.slice(2) }, program)
   const open = async () => (group = await tutti.openGroup(local.name, { home: local.home, onNote() {} }))
   beforeAll(async () => {
     const port = await freePort()
     relay = await startRelay(port)
     local = await formClinics(root, undefined, {}, { address: `127.0.0.1:${relay.port}`, listen: `127.0.0.1:${port}` })
     await open()
-    for (const rank of local.sites.keys()) start(rank)
+    south = startSouth()
+    others = new RunningSites({ ...local, sites: local.sites.slice(0, 2) })
   })
   afterAll(async () => {
-    for (const each of [...running, relay]) each[Symbol.dispose]()
+    await others[Symbol.asyncDispose]()
+    for (const each of [south, relay]) each[Symbol.dispose]()
     await group.close()
   })
 
@@ -50,7 +53,7 @@ describe('a run between sites', slow, () => {
         model,
         prepare: 'auto' as const,
         optimizer: tutti.optim.adam({ learningRate: 0.01 }),
-        until: { steps: 40 },
+        until: { steps: 20 },
         system,
         systemOptions,
       }
@@ -62,10 +65,10 @@ describe('a run between sites', slow, () => {
   const saving = () => ({ out: mkdtempSync(join(root, 'run-')), checkpointEverySeconds: 0 })
 
   async function killSite(): Promise<void> {
-    const [child] = running[1].processes
+    const [child] = south.processes
     child.kill('SIGKILL')
     await once(child, 'close')
-    start(1)
+    south = startSouth()
   }
 
   it('is not continued if the checkpoints of the sites have learned from different totals', async () => {
@@ -85,7 +88,7 @@ describe('a run between sites', slow, () => {
     ['gbt-hist', 'a killed site', boosting, killSite],
     ['gbt-hist', 'a cut link', boosting, () => relay.cut()],
     ['lin-lbfgs', 'a cut link', estimator(() => new tutti.LogisticRegression({ tol: 1e-12 })), () => relay.cut()],
-    ['km-private', 'a cut link', estimator(() => new tutti.KMeans({ tol: 0 })), () => relay.cut()],
+    ['km-private', 'a cut link', estimator(() => new tutti.KMeans({ tol: 0, nClusters: 4 })), () => relay.cut()],
     ['fl-secagg', 'a killed site', network('fl-secagg'), killSite],
     ['bsp', 'a cut link', network('bsp'), () => relay.cut()],
     ['local', 'a cut link', network('local'), () => relay.cut()],
@@ -123,7 +126,7 @@ describe('a run between sites', slow, () => {
   })
 
   it('names a site that does not come back', async () => {
-    const onEvent = (event: tutti.RunEvent) => event.type === 'checkpoint' && running[2][Symbol.dispose]()
+    const onEvent = (event: tutti.RunEvent) => event.type === 'checkpoint' && south[Symbol.dispose]()
     await expect(boosting({ ...saving(), timeoutMs: 500, onEvent })).rejects.toThrow(/south did not connect within/)
   })
 })

@@ -46,7 +46,17 @@ function* numbersIn(content: unknown): Generator<ArrayLike<number>> {
   }
 }
 
-/** The ranks of 16 different numbers. */
+/** One bit for each rise among 16 numbers, or −1 if two neighbours are equal. Few places pass this test, and it is faster than ranking. */
+function risesAt(numbers: ArrayLike<number>, start: number, stride: number): number {
+  let bits = 0
+  for (let at = start; at < start + (width - 1) * stride; at += stride) {
+    if (numbers[at] === numbers[at + stride]) return -1
+    bits = 2 * bits + Number(numbers[at] < numbers[at + stride])
+  }
+  return bits
+}
+
+/** The ranks of 16 numbers, unless two are equal. */
 function orderAt(numbers: ArrayLike<number>, start: number, stride: number): string | undefined {
   for (let a = 1; a < width; a++)
     for (let b = 0; b < a; b++) if (numbers[start + a * stride] === numbers[start + b * stride]) return undefined
@@ -66,14 +76,20 @@ function oneHotAt(numbers: ArrayLike<number>, start: number): string | undefined
 
 /** The number of rows that occur in the messages, in rows or in columns, and with either sign. */
 export function countRowsIn(messages: readonly unknown[], rows: readonly number[][]): number {
-  const known = new Map(rows.flatMap((row, at) => [row, row.map((value) => width - 1 - value)].map((form) => [form.join(), at] as const)))
+  const forms = rows.flatMap((row) => [row, row.map((value) => width - 1 - value)])
+  const known = new Map(forms.map((form, at) => [form.join(), Math.floor(at / 2)]))
+  const rises = new Set(forms.map((form) => risesAt(form, 0, 1)))
   const found = new Set<number | undefined>([undefined])
   for (const message of messages)
     for (const numbers of numbersIn(message)) {
       const strides = numbers.length % width === 0 ? [1, numbers.length / width] : [1]
       for (const stride of strides)
-        for (let at = 0; at + (width - 1) * stride < numbers.length; at++) found.add(known.get(orderAt(numbers, at, stride) ?? ''))
-      for (let at = 0; at + width * width <= numbers.length; at++) found.add(known.get(oneHotAt(numbers, at) ?? ''))
+        for (let at = 0; at + (width - 1) * stride < numbers.length; at++)
+          if (rises.has(risesAt(numbers, at, stride))) found.add(known.get(orderAt(numbers, at, stride) ?? ''))
+      for (let at = 0; at + width * width <= numbers.length; at++) {
+        const codes = oneHotAt(numbers, at)
+        if (codes) found.add(known.get(codes))
+      }
     }
   return found.size - 1
 }

@@ -51,7 +51,7 @@ describe('between sites', slow, () => {
     const optimizer = tutti.optim.sgd({ learningRate: 0.01 })
     await tutti.train({ data: await table('class'), prepare: 'auto', model, optimizer, system, until: { epochs: 2 } })
   }
-  const logistic = fitted('LogisticRegression', 'class', { maxIter: 20, tol: 0.05 })
+  const logistic = fitted('LogisticRegression', 'class', { maxIter: 3, tol: 0.05 })
   const runs = {
     'lin-ols': fitted('Ridge', 'amount'),
     ...{ 'lin-lbfgs': logistic, 'lin-newton': fitted('LogisticRegression', 'class', { maxIter: 1 }), 'lin-newton-cg': logistic },

@@ -19,19 +19,20 @@ describe('an owner', slow, () => {
   /** The questions so far, and the answer to the next ones. Without an answer, they stay open. */
   let [asked, reply]: [string[], boolean | undefined] = [[], true]
 
-  function onNote(note: string): void {
-    const question = questionsIn(dir, 'open').find((each) => note.endsWith(`approve the request ${shortId(each)}`))
+  function onWaiting(reason: string): void {
+    const question = questionsIn(dir, 'open').find((each) => reason.endsWith(`approve the request ${shortId(each)}`))
     if (!question) return
     asked.push(question.text)
     if (reply !== undefined) answer(dir, shortId(question), reply)
   }
-  const open = (home = sites.local.home) => openGroup('demo', { home, onNote }) as Promise<Group>
+  const open = (home = sites.local.home) => openGroup('demo', { home, onNote() {} }) as Promise<Group>
 
   beforeEach(async () => {
     const local = await formClinics(join(root, String(groups++)), undefined, { leastSites: 2 })
     ;[dir, asked, reply] = [local.sites[1].dir, [], true]
     group = await open(local.home)
     sites = new RunningSites(local)
+    sites.onWaiting = onWaiting
     sites.rules(1, (rules) => Object.assign(rules, { approve: true }))
   })
   afterEach(async () => {

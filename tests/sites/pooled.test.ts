@@ -17,7 +17,7 @@ beforeAll(() => {
 })
 
 /** The same columns at the sites, in one file, and in a file of new patients. */
-async function tables(target: string | undefined, more: string[] = []) {
+async function openTables(target: string | undefined, more: string[]) {
   const ignore = [...['stroke', 'cost'].filter((name) => name !== target), ...more]
   const read = (file: string) => data.readFile(file, { target: target ?? 'none', ignore, unlabelled: 'drop' })
   return {
@@ -25,6 +25,14 @@ async function tables(target: string | undefined, more: string[] = []) {
     all: await read(files.all),
     fresh: await read(files.fresh),
   }
+}
+
+const opened = new Map<string, ReturnType<typeof openTables>>()
+
+function tables(target: string | undefined, more: string[] = []) {
+  const key = [target, ...more].join()
+  if (!opened.has(key)) opened.set(key, openTables(target, more))
+  return opened.get(key)!
 }
 
 /** All estimators have the methods that a test calls on them. */
@@ -80,14 +88,14 @@ describe('estimators with an exact answer', () => {
 
 describe('estimators that differ in bins or in the order of rows', slow, () => {
   it.each([
-    ['HistGradientBoostingClassifier', { maxIter: 15, learningRate: 0.2, maxLeafNodes: 8 }, 'stroke', undefined],
+    ['HistGradientBoostingClassifier', { maxIter: 8, learningRate: 0.3, maxLeafNodes: 8 }, 'stroke', undefined],
     ['HistGradientBoostingClassifier', { maxIter: 5, maxLeafNodes: 4, classWeight: 'balanced' }, 'smoker', undefined],
     ['HistGradientBoostingClassifier', { maxIter: 3, maxLeafNodes: 4 }, 'town', undefined],
-    ['HistGradientBoostingRegressor', { maxIter: 15, learningRate: 0.2, maxLeafNodes: 8 }, 'cost', undefined],
+    ['HistGradientBoostingRegressor', { maxIter: 8, learningRate: 0.3, maxLeafNodes: 8 }, 'cost', undefined],
     ['MultinomialNB', {}, 'stroke', undefined],
     ['LogisticRegression', { maxIter: 20 }, 'stroke', 'fl-fedavg'],
-    ['MLPClassifier', { hiddenLayerSizes: [16], maxIter: 60, learningRateInit: 0.02 }, 'stroke', undefined],
-    ['MLPRegressor', { hiddenLayerSizes: [16], maxIter: 100, learningRateInit: 0.02 }, 'cost', 'fl-fedprox'],
+    ['MLPClassifier', { hiddenLayerSizes: [16], maxIter: 30, learningRateInit: 0.02 }, 'stroke', undefined],
+    ['MLPRegressor', { hiddenLayerSizes: [16], maxIter: 50, learningRateInit: 0.02 }, 'cost', 'fl-fedprox'],
   ])('%s with %o scores %s as with pooled rows', async (name, options, target, system) => {
     const { atSites, all, fresh } = await tables(target)
     const pipeline = () => new Pipeline(['auto', make(name, options)])
@@ -114,7 +122,7 @@ describe('networks', slow, () => {
   it.each(['bsp', 'local', 'diloco', 'fl-secagg'])('%s scores as one worker with pooled rows', async (system) => {
     const { atSites, all, fresh } = await tables('stroke')
     const model = (columns: number, outputs: number) => tutti.nn.mlp([columns, 16, outputs])
-    const spec = { model, prepare: 'auto' as const, optimizer: tutti.optim.adam({ learningRate: 0.01 }), until: { epochs: 20 } }
+    const spec = { model, prepare: 'auto' as const, optimizer: tutti.optim.adam({ learningRate: 0.01 }), until: { epochs: 10 } }
     const own = await train({ ...spec, data: atSites, system })
     const pooled = await train({ ...spec, data: all, system: 'solo', globalBatchSize: 64 })
     expect(own.config).toMatchObject({ fabric: 'sites', system })

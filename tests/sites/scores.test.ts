@@ -1,36 +1,27 @@
 /** The scores, warnings and reports of the commands of a group. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
-import { tempFolder } from '../temp-folder.ts'
-import { formClinics, RunningSites } from './clinics.ts'
+import { useGroupCommands } from './clinics.ts'
 import { patients, writeTable } from './patients.ts'
 
 describe('the commands of a group', slow, () => {
-  const root = tempFolder('scores')
-  let sites: RunningSites
-  beforeAll(async () => {
-    sites = new RunningSites(await formClinics(root, undefined, { share: true }))
-    vi.stubEnv('TUTTI_HOME', sites.local.home)
-  })
-  afterAll(async () => {
-    await sites[Symbol.asyncDispose]()
-    vi.unstubAllEnvs()
-  })
+  const now = useGroupCommands({ share: true })
+  const { root } = now
 
   async function command(name: string, ...args: string[]) {
-    for (const list of [...sites.left, ...sites.notes]) list.length = 0
+    for (const list of [...now.sites.left, ...now.sites.notes]) list.length = 0
     const { exitCode, stdout, stderr } = await tutti(...args, '--group', 'demo', '--out', join(root, name))
     expect(exitCode, stderr).toBe(0)
     return { stdout, stderr, page: readFileSync(join(root, name, 'report.html'), 'utf8') }
   }
   const table = ['--data', 'patients', '--target', 'stroke', '--ignore', 'cost,town']
   const fit = ['fit', ...table, '--estimator', 'logistic-regression']
-  const hasShared = () => sites.left.flat().some((message) => Reflect.get(message, 'ownScores'))
+  const hasShared = () => now.sites.left.flat().some((message) => Reflect.get(message, 'ownScores'))
   function expectOwnersTold(): void {
-    for (const notes of sites.notes) expect(notes.join('\n')).toMatch(/accuracy of .* held-out rows; a model of your rows alone has \d/)
+    for (const notes of now.sites.notes) expect(notes.join('\n')).toMatch(/accuracy of .* held-out rows; a model of your rows alone has \d/)
   }
 
   it('list the sites that share, and evaluate repeats the score of the fit', async () => {
@@ -49,18 +40,18 @@ describe('the commands of a group', slow, () => {
   })
 
   it('list no site if the total would then reveal one that does not share', async () => {
-    using _ = sites.rules(0, (rules) => Object.assign(rules, { share: false }))
+    using _ = now.sites.rules(0, (rules) => Object.assign(rules, { share: false }))
     const { stderr } = await command('refitted', ...fit)
     expect([hasShared(), stderr]).toEqual([false, expect.stringContaining('the scores of single sites are not shown')])
     expectOwnersTold()
   })
 
   it('give no verdict on rows that the model has seen, and list only the site that shares', async () => {
-    using _ = sites.rules(0, (rules) => Object.assign(rules, { share: false, leastSites: 2 }))
-    using __ = sites.rules(1, (rules) => Object.assign(rules, { share: false, leastSites: 2 }))
+    using _ = now.sites.rules(0, (rules) => Object.assign(rules, { share: false, leastSites: 2 }))
+    using __ = now.sites.rules(1, (rules) => Object.assign(rules, { share: false, leastSites: 2 }))
     const result = JSON.parse((await command('seen', 'evaluate', join(root, 'refitted'), '--json')).stdout)
     expect(result).toMatchObject({ seen: 'yes', verdict: { code: 'untested' } })
-    expect(result.siteScores).toEqual([{ site: sites.local.sites[2].name, rows: expect.any(Number), together: expect.any(Number) }])
+    expect(result.siteScores).toEqual([{ site: now.sites.local.sites[2].name, rows: expect.any(Number), together: expect.any(Number) }])
   })
 
   it('evaluate a model of a file with other columns and words', async () => {
@@ -82,7 +73,7 @@ describe('the commands of a group', slow, () => {
     for (const rank of [0, 1, 2]) {
       const rows = patients(rank, 300).map((row, at) => [row[0], row[6], at < 20 ? '' : row[6]])
       const file = writeTable(root, `leaky-${rank}.csv`, rows, columns)
-      sites.rules(rank, ({ tables }) => Object.assign(tables, { leaky: { file, columns } }))
+      now.sites.rules(rank, ({ tables }) => Object.assign(tables, { leaky: { file, columns } }))
     }
     const { stdout, page } = await command(
       'leaky',
@@ -101,7 +92,7 @@ describe('the commands of a group', slow, () => {
   it('name the noise of a private score, and share nothing', async () => {
     const numbers = { age: [20, 80], weight: [50, 100], pressure: [95, 155], sugar: [4, 8], cost: [0, 10] }
     const ranges = { ...numbers, smoker: ['never', 'smokes'], town: ['Aach'], stroke: ['no', 'yes'] }
-    for (const rank of [0, 1, 2]) sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { ranges }))
+    for (const rank of [0, 1, 2]) now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { ranges }))
     const fitted = await command('private', ...fit, '--epsilon', '2', '--json')
     expect(JSON.parse(fitted.stdout)).toMatchObject({ noise: { epsilon: 2 }, interval: { length: 2 }, siteScores: [] })
     expect(JSON.parse(fitted.stdout).confusion).toMatchObject([{ length: 2 }, { length: 2 }])

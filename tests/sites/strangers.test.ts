@@ -11,6 +11,7 @@ import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { edit, formClinics, RunningSites } from './clinics.ts'
 
+const clone = fileURLToPath(new URL('../..', import.meta.url))
 const patiently = { timeout: 60_000 }
 
 describe('a group', slow, () => {
@@ -114,8 +115,9 @@ describe('a group', slow, () => {
   ])('names a site with %s', async (fault, message) => {
     const local = await form()
     const copy = join(local.sites[0].home, 'tutti')
-    for (const name of ['dist', 'package.json']) cpSync(new URL(`../../${name}`, import.meta.url), join(copy, name), { recursive: true })
-    symlinkSync(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(copy, 'node_modules'))
+    const filter = (path: string): boolean => !/(dist.(vendor|commonjs)|\.d\.ts)$/.test(path)
+    for (const name of ['dist', 'package.json']) cpSync(join(clone, name), join(copy, name), { recursive: true, filter })
+    for (const name of ['node_modules', 'dist/vendor']) symlinkSync(join(clone, name), join(copy, name))
     if (fault === 'another version') edit(join(copy, 'package.json'), (manifest) => Object.assign(manifest, { version: '0.0.1' }))
     const clock = fault === 'a wrong clock' ? 'const { now } = Date\nDate.now = () => now() + 3_600_000\n' : ''
     writeFileSync(join(copy, 'start.js'), `${clock}await import('./dist/cli/main.js')\n`)
