@@ -1,17 +1,22 @@
 /** The limits of invitations, fingerprints, topics, workers and requests. No site needs to run for these tests. */
+import { type EventEmitter, on } from 'node:events'
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { KeyPair } from '../engine/privacy/ciphers.ts'
 import { SiteChannel } from '../fabric/sites/site-channel.ts'
 import { mlp } from '../nn/models/mlp.ts'
 import { upTo } from '../base/up-to.ts'
 import { invite, openInvitations, readGroup } from './coordinator/group-folder.ts'
 import { Hub } from './coordinator/hub.ts'
 import { calendarMs, dayMs } from './link/calendar.ts'
+import { encode } from './link/codec.ts'
 import { dial } from './link/dial.ts'
-import { asBytes, fingerprintOf, idOf, topicsOf } from './link/identity.ts'
+import { offerKeys } from './link/handshake.ts'
+import { asBytes, fingerprintOf, idOf, newToken, parseInvitation, topicsOf } from './link/identity.ts'
 import { readSecrets } from './link/private-files.ts'
+import { echoBytes, packetKinds, Session, sessionContext } from './link/session.ts'
 import { formGroup, type LocalGroup } from './local-group.ts'
 import { deliverRequest } from './shared/delivery.ts'
 import { countRequest } from './shared/selection.ts'
@@ -56,14 +61,74 @@ describe('in a group', slow, () => {
     expect(new Set(fingerprints).size).toBe(4)
   })
 
+  /** Logs in at the broker with the id of a key. */
+  async function logInAs({ publicKey }: KeyPair, password: string) {
+    const { contact } = readGroup(local.dir)
+    const [id, topics] = [idOf(publicKey), topicsOf(asBytes(contact.coordinator))]
+    const client = await dial(contact, { id, password, will: topics.up(id), topics: [topics.down(id)] }, never)
+    onTestFinished(() => void client.end(true))
+    const packets = on(client as unknown as EventEmitter, 'message')
+    const nextPacket = async (): Promise<Buffer> => (await packets.next()).value[1]
+    const publish = (packet: Buffer): void => void client.publish(topics.up(id), packet)
+    function offer(keys: KeyPair) {
+      const offered = offerKeys(keys, asBytes(contact.coordinator), sessionContext)
+      publish(Buffer.concat([Buffer.of(packetKinds.offer), offered.message]))
+      return async () => offered.finish((await nextPacket()).subarray(1 + echoBytes))
+    }
+    return { client, topics, publish, offer }
+  }
+  const secretsAt = (rank: number) => readSecrets(local.sites[rank]!.dir)
+  const guestPassword = (): string => ` ${parseInvitation(invite(local.dir, 1)[0]!).secret}`
+
+  it('an invitation does not replace the login of a member', async () => {
+    const password = guestPassword()
+    await using _ = await Hub.open(local.dir, () => {})
+    await expect(logInAs(secretsAt(0).keys, password)).rejects.toThrow('the broker refuses this key')
+  })
+
+  it('the coordinator answers only the key of a member on its topic', async () => {
+    await using _ = await Hub.open(local.dir, () => {})
+    const { keys, login } = secretsAt(0)
+    const { offer } = await logInAs(keys, `${login} `)
+    offer(new KeyPair())
+    const finish = offer(keys)
+    expect(await finish()).toBeDefined()
+  })
+
+  it.each([
+    ['its key is not in the group', undefined],
+    ['its invitation is used or has expired', { secret: newToken(), login: newToken() }],
+  ])('the coordinator refuses a user of the broker if %s', async (reason, joining) => {
+    const [keys, password, note] = [new KeyPair(), guestPassword(), vi.fn()]
+    await using hub = await Hub.open(local.dir, note)
+    const { offer, publish } = await logInAs(keys, password)
+    const finish = offer(keys)
+    new Session((await finish())!, publish).send(encode({ type: 'hello', name: 'west', version: '1', time: 0, join: joining }))
+    await vi.waitFor(() => expect(note.mock.calls.length + hub.applicants.length).toBe(1), { timeout: 20_000 })
+    expect(note).toHaveBeenCalledWith(expect.stringContaining(reason))
+  })
+
+  it('a site gets the last packets of a coordinator that closes', async () => {
+    const hub = await Hub.open(local.dir, () => {})
+    const { keys, login } = secretsAt(0)
+    const { client, offer, publish } = await logInAs(keys, `${login} `)
+    const finish = offer(keys)
+    const session = new Session((await finish())!, publish)
+    let received = ''
+    client.on('message', (_, packet) => (received += String(session.receive(packet).message)))
+    const closed = new Promise<void>((resolve) => client.once('close', resolve))
+    session.send(encode({ type: 'hello', name: 'north', version: '1', time: 0 }))
+    await vi.waitFor(() => expect(received).toContain('welcome'), { timeout: 20_000 })
+    hub.send(Array(200).fill('north'), { type: 'end', attempt: '0123456789abcdef', isFinished: true })
+    await Promise.all([hub[Symbol.asyncDispose](), closed])
+    expect(received.match(/isFinished/g)).toHaveLength(200)
+  })
+
   it.each(['read', 'write'])('a site cannot %s the topic of another', async (action) => {
     await using _ = await Hub.open(local.dir, () => {})
-    const { contact } = readGroup(local.dir)
-    const topics = topicsOf(asBytes(contact.coordinator))
-    const secrets = local.sites.map(({ dir }) => readSecrets(dir))
-    const [id = '', other = ''] = secrets.map(({ keys }) => idOf(keys.publicKey))
-    const client = await dial(contact, { id, password: `${secrets[0]!.login} `, will: topics.up(id), topics: [topics.down(id)] }, never)
-    onTestFinished(() => void client.end(true))
+    const { keys, login } = secretsAt(0)
+    const { client, topics } = await logInAs(keys, `${login} `)
+    const other = idOf(secretsAt(1).keys.publicKey)
     if (action === 'read') return await expect(client.subscribeAsync(topics.down(other))).rejects.toThrow('Subscribe error')
     client.publish(topics.up(other), 'hello')
     await vi.waitFor(() => expect(client.connected).toBe(false), { timeout: 20_000 })

@@ -127,6 +127,7 @@ describe('an owner', slow, () => {
     sites.rules(1, ({ tables }) => tables.patients.columns.splice(5, 1))
     answer(dir, shortId(questionsIn(dir, 'open')[0]), true)
     await waiting
+    expect(JSON.stringify(sites.left[1])).not.toContain('Aach')
   })
 
   it('answers after the command and the site have ended', async () => {

@@ -29,7 +29,7 @@ describe('with differential privacy', slow, () => {
     expect(first.score(fresh)).toBeGreaterThan(0.7)
     expect(first.estimator_.coef_).not.toEqual(second.estimator_.coef_)
     const { privacy } = first.estimator_.run_.summary
-    expect(privacy).toMatchObject({ epsilon: expect.closeTo(2, 1), delta: 1e-5, unit: 'row', isSeeded: false })
+    expect(privacy).toMatchObject({ epsilon: expect.closeTo(2, 2), delta: 1e-5, unit: 'row', isSeeded: false })
     const [{ sampleRate, steps }] = ledger()
     expect(steps).toBe(2 * 5 * Math.ceil(1 / sampleRate))
     expect(await (await table(2)).score(first)).toBeGreaterThan(0.6)

@@ -1,11 +1,11 @@
 /** Promises of docs/sites.md and of the owner's page about questions, masks, noise and refusals. */
 import { createCipheriv } from 'node:crypto'
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { upTo } from '../../src/base/up-to.ts'
-import { GaussianNB, KMeans, LogisticRegression, nn, openGroup, optim, Pipeline, train } from '../../dist/index.js'
+import { GaussianNB, KMeans, LogisticRegression, nn, openGroup, optim, Pipeline, type RunEvent, train } from '../../dist/index.js'
 import type { Group } from '../../dist/sites/coordinator/group.js'
 import { planOf, proposePlan } from '../../dist/sites/coordinator/propose.js'
 import { warningsAtSites } from '../../dist/sites/coordinator/site-warnings.js'
@@ -44,10 +44,11 @@ describe('a site', slow, () => {
 
   beforeAll(async () => {
     sites = new RunningSites(await formClinics(root, [1, 1, 1]))
-    group = (await openGroup('demo', { home: sites.local.home, onNote: approveAll })) as Group
+    sites.onWaiting = approveAll
+    group = (await openGroup('demo', { home: sites.local.home, onNote() {} })) as Group
   })
   beforeEach(() => {
-    for (const list of [asked, ...sites.left]) list.length = 0
+    for (const list of [asked, ...sites.left, ...sites.notes]) list.length = 0
     for (const name of ['approvals', 'uses', 'ledger.json', 'log.jsonl'])
       for (const rank of ranks) rmSync(pathAt(rank, name), { recursive: true, force: true })
   })
@@ -138,6 +139,104 @@ describe('a site', slow, () => {
     offer([...rows(120), ...rows(20).map((row) => row.with(2, 'Celle'))])
     await table()
     expectQuestions(/^until 2999/, /town \(Celle\)/, /in only 20 rows/)
+  })
+
+  it('describes no table with fewer than leastRows rows', async () => {
+    offer(rows(99), {}, false)
+    await expect(table()).rejects.toThrow('fewer than 100 usable rows')
+    expect(JSON.stringify(sites.left)).not.toContain('Aach')
+  })
+
+  it('tells its owner about a rule without an effect, and about words that the model will not know', async () => {
+    offer([...rows(120), [0, 1, 'Aach', 'maybe']], { words: { town: { Celle: 'Bonn' } } }, false)
+    await table()
+    expect(sites.notes[0].join()).toMatch(/words changes nothing in town.*ill has a word such as 'maybe'/)
+  })
+
+  it('asks about a small class when the same table gets another share', async () => {
+    offer(
+      rows(200).map((row, at) => row.with(3, at < 24 ? 'yes' : 'no')),
+      { ranges },
+    )
+    await table()
+    expectQuestions()
+    await table({ test: 0.1 })
+    expect(asked.join()).toMatch(/'yes' of ill has only \d held-out row/)
+  })
+
+  it('does not ask about a small class that a plan has shown, also without held-out rows', async () => {
+    offer(
+      rows(200).map((row, at) => row.with(3, at < 5 ? 'yes' : 'no')),
+      { ranges },
+    )
+    await proposePlan(group, planOf('cases', { target: 'ill', estimators: ['gaussian-nb'], until: '2999-12-31' }))
+    approveAll()
+    await table()
+    expectQuestions(/^until 2999.*'yes' of ill has only/)
+  })
+
+  it('asks nothing about the same words in another case', async () => {
+    for (const word of ['groß', 'GROSS']) {
+      offer(rows(240).map((row, at) => (at < 20 ? row.toSpliced(2, 2, word, word) : row)))
+      await table()
+    }
+    expectQuestions(/^tell .*groß/)
+  })
+
+  /** Trains a small network, which saves a checkpoint after each step. */
+  async function trainSaving(more: object, options = {}) {
+    const spec = { model: nn.mlp([4, 2]), optimizer: optim.sgd({ learningRate: 0.1 }), until: { steps: 12 }, checkpointEverySeconds: 0 }
+    return await train({ ...spec, data: await table(), prepare: 'auto', system: 'fl-secagg', ...more }, options)
+  }
+
+  it('resumes no checkpoint of other rows, even if their statistics are the same', async () => {
+    offer(rows(120), {}, false)
+    const [out, stop] = [mkdtempSync(join(root, 'run-')), new AbortController()]
+    const onEvent = ({ type }: RunEvent) => void (type === 'checkpoint' && stop.abort())
+    await trainSaving({ out }, { onEvent, signal: stop.signal })
+    offer(
+      rows(120).map((row, at) => row.with(3, at % 2 ? 'no' : 'yes')),
+      {},
+      false,
+    )
+    await trainSaving({ out, resume: out })
+    expect(sites.notes.flat().join()).toMatch(/it has no checkpoint of step \d+ for these rows/)
+  })
+
+  it('ends a job if its owner withdraws the older of two approvals', async () => {
+    offer(rows(120), { ranges })
+    await trainSaving({ until: { steps: 1 } })
+    await proposePlan(group, planOf('cases', { ...usual, estimators: ['mlp'], until: '2999-12-31' }))
+    approveAll()
+    const older = questionsIn(pathAt(0), 'approved').find(({ text }) => text.startsWith('train'))!
+    const onEvent = ({ type }: RunEvent) => void (type === 'step' && answer(pathAt(0), shortId(older), false))
+    await expect(trainSaving({}, { onEvent })).rejects.toThrow('its owner has withdrawn the approval')
+  })
+
+  it('allows the scores again with a training that its owner approves again', async () => {
+    offer(rows(120), { ranges })
+    const data = await table()
+    const fitted = () => new Pipeline(['auto', new GaussianNB()]).fit(data)
+    await fitted()
+    answer(pathAt(0), shortId(questionsIn(pathAt(0), 'approved').find(({ text }) => text.startsWith('train'))!), false)
+    await data.score(await fitted())
+    expectQuestions(/^train/, /^train/)
+  })
+
+  it('accepts a withdrawal, but no approval, if it cannot write its log', async () => {
+    offer(rows(120))
+    await table()
+    const id = shortId(questionsIn(pathAt(0), 'approved')[0])
+    rmSync(pathAt(0, 'log.jsonl'))
+    mkdirSync(pathAt(0, 'log.jsonl'))
+    for (const isYes of [false, true]) {
+      expect(() => answer(pathAt(0), id, isYes)).toThrow('cannot write')
+      expect(questionsIn(pathAt(0), 'approved')).toEqual([])
+    }
+  })
+
+  it('remembers the fingerprint that its owner has trusted', () => {
+    expect(JSON.parse(readFileSync(pathAt(0, 'site.json'), 'utf8')).trusted).toBe(sites.local.fingerprint)
   })
 
   it('refuses a batch with fewer than leastCount rows of each site', async () => {

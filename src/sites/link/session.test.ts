@@ -51,6 +51,12 @@ describe('a session', () => {
     expect(received).toMatchObject([{}, { isBroken: true, refusal: { message: expect.stringMatching(/larger than 256 KiB$/) } }])
   })
 
+  it('does not begin with a changed answer', () => {
+    const offer = offerKeys(site, coordinator.publicKey, sessionContext)
+    const { message } = answerOffer(coordinator, offer.message, sessionContext)!
+    expect(offer.finish(message.with(-1, message.at(-1)! ^ 1))).toBeUndefined()
+  })
+
   it('does not begin with another coordinator', () => {
     expect(answerOffer(new KeyPair(), offerKeys(site, coordinator.publicKey, sessionContext).message, sessionContext)).toBeUndefined()
   })

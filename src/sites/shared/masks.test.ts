@@ -9,7 +9,7 @@ const keys = [new KeyPair(), new KeyPair(), new KeyPair()]
 const members = keys.map(({ publicKey }, rank) => ({ name: `site-${rank}`, key: asText(publicKey) }))
 
 /** Lets all sites agree through a coordinator that passes their messages on. */
-function maskings(own = keys, contexts = ['a', 'a', 'a']) {
+function maskings(own = keys, contexts = ['a', 'a', 'a'], lists = keys.map(() => members)) {
   let waiting: { rank: number; messages: readonly Uint8Array[]; resolve(messages: Uint8Array[]): void }[] = []
   const exchangeOf = (rank: number) => (messages: readonly Uint8Array[]) =>
     new Promise<Uint8Array[]>((resolve) => {
@@ -18,7 +18,7 @@ function maskings(own = keys, contexts = ['a', 'a', 'a']) {
       waiting = []
       for (const to of all) to.resolve(all.map((from) => from.messages[to.rank]!))
     })
-  const agreed = Promise.all(own.map((pair, rank) => agreeOnMasks(pair, members, Buffer.from(contexts[rank]!), exchangeOf(rank))))
+  const agreed = Promise.all(own.map((pair, rank) => agreeOnMasks(pair, lists[rank]!, Buffer.from(contexts[rank]!), exchangeOf(rank))))
   return agreed as Promise<[Masking, Masking, Masking]>
 }
 
@@ -78,6 +78,12 @@ describe('masked sums', () => {
   it('are not agreed on with a coordinator that poses as a site', async () => {
     const posing = { publicKey: keys[1]!.publicKey, secret: new KeyPair().secret } as KeyPair
     await expect(maskings(keys.with(1, posing))).rejects.toThrow(/has another key/)
+  })
+
+  it('are not agreed on with a stranger who offers another key', async () => {
+    const stranger = new KeyPair()
+    const lists = [members.with(0, { name: 'site-0', key: asText(stranger.publicKey) }), members, members]
+    await expect(maskings(keys.with(0, stranger), undefined, lists)).rejects.toThrow(/site-0 has another key/)
   })
 
   it.each([Number.NaN, Infinity, 1e8])('refuse the term %d', (value) => {
