@@ -5,7 +5,7 @@ import type { Dataset, DatasetId } from '../../data/index.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { AddCommand, CommandContext } from '../terminal/context.ts'
-import { readUserFile } from '../files/load-data.ts'
+import { readFeatures } from '../files/load-data.ts'
 import { showLoading } from '../files/show-loading.ts'
 import { listDatasets } from '../files/dataset-list.ts'
 import { formatCount } from '../../base/text/format.ts'
@@ -87,9 +87,9 @@ async function show(text: string, flags: ShowFlags, context: CommandContext): Pr
 
 /** Without `--target`, the last column is the target only if that hides no rows, dates or texts. */
 async function readAllRows(path: string, flags: ShowFlags, output: CommandContext['output']): Promise<Dataset> {
-  if (flags.target !== undefined) return readUserFile(path, flags, output)
-  const withoutTarget = (): Promise<Dataset> => readUserFile(path, { ...flags, target: 'none' }, output)
-  const dataset = await readUserFile(path, flags, output).catch((error: unknown) => {
+  if (flags.target !== undefined) return readFeatures(path, flags, output)
+  const withoutTarget = (): Promise<Dataset> => readFeatures(path, { ...flags, target: 'none' }, output)
+  const dataset = await readFeatures(path, flags, output).catch((error: unknown) => {
     const isAboutTarget = error instanceof TuttiError && /target|classes/.test(error.message)
     return isAboutTarget ? withoutTarget().catch(() => Promise.reject(error)) : Promise.reject(error)
   })

@@ -97,13 +97,23 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   return dataset
 }
 
+/** Reads a table whose times become features. If their offsets differ, it is read again, because people act by their local hour. */
+export async function readFeatures(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
+  const inUtc = await readUserFile(source, settings, output, check)
+  if (!inUtc.dates || settings.isLegacy) return inUtc
+  const { hasSeveralZones, keepsDurations } = await import('../../data/preprocessing/local-times.ts')
+  if (!hasSeveralZones(inUtc)) return inUtc
+  const local = await readUserFile(source, { ...settings, zones: 'local' }, output)
+  return keepsDurations(inUtc, local) ? local : inUtc
+}
+
 /** The flags that say how the cells of a table are read, as options of a reader. */
 export function readerOptions(settings: FileSettings) {
-  const { ignore, numeric, categorical, text, missingValues, decimal, dtype, dates, sheet, headerRow, encoding } = settings
+  const { ignore, numeric, categorical, text, missingValues, decimal, dtype, dates, zones, sheet, headerRow, encoding } = settings
   return {
     ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: text?.flat() }),
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
-    ...present({ decimal, dtype, dates, sheet, headerRow, encoding }),
+    ...present({ decimal, dtype, dates, zones, sheet, headerRow, encoding }),
   }
 }
 

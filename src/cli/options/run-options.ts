@@ -159,6 +159,11 @@ const reading = {
     parse: parseOneOf(['float32', 'float64']),
   },
   dates: { value: 'day|month', doc: 'which part comes first in dates such as 03/04/2024', parse: parseOneOf(['day', 'month']) },
+  zones: {
+    value: 'utc|local',
+    doc: 'read 08:15+01:00 as 07:15 or as 08:15 (default: local if the offsets of a feature differ)',
+    parse: parseOneOf(['utc', 'local']),
+  },
 } as const
 
 const ofWorkload = 'set by the workload'

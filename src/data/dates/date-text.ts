@@ -1,19 +1,20 @@
+import { fullYear } from './century.ts'
+import { type DateOrder, type PlainOrder, rulesOf, withRules } from './date-order.ts'
 import { daysAnd } from './day-count.ts'
-import { fullYear, withMonthNumber } from './month-names.ts'
+import { withMonthNumber } from './month-names.ts'
 import { daysOfTime, microsOf } from './time-text.ts'
 
-/**
- * Which part comes first in a date such as 03/04/2024. A date that starts with the year or contains a month name is unambiguous. `time`
- * marks times of day and durations.
- */
-export type DateOrder = 'year' | 'day' | 'month' | 'time'
+export type { DateOrder } from './date-order.ts'
 
 const daysOf400Years = 146_097
 const monthDays = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 const time = String.raw`(?:,?(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d(?:[.,]\d+)?))?\s?([AP]M)? ?(?:Z|UTC|GMT)?(?:([+-]\d\d):?(\d\d)?)?(?: \(.*\))?)?`
 const yearFirst = new RegExp(String.raw`^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})${time}$`, 'i')
 /** A year and a month. The range of years is limited, because part numbers look similar. */
-const monthOfYear = /^(1[5-9]|20)\d\d-(0[1-9]|1[0-2])$/
+const yearAndMonth = /^((?:1[5-9]|20)\d\d)(?:[-/](?=\d\d)|[- ]?M)(\d\d?)$/i
+const monthAndYear = /^(\d\d?)[-/]((?:19|20)\d\d)$/
+const withFirstDay = (text: string): string =>
+  text.length > 8 ? text : text.replace(yearAndMonth, '$1-$2-1').replace(monthAndYear, '$2-$1-1')
 const yearLast = new RegExp(String.raw`^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d\d)${time}$`, 'i')
 /** A date with a two-digit year is ambiguous: the year could come first, or the text could be a version or a code. */
 const shortYear = /^(\d{1,2}\/\d{1,2}\/|\d\d([-.])\d\d\2)\d\d\b/
@@ -21,22 +22,23 @@ const shortYear = /^(\d{1,2}\/\d{1,2}\/|\d\d([-.])\d\d\2)\d\d\b/
 /**
  * Converts a date to days since 1970-01-01, with the time as a fraction. Returns NaN for any other text.
  *
- * Accepts `2024-01-31`, `2024-01-31T08:15:00+01:00`, `2024-01`, `Jan 31, 2024` and, depending on `order`, `31/01/2024 8:15 PM`. A time
- * without a time zone is in UTC. If `order` is `time`, the text must be a time of day or a duration.
+ * Accepts `2024-01-31`, `2024-01-31T08:15:00+01:00`, `2024-01`, `Jan 31, 2024` and, depending on the order, `31/01/2024 8:15 PM`. A time
+ * without a time zone is in UTC. If the order is `time`, the text must be a time of day or a duration.
  */
-export function daysOf(text: string, order: DateOrder): number {
+export function daysOf(text: string, rules: DateOrder): number {
+  const { order, firstYear, isLocal } = rulesOf(rules)
   if (order === 'time') return daysOfTime(text)
-  const numbered = withMonthNumber(text)
-  const found = yearFirst.exec(monthOfYear.test(numbered) ? `${numbered}-01` : numbered)
+  const numbered = withMonthNumber(text, firstYear)
+  const found = yearFirst.exec(withFirstDay(numbered))
   const match = found ?? (order === 'year' ? null : yearLast.exec(numbered))
   if (!match || (match !== found && match[4].length === 2 && !shortYear.test(text))) return Number.NaN
-  const [first, middle, last] = [Number(match[1]), Number(match[3]), found ? Number(match[4]) : fullYear(match[4])]
+  const [first, middle, last] = [Number(match[1]), Number(match[3]), found ? Number(match[4]) : fullYear(match[4], firstYear)]
   const [year, month, day] = found ? [first, middle, last] : order === 'day' ? [last, middle, first] : [last, first, middle]
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
   if (day < 1 || !(day <= (isLeap && month === 2 ? 29 : monthDays[month - 1]))) return Number.NaN
   // `Date.UTC` maps the years 0 to 99 to the 20th century, so the year is shifted by 400 and the result shifted back.
   const days = Date.UTC(year + 400, month - 1, day) / 86_400_000 - daysOf400Years
-  return match[5] === undefined ? days : daysAnd(days, microsOfDay(match))
+  return match[5] === undefined ? days : daysAnd(days, microsOfDay(match, isLocal))
 }
 
 /**
@@ -45,9 +47,9 @@ export function daysOf(text: string, order: DateOrder): number {
  */
 export function daysInColumn(text: string, order: DateOrder): number {
   const days = daysOf(text, order)
-  if (!Number.isNaN(days) || order !== 'year' || shortYear.test(text)) return days
+  if (!Number.isNaN(days) || rulesOf(order).order !== 'year' || shortYear.test(text)) return days
   if (digitDate.test(text)) return daysOfDigits(text)
-  const [dayFirst, monthFirst] = [daysOf(text, 'day'), daysOf(text, 'month')]
+  const [dayFirst, monthFirst] = (['day', 'month'] as const).map((first) => daysOf(text, withRules(order, { order: first })))
   if (Number.isNaN(dayFirst)) return monthFirst
   return Number.isNaN(monthFirst) || dayFirst === monthFirst ? dayFirst : Number.NaN
 }
@@ -61,18 +63,21 @@ export const daysOfDigits = (text: string): number =>
 /** The days of a number in a column of dates. It is a date such as 20240131, or it counts days already. */
 export const daysOfNumber = (value: number): number => (value > 19e6 && value < 21e6 ? daysOfDigits(String(value)) : value)
 
-/** Examples of valid texts for each order, for error messages. */
-export const dateExamples: Readonly<Record<DateOrder, string>> = {
+/** An example of a valid text, for error messages. */
+export const dateExample = (order: DateOrder): string => examples[rulesOf(order).order]
+
+const examples: Readonly<Record<PlainOrder, string>> = {
   year: 'a date such as 2024-12-31',
   day: 'a date such as 31/12/2024 or 2024-12-31',
   month: 'a date such as 12/31/2024 or 2024-12-31',
   time: 'a time such as 08:15',
 }
 
-/** The time of day of a matched date, in microseconds and UTC. */
-function microsOfDay(match: readonly (string | undefined)[]): number {
+/** The time of day of a matched date, in microseconds. */
+function microsOfDay(match: readonly (string | undefined)[], isLocal: boolean): number {
   const micros = microsOf(match[5]!, match[6]!, match[7], match[8])
   if (micros > 86_400_000_000) return Number.NaN
+  if (isLocal) return micros
   const [zone = '+00', zoneMinutes = '0'] = [match[9], match[10]]
   const offset = 60 * Number(zone) + (zone.startsWith('-') ? -1 : 1) * Number(zoneMinutes)
   return micros - offset * 60e6
@@ -89,9 +94,9 @@ export function daysOfDate(date: Date): number {
  */
 export function readDates(
   texts: readonly string[],
-  told?: DateOrder,
-): { readonly order: DateOrder; readonly days: Float64Array } | undefined {
-  const inOrder = (order: DateOrder) => {
+  told?: PlainOrder,
+): { readonly order: PlainOrder; readonly days: Float64Array } | undefined {
+  const inOrder = (order: PlainOrder) => {
     const days = new Float64Array(texts.length)
     for (const [i, text] of texts.entries()) {
       days[i] = daysOf(text, order)
@@ -119,7 +124,7 @@ export function likelyOrder(texts: readonly string[]): 'day' | 'month' | undefin
 }
 
 /** The order that a column of new rows proves or suggests. Undefined if it is ambiguous, or if a text is not a date. */
-export function orderIn(texts: readonly string[]): DateOrder | undefined {
+export function orderIn(texts: readonly string[]): PlainOrder | undefined {
   const order = readDates(texts, likelyOrder(texts))?.order
   return order === 'time' ? undefined : order
 }

@@ -5,6 +5,7 @@ import { DataError } from '../../base/errors.ts'
 import { columnPlaces } from './column-places.ts'
 import { matchedTable, type ColumnBlock } from './column-block.ts'
 import { type ColumnInfo, isOtherMoment, type Table, type TableRows, tableOf } from './table.ts'
+import { haveOtherRules } from '../dates/date-order.ts'
 
 /**
  * Reorders the columns of `rows` and renumbers their categories to match `columns`, for models without preprocessing. Rows without column
@@ -60,6 +61,7 @@ export function isAlike(a: ColumnInfo, b: ColumnInfo): boolean {
   if (
     a.name !== b.name ||
     isOtherMoment(a, b) ||
+    haveOtherRules(a.date, b.date) ||
     a.words?.length !== b.words?.length ||
     a.missing?.some((text) => !b.missing?.includes(text))
   )

@@ -3,10 +3,11 @@ import { type DateOrder, daysOf, orderIn } from '../dates/date-text.ts'
 import { type DecimalPoint, amountOf } from '../readers/number-text.ts'
 import type { ColumnInfo } from './table.ts'
 import type { KeyOrder, ReadingNotes } from './checked-rows.ts'
+import { isLocal, plainOrder, type PlainOrder, withRules } from '../dates/date-order.ts'
 
 /** The formats that the user has set. */
 export interface GivenFormats {
-  readonly dates?: DateOrder | undefined
+  readonly dates?: PlainOrder | undefined
   readonly decimal?: DecimalPoint | undefined
   /** Texts that mark a missing value, in addition to those of training. */
   readonly missingValues?: readonly string[] | undefined
@@ -18,13 +19,20 @@ export const isDated = (column: ColumnInfo | undefined): boolean => column?.date
 export function orderOfNew(words: readonly string[], usual: DateOrder): DateOrder | undefined {
   const texts = words.filter((word) => /\d/.test(word))
   const order = orderIn(texts)
-  return order && (texts.some((text) => Number.isNaN(daysOf(text, usual))) ? order : usual)
+  return order && (texts.some((text) => Number.isNaN(daysOf(text, usual))) ? withRules(usual, { order }) : usual)
 }
 
 /** Says so if new rows have swapped the day and the month of a training column. */
-export function noteOrder({ name, date: usual }: ColumnInfo, order: DateOrder | undefined, notes: ReadingNotes): void {
+export function noteOrder({ name, date }: ColumnInfo, found: DateOrder | undefined, notes: ReadingNotes): void {
+  const [usual, order] = [date, found].map(plainOrder)
   if ((usual === 'day' && order === 'month') || (usual === 'month' && order === 'day'))
     notes.say(`all dates of ${name} are read with the ${order} first, because some are impossible with the ${usual} first, as in training`)
+}
+
+/** Says so if a model has learned from local times, and a new cell does not tell its own. */
+export function noteUtc({ name, date }: ColumnInfo, cell: unknown, notes: ReadingNotes): void {
+  if (isLocal(date) && (cell instanceof Date || /(\dZ|UTC)$/.test(String(cell))))
+    notes.say(`column ${name} had local times in training, so its times in UTC count as local (write their offsets, as in 08:15+01:00)`)
 }
 
 /** The formats of one call, request or file. For each column, the first rows that decide its format count for all rows. */
@@ -52,7 +60,8 @@ export class CellFormats implements KeyOrder {
 
   #ofDates(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {
     if (!isDated(column)) return column
-    const date = this.given.dates ?? orderOfNew(texts, column.date!)
+    const order = this.given.dates
+    const date = order ? withRules(column.date!, { order }) : orderOfNew(texts, column.date!)
     return date && { ...column, date }
   }
 

@@ -1,9 +1,9 @@
 /** Parses objects and lists by the rules of the training rows. */
 import { shownText } from '../../base/text/fault-text.ts'
 import { cellFault } from '../cell-fault.ts'
-import { dateExamples, daysOfDate, daysOfNumber } from '../dates/date-text.ts'
+import { dateExample, daysOfDate, daysOfNumber } from '../dates/date-text.ts'
 import { numberFault } from '../require-numbers.ts'
-import { CellFormats, noteOrder } from './cell-formats.ts'
+import { CellFormats, noteOrder, noteUtc } from './cell-formats.ts'
 import { checkedCells, type ReadingNotes } from './checked-rows.ts'
 import { type ColumnBlock, type TrainedColumns, usedColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
@@ -119,7 +119,7 @@ function numberParser(column: ColumnInfo, notes: ReadingNotes): Parser {
       shownText(`column ${column.name} had ${trained} in training, so its ${given} count as days since 1970-01-01 (give ${trained})`),
     )
   const wrongType = (got: string | number, row: number): Error => {
-    const expected = `${dateExamples[column.date!]}, as in training`
+    const expected = `${dateExample(column.date!)}, as in training`
     return cellFault(
       row,
       column.name,
@@ -130,8 +130,9 @@ function numberParser(column: ColumnInfo, notes: ReadingNotes): Parser {
     )
   }
   return cached((cell, row) => {
+    noteUtc(column, cell, notes)
     if (cell instanceof Date) {
-      if (column.date === 'time') throw wrongType(dateExamples.year, row)
+      if (column.date === 'time') throw wrongType(dateExample('year'), row)
       if (!column.date) sayOfDays('numbers', 'dates')
       return daysOfCell(cell, column, row)
     }

@@ -5,19 +5,20 @@ import { lackingColumns, uniqueNames } from './column-names.ts'
 import { columnPlaces } from './column-places.ts'
 import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
-import { dateExamples, type DateOrder, daysInColumn, daysOfDate, daysOfNumber, orderIn } from '../dates/date-text.ts'
+import { dateExample, type DateOrder, daysInColumn, daysOfDate, daysOfNumber, orderIn } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../readers/number-text.ts'
 import { missingWords } from '../readers/table-columns.ts'
-import { warnOnce } from '../../base/warn.ts'
 import { anyCaseFinder, findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
-import { faultText, shownText, brief } from '../../base/text/fault-text.ts'
+import { faultText, brief } from '../../base/text/fault-text.ts'
 import { ConfigError, type DataError, ShapeError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { warningOfRounding, withZeros } from './lost-digits.ts'
 import { remembered } from './remembered.ts'
 import { blockOf, type RowBlock } from './row-block.ts'
+import { plainOrder, withRules } from '../dates/date-order.ts'
+import { dateMatcher } from './date-matcher.ts'
 
 /** The name and the type of a column. */
 export interface ColumnInfo {
@@ -321,29 +322,25 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   const { name, words } = own
   const missing = missingOf(column)
   if (isOtherMoment(own, column)) {
-    const [expected, got] = [column, own].map(({ date }) => dateExamples[date!])
+    const [expected, got] = [column, own].map(({ date }) => dateExample(date!))
     const what = `data: column ${name} of ${table} has the wrong type`
     return (_, row) => {
       throw cellFault(row, name, what, `${expected}, as in training`, got, 'use the same type as in training')
     }
   }
-  if (own.date && !column.date)
-    warnOnce(
-      column,
-      shownText(`data: column ${name} had numbers in training, so its dates count as days since 1970-01-01 (give numbers instead)`),
-    )
+  if (own.date) return dateMatcher(own.date, column)
   if (!words) {
     // Only markers that the reader of these rows did not know can still appear as numbers.
     const gaps = numbersIn(column.missing?.filter((text) => !own.missing?.includes(text)))
-    if (column.date && !own.date) return (value) => (gaps.includes(value) ? Number.NaN : daysOfNumber(value))
+    if (column.date) return (value) => (gaps.includes(value) ? Number.NaN : daysOfNumber(value))
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
   const isMissing = (word: string): boolean => missing.includes(word) || missing.includes(word.trim())
   const parse = (format: ColumnInfo): number[] => words.map((word) => (isMissing(word) ? Number.NaN : meaningOf(word.trim(), format)))
   const usual = parse(column)
   // Training dates such as 2024-12-31 do not tell the order of 05/03/2024, but the other new rows may.
-  const date = column.date === 'year' && usual.includes(Number.NaN) && orderIn(words.filter((word) => !isMissing(word)))
-  const numbers = date ? parse({ name, date }) : usual
+  const order = plainOrder(column.date) === 'year' && usual.includes(Number.NaN) && orderIn(words.filter((word) => !isMissing(word)))
+  const numbers = order ? parse({ name, date: withRules(column.date!, { order }) }) : usual
   return (code, row) => {
     const value = numbers[code]
     if (!Number.isNaN(value) || isMissing(words[code])) return value
@@ -353,9 +350,9 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
 
 /** The error for a text in a column of numbers or dates. */
 export function textFault(table: string, { name, date }: ColumnInfo, text: string, row: number): DataError {
-  const [content, expected] = date ? ['a text that cannot be read', dateExamples[date]] : ['text', 'numbers']
+  const [content, expected] = date ? ['a text that cannot be read', dateExample(date)] : ['text', 'numbers']
   const what = `data: column ${name} of ${table} contains ${content}`
-  const isUnclear = date === 'year' && !Number.isNaN(daysInColumn(text, 'day'))
+  const isUnclear = plainOrder(date) === 'year' && !Number.isNaN(daysInColumn(text, 'day'))
   const fix = isUnclear ? 'write the year first; for a file, you can also set --dates day or month' : 'fix it, or leave the field empty'
   return cellFault(row, name, what, `${expected}, as in training`, `'${brief(text)}'`, fix)
 }

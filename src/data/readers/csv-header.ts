@@ -64,8 +64,11 @@ function evidenceOf(
     }
   })
   const recurs = (): boolean => columns.some(({ field, below }) => field !== '' && below.includes(field))
-  const numbers = columns.filter(({ field }) => isNumber(field))
-  const words = columns.filter(({ field }) => !isNumber(field) && field !== '' && !missing.has(field))
+  // A date above plain numbers is a name, as the months of a wide table are.
+  const isValue = (column: (typeof columns)[number]): boolean =>
+    isDate(column.field) ? column.below.length === 0 || column.below.some(isDate) : isNumber(column.field)
+  const numbers = columns.filter(isValue)
+  const words = columns.filter((column) => !isValue(column) && column.field !== '' && !missing.has(column.field))
   const isOverNumbers = ({ below }: { readonly below: readonly string[] }): boolean =>
     below.length > 0 && below.filter(isNumber).length * 2 >= below.length
   if (numbers.length === 0) {

@@ -3,6 +3,10 @@ import { textOfDays } from '../dates/day-count.ts'
 import { excerpt } from '../files/file-fault.ts'
 import { cachedByValue } from './cached-by-value.ts'
 import type { TableOptions } from './table-options.ts'
+import { firstYearOf, hasShortYear, yearFrom } from '../dates/century.ts'
+import { usualFirstYear, withRules } from '../dates/date-order.ts'
+import { datePart } from '../dates/date-parts.ts'
+import { mayLackYears } from '../dates/month-names.ts'
 
 /** The result of parsing a column that looks like dates. `order` and `days` are absent if the column stays categorical. */
 export interface DateColumn {
@@ -25,21 +29,25 @@ export function areMostlyDates(texts: readonly string[]): boolean {
 export const hasTime = (text: string): boolean => text.includes(':') && Math.abs((daysOf(text, 'day') || daysOf(text, 'month')) % 1) > 0
 
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */
-export function dateColumn(texts: readonly string[], options: TableOptions): DateColumn {
+export function dateColumn(texts: readonly string[], options: TableOptions, name = ''): DateColumn {
   const { dates, detect } = options
   const found = readDates(texts, typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined)
   if (found?.order === 'time') {
     const [example, days] = [excerpt(texts[0]), Number(found.days[0].toPrecision(4))]
     return { ...found, note: `has times: they are read as days, so ${example} is ${days}` }
   }
+  if (found && mayLackYears(texts))
+    return { note: `has days or months such as ${excerpt(texts[0])}: it is read as text; write their years with four digits` }
   if (found) {
+    const [century, zones] = [centuryOf(texts, found.days, name), zonesOf(texts, options)]
+    const order = withRules(found.order, { firstYear: century.firstYear, isLocal: zones.isLocal })
+    const days = order === found.order ? found.days : Float64Array.from(texts, (text) => daysOf(text, order))
     const isOther = typeof dates === 'string' && found.order !== 'year' && found.order !== dates
-    const order = isOther ? ` with the ${found.order} first, because the ${dates} cannot come first` : ''
+    const first = isOther ? ` with the ${found.order} first, because the ${dates} cannot come first` : ''
     const isGuess = detect === 'full' && dates === undefined && found.order !== 'year' && !readDates(texts)
-    const guess = isGuess ? `, and ${texts[0]} is ${textOfDays(found.days[0], false)}; dates: 'day' or 'month' sets the order` : ''
-    const zones = texts.some((text) => /:.*[+-](?!00:?00)\d\d/.test(text)) ? ', after their time zones are converted to UTC' : ''
-    const latest = texts[found.days.indexOf(found.days.reduce((a, b) => Math.max(a, b)))]
-    return { ...found, latest, note: `has dates${order}: they are read as days since 1970-01-01${zones}${guess}` }
+    const guess = isGuess ? `, and ${texts[0]} is ${textOfDays(days[0], false)}; dates: 'day' or 'month' sets the order` : ''
+    const latest = texts[days.indexOf(days.reduce((a, b) => Math.max(a, b)))]
+    return { order, days, latest, note: `has dates${first}: they are read as days since 1970-01-01${zones.note}${guess}${century.note}` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
   const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))
@@ -48,4 +56,31 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
   const example = excerpt(texts.find((text) => Number.isNaN(daysOf(text, 'year')))!)
   const way = "write them as 2024-12-31, or set the order with dates: 'day' or 'month'"
   return { note: `has ambiguous dates such as ${example}: it is read as text; ${way}` }
+}
+
+function centuryOf(texts: readonly string[], days: Float64Array, name: string): { readonly firstYear: number; readonly note: string } {
+  const years = Array.from(
+    days.filter((_, at) => hasShortYear(texts[at])),
+    (day) => datePart(day, 'year'),
+  )
+  const firstYear = firstYearOf(years, name)
+  const meant = [...new Set(years)].map((year) => yearFrom(firstYear, year))
+  const isPlain = firstYear === usualFirstYear && meant.every((year) => year <= new Date().getUTCFullYear())
+  const note = `; its two-digit years mean ${Math.min(...meant)} to ${Math.max(...meant)} (for another century, write four digits)`
+  return { firstYear, note: isPlain ? '' : note }
+}
+
+/** The note of a column has this advice if the hour in UTC does not tell the local hour. */
+export const localAdvice = "zones: 'local' keeps the local hours"
+
+function zonesOf(texts: readonly string[], { zones }: TableOptions): { readonly isLocal: boolean; readonly note: string } {
+  const offsets = new Set<number>()
+  for (const text of texts) {
+    const [time, hours = '0', minutes = '00'] = /:[^+-]*(?:([+-]\d\d):?(\d\d)?)?/.exec(text) ?? []
+    if (time) offsets.add(Number(hours + minutes))
+  }
+  if (![...offsets].some(Boolean)) return { isLocal: false, note: '' }
+  if (zones === 'local') return { isLocal: true, note: ", each in its local time (zones: 'utc' converts them to UTC)" }
+  const advice = offsets.size > 1 && zones === undefined ? ` (${localAdvice})` : ''
+  return { isLocal: false, note: `, after their time zones are converted to UTC${advice}` }
 }

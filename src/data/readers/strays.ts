@@ -1,7 +1,7 @@
 import { DataError } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import type { Assumption } from '../assumption.ts'
-import { dateExamples } from '../dates/date-text.ts'
+import { dateExample } from '../dates/date-text.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { isMarker, isOtherNotation, manyStrays } from './mixed-column.ts'
 import { numberOf } from './number-text.ts'
@@ -61,7 +61,7 @@ export function unreadableField(
   const otherwise = `or read it as text with categorical: [${named(names, column)}]`
   if (percents.has(column)) return fileFault({ area, ...place, ...percentFault(columns, column, text, '30%', otherwise) })
   const order = dates.get(column)
-  const [what, expected] = order ? ['cannot be read', dateExamples[order]] : ['is not a number', 'a number']
+  const [what, expected] = order ? ['cannot be read', dateExample(order)] : ['is not a number', 'a number']
   const other = point === '.' ? ',' : '.'
   const value = order || area !== 'csv' ? Number.NaN : numberOf(text, other)
   const unit = order ? undefined : unitOf(text)

@@ -14,6 +14,7 @@ import { longIntegers } from './long-integers.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns, StrayRule } from './detected.ts'
 import { areCodes, areLevels, currencyOf, doubt, manyStrays, strayRule } from './mixed-column.ts'
+import { timeCount } from '../dates/time-counts.ts'
 
 /** The texts that mark a missing value, unless `missingValues` is set. */
 export const missingWords: readonly string[] = [
@@ -117,10 +118,9 @@ export function mayBeIndex(name: string): boolean {
   return /^(Unnamed: 0)?$/.test(name)
 }
 
-/** Milliseconds since 1970 from 2001 to 2033, as pandas and JavaScript write a moment as a number. */
-const milliseconds = /^1\d{12}$/
+const saveAsDates = "To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))"
 
-/** A number that needs no note: it has no leading zeros, and is too small for `milliseconds`. */
+/** A number that needs no note, because it has no leading zeros. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
 /** A text that is no number, amount or number with a unit. */
@@ -237,7 +237,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (column === label) {
       const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
       if (!isClass && areMostlyDates(present)) {
-        const { order, note: otherwise } = dateColumn(present, options)
+        const { order, note: otherwise } = dateColumn(present, { ...options, zones: 'utc' }, names?.[column])
         if (order) dates.set(column, order)
         const text = "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes"
         note('dates', column, order ? text : otherwise)
@@ -277,6 +277,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       if (!told && present.length > 0) note('dates', column, dateColumn(present, options).note)
       return 'numeric'
     }
+    const unit = words.has(column) || numeric.has(column) || isClosed ? undefined : timeCount(present, names?.[column])
+    if (unit) note('dates', column, `has numbers such as ${present[0]}, which may be ${unit}: they stay numbers. ${saveAsDates}`)
     if (present.every(isFlag)) flags.add(column)
     // Most columns are like this, and one test is cheaper than all that follow.
     if (!words.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return asNumbers(column, present)
@@ -300,10 +302,6 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (arePrices(column, present)) return asNumbers(column, present, markers)
     const others = present.filter((text) => Number.isNaN(numberOf(text, point)))
     if (others.length * 2 <= present.length) {
-      if (present.length > 0 && present.every((text) => milliseconds.test(text))) {
-        const text = `has numbers such as ${present[0]}, which may be milliseconds since 1970: they stay numbers. To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))`
-        note('dates', column, text)
-      }
       const numbers = present.filter((text) => !Number.isNaN(numberOf(text, point)))
       const hasCodes = areCodes(numbers, names?.[column])
       // A stream skips bad rows, and cannot tell them from levels.

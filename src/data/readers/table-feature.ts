@@ -1,7 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Assumption } from '../assumption.ts'
-import type { DateOrder } from '../dates/date-text.ts'
+import { type DateOrder, isLocal, plainOrder } from '../dates/date-order.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { withOneSpelling } from '../spellings.ts'
 import { Categories, sorted } from './categories.ts'
@@ -99,7 +99,7 @@ export function factsOf(
   const texts = codes?.texts
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const areDates = perhapsDates.has(column) || (options.mixed?.includes(column) && areMostlyDates(texts))
-  const found = areDates ? dateColumn(texts, options) : undefined
+  const found = areDates ? dateColumn(texts, options, names?.[column]) : undefined
   const example = found?.latest && { example: found.latest }
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}`, ...example }] : []
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
@@ -116,10 +116,14 @@ export function roundingNotes(features: readonly Feature[], { names }: TableColu
   return features.filter(({ isRounded }) => isRounded).map(({ column }) => ({ kind: 'precision', column, text: text(column) }))
 }
 
-/** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */
-export function unusedOrder({ dates }: TableOptions, found: readonly (DateOrder | undefined)[]): Assumption[] {
-  if (typeof dates !== 'string' || found.includes('day') || found.includes('month')) return []
-  return [{ kind: 'dates', text: `the option dates changed nothing: no column has only dates such as 03/04/2024` }]
+/** Notes if the options `dates` and `zones` had no effect. */
+export function unusedOrder({ dates, zones }: TableOptions, found: readonly (DateOrder | undefined)[]): Assumption[] {
+  const notes: Assumption[] = []
+  if (typeof dates === 'string' && !found.map(plainOrder).some((order) => order === 'day' || order === 'month'))
+    notes.push({ kind: 'dates', text: 'the option dates changed nothing: no column has only dates such as 03/04/2024' })
+  if (zones === 'local' && !found.some(isLocal))
+    notes.push({ kind: 'dates', text: "zones: 'local' changed nothing: no column has texts such as 2024-12-31T08:15+01:00" })
+  return notes
 }
 
 /** Renumbers the categories so far in sorted order. Returns the function that does the same in the rows; see {@link codeReplacer}. */

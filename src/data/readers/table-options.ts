@@ -30,6 +30,8 @@ export interface TableOptions extends ReadOptions {
    * above 12. You can also pass the `dates` of the training dataset: one order per feature column, or `null` for other columns.
    */
   readonly dates?: 'day' | 'month' | readonly (DateOrder | null)[]
+  /** Whether a text such as `2024-12-31T08:15+01:00` is read as 07:15 in `utc`, or as 08:15 in its `local` time (default: `utc`). */
+  readonly zones?: 'utc' | 'local'
   /** The texts that mark a missing value (default: the empty text, `?`, and common spellings of `NA`, `NaN`, `null` and `None`). */
   readonly missingValues?: readonly string[]
   /**
@@ -91,6 +93,7 @@ export const tableOptions: KnownOptions = {
     fits: (value) => Array.isArray(value) && value.every((names) => !names || Array.isArray(names)),
   },
   dates: { expected: "'day' or 'month'", fits: (value) => value === 'day' || value === 'month' || Array.isArray(value) },
+  zones: oneOf('utc', 'local'),
   missingValues: textList,
   missing: oneOf('nan', 'mean', 'drop', 'error'),
   unlabelled: oneOf('error', 'drop', 'keep'),

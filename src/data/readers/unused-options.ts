@@ -52,5 +52,5 @@ function checkPlainArray(options: NumpyOptions, { name, features, classes }: Dat
     throw new ConfigError(faultText(`numpy: the option ${unmet} cannot be applied to ${name}`, expected, 'other arrays', mend))
   }
   const column = /^(first|last|-?\d+)$/.test(String(target)) ? ['target'] : []
-  warnOfUnused('numpy', options, [...column, 'numeric', 'text', 'categories', 'dates', 'detect'], `${name} is not read by columns`)
+  warnOfUnused('numpy', options, [...column, 'numeric', 'text', 'categories', 'dates', 'zones', 'detect'], `${name} is not read by columns`)
 }

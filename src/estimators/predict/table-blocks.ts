@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { blocks } from '../../data/rows/blocks.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { dateExamples, type DateOrder, daysOfNumber } from '../../data/dates/date-text.ts'
+import { dateExample, type DateOrder, daysOfNumber } from '../../data/dates/date-text.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { firstBlurred } from '../../data/needs-float64.ts'
 import type { ReadContext } from '../../data/read-context.ts'
@@ -23,9 +23,10 @@ import { readForModel } from './read-libsvm.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
 import { blockRowsFor, type FileContext } from './file-reading.ts'
 import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
-import { isDated, orderOfNew, noteOrder } from '../../data/preprocessing/cell-formats.ts'
+import { isDated, orderOfNew, noteOrder, noteUtc } from '../../data/preprocessing/cell-formats.ts'
 import { usedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
+import { haveOtherRules, plainOrder, withRules } from '../../data/dates/date-order.ts'
 
 /**
  * Reads a file in blocks, with each column parsed as in training.
@@ -97,6 +98,9 @@ async function readWhole(
   for (const [i, { name, date, words }] of like?.columns.entries() ?? []) {
     const at = places[i]!
     const own = table.columns[at]
+    // Texts are converted later, with the century and the time zones of training.
+    const hasUsualOrder = [plainOrder(date), 'year'].includes(plainOrder(own?.date))
+    if (hasUsualOrder && haveOtherRules(own?.date, date) && !own?.declared) return asText([dataset.columnNumbers?.[at] ?? own!.name])
     if (!own || own.date || own.words) continue
     const hasLostZeros = dataset.assumed?.some(({ text }) => text.includes(`(${own.name}) has numbers with leading zeros`))
     const ranges = [...cutRange({ start: 0, end: table.rows }, blockRowsFor(1))]
@@ -106,7 +110,7 @@ async function readWhole(
     if ((areCodes || areDigitDates) && !own.declared) return asText([dataset.columnNumbers?.[at] ?? own.name])
     if (!date || !has((value) => !Number.isNaN(value))) continue
     const what = `predict: column ${name} of ${basename(path)} does not fit`
-    throw new DataError(faultText(what, `${dateExamples[date!]}, as in training`, 'numbers', 'save the column as dates'))
+    throw new DataError(faultText(what, `${dateExample(date!)}, as in training`, 'numbers', 'save the column as dates'))
   }
   return dataset
 }
@@ -131,12 +135,17 @@ async function dateOrders(
   options: CsvOptions,
   columns: readonly number[],
   trained: readonly (ColumnInfo | undefined)[],
+  notes: ReadingNotes,
 ): Promise<(DateOrder | undefined)[]> {
-  const orders = columns.map((): DateOrder | undefined => (typeof options.dates === 'string' ? options.dates : undefined))
+  const { dates: order } = options
+  const orders = trained.map((column) => (typeof order === 'string' ? withRules(column!.date!, { order }) : undefined))
   if (!orders.includes(undefined)) return orders
   const selecting: SelectingOptions = { ...options, missing: 'nan', select: () => columns }
   for await (const { categories = [] } of csvBlocks(path, selecting)) {
-    for (const [at, words] of categories.entries()) orders[at] ??= orderOfNew(words!, trained[at]!.date!)
+    for (const [at, words] of categories.entries()) {
+      orders[at] ??= orderOfNew(words!, trained[at]!.date!)
+      for (const word of words!) noteUtc(trained[at]!, word, notes)
+    }
     if (!orders.includes(undefined)) break
   }
   return orders
@@ -174,7 +183,7 @@ async function columnOptions(
   const features = isNamed ? known.filter((column) => column !== undefined) : known
   const words = features.map((column) => column?.words ?? null)
   const dated = features.filter(isDated)
-  const orders = await dateOrders(path, options, columnsOf(isDated), dated)
+  const orders = await dateOrders(path, options, columnsOf(isDated), dated, notes)
   if (!options.dates) for (const [at, column] of dated.entries()) noteOrder(column!, orders[at], notes)
   return {
     markers: [...new Set(like.columns.flatMap(({ missing = [] }) => missing))],

@@ -9,6 +9,7 @@ import { most } from '../shared/fields.ts'
 import type { AgreedColumn, Description, Selection } from '../shared/selection.ts'
 import { type ColumnAtSite, matchNames, unknownIgnored } from './match-names.ts'
 import { categoryDoubts, classDoubts } from './word-doubts.ts'
+import { type DateOrder, isLocal, rulesOf, withRules } from '../../data/dates/date-order.ts'
 
 export interface Agreement {
   readonly columns: AgreedColumn[]
@@ -82,10 +83,16 @@ function requireSameTypes(all: readonly Matched[], isPrivate: boolean): void {
 
 function agreedColumn({ name, found }: Matched): AgreedColumn {
   const { words, date } = found[0] ?? {}
-  // With the order `year`, a model refuses to guess what 01/12/1930 means.
-  if (date) return { name, date: found.every((each) => each.date === date) ? date : 'year' }
+  if (date) return { name, date: agreedDates(found.map((each) => each.date as DateOrder)) }
   const named = found.flatMap((each) => each.words ?? [])
   return words ? { name, words: commonWords(named, most.categories) } : { name }
+}
+
+function agreedDates(dates: readonly DateOrder[]): DateOrder {
+  const rules = dates.map(rulesOf)
+  // With the order `year`, a model refuses to guess what 01/12/1930 means.
+  const order = rules.every((each) => each.order === rules[0]!.order) ? rules[0]!.order : 'year'
+  return withRules(order, { firstYear: Math.min(...rules.map(({ firstYear }) => firstYear)), isLocal: dates.some(isLocal) })
 }
 
 /** The words that most sites have named, in sorted order. Each has the case of the first site. */

@@ -8,7 +8,7 @@ import { ConfigError, DataError } from '../../../base/errors.ts'
 import { fabricRequirements } from '../../../fabric/requirements.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { isSystemFile, systemNamed } from '../../options/user-system.ts'
-import { noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
+import { noteAssumptions, readFeatures, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { type CompareSettings, limitsOf, ownDataOptions, parseSystem } from '../../options/compare-options.ts'
@@ -65,7 +65,7 @@ export function defaultLists({ cases, workloads, forecast }: CompareSpec): Compa
 /** Reads the file of `--data`. `--rows` counts training rows, so the whole file is read. */
 async function ownComparison(lists: CompareSpec, settings: CompareSettings, output: Output): Promise<CompareSpec> {
   const { data: path = '', model, rows: _, ...reading } = settings
-  const read = await readUserFile(path, { ...reading, fixesColumns: model !== undefined && isSystemFile(model) }, output)
+  const read = await readFeatures(path, { ...reading, fixesColumns: model !== undefined && isSystemFile(model) }, output)
   await noteAssumptions(read, settings.task, output, read)
   const spec = { ...lists, data: await withTestRows(read, settings), ...present({ model }) }
   const own = ownTaskOf(spec)!

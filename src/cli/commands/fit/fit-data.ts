@@ -14,7 +14,7 @@ import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.
 import { requireRoom } from '../../../estimators/workflow/fit-one.ts'
 import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
-import { checkEarly, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { checkEarly, type RoomCheck, noteAssumptions, readFeatures } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
@@ -38,7 +38,7 @@ export async function loadForFit(
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
     listed ??
-    (await readUserFile(
+    (await readFeatures(
       from,
       { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, fixesColumns, isLegacy: isLegacyFit(resume) },
       output,

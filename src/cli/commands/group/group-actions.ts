@@ -119,6 +119,7 @@ export async function send(dir: string, flags: DescribeFlags, context: CommandCo
 export async function demo({ by, ...flags }: FitFlags & { readonly by: string }, context: CommandContext): Promise<void> {
   const { target, epsilon, data: file } = flags as FitFlags & { readonly target?: string }
   const read = readerOptions(settingsOf(flags, shared) as RunSettings)
+  if (read.zones === 'local') throw new ConfigError('group demo: --zones local is not supported (remove the offsets from the file)')
   const note = (text: string): void => context.output.note(text)
   const options = { file, name: nameOfData(file), by, read, target, isPrivate: epsilon !== undefined, program: programPath, note }
   await fitAtSites(flags, context, (signal) => startDemo({ ...options, signal }))

@@ -6,7 +6,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { Pipeline } from '../../../estimators/pipeline.ts'
 import type { Strategy } from '../../../systems/few-labels/parts/uncertainty.ts'
 import { rowsToLabel, type RowToLabel } from '../../../estimators/model-selection/rows-to-label.ts'
-import { noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { noteAssumptions, readFeatures } from '../../files/load-data.ts'
 import { type RunOption, type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { formatCount, formatPercent } from '../../../base/text/format.ts'
@@ -51,7 +51,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   const settings = settingsOf(flags, shared) as RunSettings
   const { seed } = settings
   await using file = flags.output === undefined ? undefined : await openTableFile(flags.output, output, flags)
-  const data = await readUserFile(flags.data, { ...settings, unlabelled: 'keep' }, output)
+  const data = await readFeatures(flags.data, { ...settings, unlabelled: 'keep' }, output)
   await noteAssumptions(data, undefined, output, isTable(data) ? data : undefined)
   if (data.target && !data.classes)
     throw new ConfigError(`label: ${data.targetName ?? 'the target'} has a number in every row — expected classes, and some empty cells`)

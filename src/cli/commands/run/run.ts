@@ -21,7 +21,7 @@ import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { readSettings } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { checkEarly, noteAssumptions, readUserFile, withTestRows } from '../../files/load-data.ts'
+import { checkEarly, noteAssumptions, readFeatures, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
 import { exitCodes, reworded } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -271,7 +271,7 @@ async function loadOwn(settings: RunSettings, system: AnySystem | undefined, out
   const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
   const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
   const fixesColumns = typeof options.model !== 'string'
-  const read = await readUserFile(path, { ...settings, unlabelled, fixesColumns }, output, async (sample, factor) => {
+  const read = await readFeatures(path, { ...settings, unlabelled, fixesColumns }, output, async (sample, factor) => {
     const { workload, data } = tableWorkload(await withTestRows(sample, settings), options)
     return check(workload, data, factor)
   })

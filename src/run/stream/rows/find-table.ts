@@ -54,7 +54,7 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
 
   const columnOf = (field: number, isText: boolean): StreamColumn => {
     const { order, note } = found.perhapsDates.has(field)
-      ? dateColumn(presentIn(field), options)
+      ? dateColumn(presentIn(field), { ...options, zones: 'utc' }, sample.names?.[field])
       : { order: found.dates.get(field), note: '' }
     if (note !== '') notes.push(`${nameOfColumn(names, field)} ${note}`)
     const type = order ? { date: order } : isText ? { words: [] } : point === ',' ? ({ decimal: point } as const) : {}
