@@ -58,6 +58,14 @@ describe('a served pipeline', () => {
     expect(alone.flatMap(({ predictions }) => predictions)).toEqual(expected.slice(0, 40))
   })
 
+  it('accepts what clients and probes add', async () => {
+    const { predictions } = await server.post(rows[0])
+    expect(await server.post({ instances: [rows[0]], parameters: {} })).toMatchObject({ predictions, notes: [] })
+    expect((await server.post({ parameters: { top: 2 }, instances: [rows[0]] })).notes).toEqual([expect.stringContaining('no effect')])
+    expect((await fetch(`${server.url}/v2/health/ready?x=1`)).status).toBe(200)
+    expect((await server.post(rows[0], '/predict?top=2')).status).toBe(400)
+  })
+
   it('names new categories, and has an example that works', async () => {
     expect((await server.post([{ ...rows[0], region: 'moon' }])).notes).toEqual([
       expect.stringContaining("region has the new category 'moon'"),
@@ -148,9 +156,22 @@ describe('every kind of model answers as tutti predict does', slow, () => {
   })
 
   it('categories that look like numbers', async () => {
-    const table = write('sizes.csv', `size,y\n${'1.0,1.5\n2.5,7.5\nXL,4.5\n'.repeat(30)}`)
-    const model = await made('sizes', 'fit', table, '--estimator', 'ridge', '--task', 'values', '--categorical', 'size')
-    await expectSame(model, [{ size: 1 }], [write('size.csv', 'size\n1.0\n')])
+    const ids = ['7310582946120733401', '7310582946120733402']
+    const table = write('sizes.csv', `size,y\n${`1.0,1.5\n0.1,7.5\nXL,4.5\n${ids[0]},20\n${ids[1]},30\n`.repeat(30)}`)
+    const model = await made('sizes', 'fit', table, '--estimator', 'decision-tree', '--task', 'values', '--categorical', 'size')
+    const { post } = await expectSame(model, [{ size: 1 }], [write('size.csv', 'size\n1.0\n')])
+    expect((await post(`[{"size":${ids[0]}},{"size":${ids[1]}}]`)).predictions).toEqual([{ values: [20] }, { values: [30] }])
+    const infer = '/v2/models/model/infer'
+    const ofIds = await post(`{"id":"a","inputs":[{"name":"size","shape":[2,1],"datatype":"INT64","data":[${ids.join()}]}]}`, infer)
+    expect(ofIds).toMatchObject({ id: 'a', outputs: [{ data: [20, 30] }] })
+    for (const [datatype, { buffer }] of Object.entries({ FP32: Float32Array.of(0.1, 1), FP16: Uint16Array.of(0x2e66, 0x3c00) })) {
+      const head = JSON.stringify({
+        inputs: [{ name: 'size', shape: [2, 1], datatype, parameters: { binary_data_size: buffer.byteLength } }],
+      })
+      const body = Buffer.concat([Buffer.from(head), Buffer.from(buffer)])
+      const answer = await post(body, infer, { 'inference-header-content-length': `${head.length}` })
+      expect(answer).toMatchObject({ id: expect.any(String), outputs: [{ data: [7.5, 1.5] }] })
+    }
   })
 
   it('a policy', async () => {

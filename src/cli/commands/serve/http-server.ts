@@ -77,7 +77,9 @@ export async function startServer(
 
 function routeOf(routes: Routes, { method, url = '' }: IncomingMessage): Routes[string] {
   const path = unescaped(url.split('?')[0]!).replace(/(?<=[^/])\/$/, '')
-  if (/\?./.test(url)) throw new Refusal(400, 'serve: the address has parameters — expected none (give options to tutti serve)')
+  // Probes add parameters to get past caches. Those of a prediction would be options without an effect.
+  if (method === 'POST' && /\?./.test(url))
+    throw new Refusal(400, 'serve: the address has parameters — expected none (give options to tutti serve)')
   const route = routes[`${method === 'HEAD' ? 'GET' : method} ${path}`]
   if (route) return route
   const known = Object.keys(routes)

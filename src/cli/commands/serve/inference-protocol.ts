@@ -2,6 +2,7 @@
  * The REST form of the Open Inference Protocol. Each column is one input. Inputs may be binary, as in Triton, and answers are JSON.
  * @see https://github.com/kserve/open-inference-protocol
  */
+import { randomUUID } from 'node:crypto'
 import { DataError } from '../../../base/errors.ts'
 import { packageVersion } from '../../../base/files/versions.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
@@ -28,7 +29,7 @@ export function inferenceRoutes(form: RequestForm, answer: AnswerRows, name: str
     const request = parseBody(body.subarray(0, end))
     if (!isObject(request) || !Array.isArray(request['inputs'])) throw fault('the request cannot be read', 'an object with inputs', 'none')
     const { predictions, notes } = await answer(rowsOf(request['inputs'], body.subarray(end), form))
-    const id = typeof request['id'] === 'string' ? request['id'] : undefined
+    const id = typeof request['id'] === 'string' ? request['id'] : randomUUID()
     const parameters = notes.length > 0 ? { notes: notes.join('; ') } : undefined
     return { model_name: name, model_version: '1', id, parameters, outputs: chosen(outputsOf(predictions), request['outputs']) }
   }
@@ -56,6 +57,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
   const isImage = form.inputs.length === 1 && form.inputs[0]!.name === 'image'
   const most = form.inputs.length + spareInputs
   if (inputs.length > most) throw fault('there are too many inputs', `at most ${most}`, inputs.length)
+  const isText = (name: string): boolean => form.inputs.some((input) => input.isText && input.name === name)
   let rest = binary
   const columns = inputs.map((input) => {
     const { name, shape, datatype, data, parameters } = isObject(input) ? input : ({} as Record<string, unknown>)
@@ -66,7 +68,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
     const size = isObject(parameters) ? parameters['binary_data_size'] : undefined
     const isBinary = typeof size === 'number' && size >= 0 && size <= rest.length
     const values = isBinary
-      ? decode(rest.subarray(0, size), String(datatype), isImage)
+      ? decode(rest.subarray(0, size), String(datatype), isImage, isText(name))
       : [data].flat(shape.length > 8 ? 1 : shape.length + 1)
     if (isBinary) rest = rest.subarray(size)
     if ((!isBinary && data === undefined) || values.length !== length || (length === 0 && rows > 0))
@@ -88,11 +90,12 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
 const mostValues = 2 ** 22
 
 const arrayTypes = {
+  FP16: Uint16Array,
   ...{ FP32: Float32Array, FP64: Float64Array, INT8: Int8Array, INT16: Int16Array, INT32: Int32Array, INT64: BigInt64Array },
   ...{ BOOL: Uint8Array, UINT8: Uint8Array, UINT16: Uint16Array, UINT32: Uint32Array, UINT64: BigUint64Array },
 }
 
-function decode(bytes: Buffer, datatype: string, keepsBytes: boolean): unknown[] {
+function decode(bytes: Buffer, datatype: string, keepsBytes: boolean, areCategories: boolean): unknown[] {
   if (datatype === 'BYTES') {
     const texts: unknown[] = []
     // Each text has its length in front, in four bytes.
@@ -107,7 +110,22 @@ function decode(bytes: Buffer, datatype: string, keepsBytes: boolean): unknown[]
   const Type = arrayTypes[datatype as keyof typeof arrayTypes]
   if (bytes.length > mostValues * Type.BYTES_PER_ELEMENT) throw fault('an input is too large', `at most ${mostValues} values`, 'more')
   const values = new Type(Uint8Array.from(bytes).buffer, 0, Math.floor(bytes.length / Type.BYTES_PER_ELEMENT))
+  if (datatype === 'FP16') return Array.from(values as Uint16Array, areCategories ? shortestOfHalf : ofHalf)
   return Array.from(values as Iterable<number | bigint>, (value) => (datatype === 'BOOL' ? value !== 0 : numberOf(value)))
+}
+
+function ofHalf(bits: number): number {
+  const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023]
+  if (exponent === 31) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY
+  return sign * (exponent ? 1024 + fraction : 2 * fraction) * 2 ** (exponent - 25)
+}
+
+/** The shortest number that rounds to these bits, so that 0.09998 finds the category `0.1`. */
+function shortestOfHalf(bits: number): number {
+  const value = ofHalf(bits)
+  if (Number.isInteger(value)) return value
+  const spacing = Math.abs(ofHalf(bits ^ 1) - value)
+  return [1, 2, 3, 4].map((digits) => Number(value.toPrecision(digits))).find((short) => Math.abs(short - value) < spacing / 2) ?? value
 }
 
 /** A long integer is an id, which must keep its digits. */

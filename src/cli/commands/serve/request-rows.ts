@@ -25,11 +25,20 @@ export function requireFewRows(rows: number): void {
     throw new DataError(faultText('serve: there are too many rows', `at most ${mostRows}`, rows, 'send several requests'))
 }
 
+/** The clients of KServe, Vertex AI and TensorFlow Serving send these keys beside their rows. */
+const envelopeKeys = ['parameters', 'id', 'signature_name']
+
 /** The rows of a body: a list, a single row, or a list in an object such as `{ "instances": […] }`. */
-export function rowsIn(body: unknown, columns: readonly { readonly name: string }[]): readonly unknown[] {
-  const [only, ...others] = isObject(body) ? Object.entries(body) : []
-  if (only && others.length === 0 && Array.isArray(only[1]) && !columns.some(({ name }) => name === only[0])) return only[1]
-  return Array.isArray(body) ? body : [body]
+export function rowsIn(
+  body: unknown,
+  columns: readonly { readonly name: string }[],
+): { readonly rows: readonly unknown[]; readonly notes: readonly string[] } {
+  if (!isObject(body)) return { rows: Array.isArray(body) ? body : [body], notes: [] }
+  const [key = '', ...others] = Object.keys(body).filter((each) => !envelopeKeys.includes(each))
+  const { [key]: rows, parameters } = body
+  if (others.length > 0 || !Array.isArray(rows) || columns.some(({ name }) => name === key)) return { rows: [body], notes: [] }
+  const hasParameters = Object.keys(parameters ?? {}).length > 0
+  return { rows, notes: hasParameters ? ['the parameters of the request have no effect (give options to tutti serve)'] : [] }
 }
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => kinds.object.fits(value)

@@ -28,8 +28,9 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
       const given = headers['content-type']?.startsWith('image/') ? [body] : parseBody(body)
-      const { predictions, notes } = await answer(rowsIn(given, form.inputs))
-      return { model: model.name, rows: predictions.length, predictions, notes }
+      const request = rowsIn(given, form.inputs)
+      const { predictions, notes } = await answer(request.rows)
+      return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }
     },
     ...inferenceRoutes(form, answer, flags.name, sample?.predictions[0]),
   }
