@@ -41,7 +41,7 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   ],
   [
     'Communication',
-    'The bytes that leave a process, and the fraction of time spent communicating and waiting. Times are compared as for cost. ' +
+    'The bytes that leave a process, and the seconds spent communicating and waiting. Times are compared as for cost. ' +
       'A winner is better in both, or better in one and not worse in the other. If each is better in one, it is a trade-off.',
   ],
   ['Memory', `The peak resident memory of all processes on the busiest host. Differences above ${formatShare(equalBand - 1)} count.`],

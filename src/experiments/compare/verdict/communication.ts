@@ -1,5 +1,5 @@
 /**
- * The verdict on communication compares two quantities: the total bytes that leave a process, and the fraction of time spent sending and
+ * The verdict on communication compares two quantities: the total bytes that leave a process, and the seconds spent sending and
  * waiting. Bytes are exact counts. Times are compared as for cost, so a small difference between single runs does not count. A winner is
  * better in both, or better in one while the other is undecided. If each contender is better in one, it is a trade-off.
  */
@@ -7,7 +7,7 @@ import type { RunRow } from '../../../engine/records/summary.ts'
 import { wholeRuns } from '../answers/standing.ts'
 import { type Case, middle } from './case.ts'
 import type { Contest } from './contest.ts'
-import { capital, formatBytes, formatShare, formatShort, joinWords } from '../../../base/text/format.ts'
+import { capital, formatBytes, formatSeconds, formatShare, formatShort, joinWords } from '../../../base/text/format.ts'
 import { singleRunBand } from '../../../base/statistics.ts'
 import {
   type Contender,
@@ -20,7 +20,7 @@ import {
   rankByRace,
 } from './verdict.ts'
 
-/** Fractions that differ by less than this are a tie, regardless of their ratio. */
+/** Times that differ by less than this fraction of the shortest run are a tie, regardless of their ratio. */
 const shareBand = 0.02
 /** The lower limit for a fraction in a ratio. Clocks cannot measure smaller ones. */
 const leastShare = 1e-4
@@ -37,9 +37,11 @@ export function communicationVerdict(of: Case, { chosen, among }: Contest): Verd
   const facts = bytes.map(fact).join('; ')
   if (bytes.length < 2) return noContest('communication', only.name, facts, values)
   const byBytes = rankByDifference(bytes, 'lower', 0.01 * Math.max(...bytes.map((entry) => entry.value)))
-  const measure = (run: RunRow): number => Math.max(leastShare, lostShare(run))
+  const shortest = Math.min(...bytes.map(({ cell }) => middle(cell, (run) => run.trainSeconds)))
+  // A fraction of each run's own time would reward the run that computes for longer.
+  const measure = (run: RunRow): number => Math.max(leastShare * shortest, lostSeconds(run))
   const runners = bytes.map(({ name, cell }) => ({ ...wholeRuns({ of, cell }), name, measure }))
-  const byTime = rankByRace(runners, { tieWithin: shareBand })
+  const byTime = rankByRace(runners, { tieWithin: shareBand * shortest })
   const fewest = byBytes.outcome === 'wins' ? byBytes.leaders[0] : undefined
   const quickest = byTime.outcome === 'wins' ? byTime.leaders[0] : undefined
   const ahead = { ...(fewest ? { bytes: fewest } : {}), ...(quickest ? { time: quickest } : {}) }
@@ -61,7 +63,7 @@ function mainSentence(fewest: string | undefined, quickest: string | undefined, 
   if (fewest && quickest) {
     return fewest === quickest
       ? `${capital(fewest)} sends the fewest bytes${where} and spends the least time on communication.`
-      : `A trade-off: ${fewest} sends fewer bytes${where}, but ${quickest} spends a smaller fraction of its time on communication.`
+      : `A trade-off: ${fewest} sends fewer bytes${where}, but ${quickest} spends less time on communication.`
   }
   if (fewest) return `${capital(fewest)} sends the fewest bytes${where}; in communication time, ${open}.`
   const bytes = `${capital(joinWords(byBytes.leaders))} send the same number of bytes${where}`
@@ -81,6 +83,8 @@ function lostShare(run: RunRow): number {
   return run.communicateShare + run.waitShare
 }
 
+const lostSeconds = (run: RunRow): number => lostShare(run) * run.trainSeconds
+
 function fact(entry: Contender): string {
   const between = middle(entry.cell, (run) => run.bytesBetweenProcesses)
   const all = middle(entry.cell, (run) => run.bytesPerStep)
@@ -90,8 +94,9 @@ function fact(entry: Contender): string {
       ? `sends ${formatBytes(between)} per step between processes`
       : `sends nothing between processes (${formatBytes(all)} per step through memory)`
   const share = formatShare(middle(entry.cell, lostShare))
+  const seconds = formatSeconds(middle(entry.cell, lostSeconds))
   const wait = formatShare(middle(entry.cell, (run) => run.waitShare))
-  return `${entry.name} ${sent} in ${rounds} rounds per worker and spends ${share} of its time on communication (${wait} waiting)`
+  return `${entry.name} ${sent} in ${rounds} rounds per worker and spends ${share} of its time on communication (${wait} waiting), which is ${seconds}`
 }
 
 function figures(entry: Contender): Record<string, number> {

@@ -206,6 +206,12 @@ describe('communication', () => {
     expect(closer.text).toContain('may be ahead (with one run each, only a difference above 20 % counts)')
   })
 
+  it('does not reward a run for computing longer', () => {
+    const quick = { paradigm: 'parallel', stepSeconds: 0.0001, communicateSeconds: 0.0002 } as const
+    const found = verdict('communication', quick, { paradigm: 'distributed', stepSeconds: 0.05, communicateSeconds: 0.002 })
+    expect(found).toMatchObject({ outcome: 'wins', ahead: { bytes: 'parallel', time: 'parallel' } })
+  })
+
   it('calls it a trade-off when each is better in one', () => {
     const found = verdict(
       'communication',
