@@ -1,6 +1,6 @@
 /** Runs in a real TensorBoard and MLflow, and `tutti runs`. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { readRun } from '../../dist/index.js'
@@ -13,7 +13,8 @@ import { installed, startProgram } from './programs.ts'
 const runs = tempFolder('runs')
 const [first, second] = [join(runs, 'first'), join(runs, 'second')]
 const train = (...more: string[]) => tutti('run', '--data', 'examples/customers.csv', '--steps', '20', ...more)
-const eventFiles = (dir: string) => readdirSync(dir).filter((name) => name.startsWith('events.out.tfevents.'))
+const eventFiles = (dir: string) =>
+  readdirSync(dir).filter((name) => name.startsWith('events.out.tfevents.') && statSync(join(dir, name)).size > 0)
 
 beforeAll(async () => {
   await train('--out', first)
@@ -68,27 +69,33 @@ describe('tutti runs', () => {
 
 const tensorBoard = installed('clients/bin/tensorboard')
 
-it.skipIf(!tensorBoard)('TensorBoard shows the metrics of a run, also after it is resumed or replaced', slow, async () => {
-  const [port] = await freePorts(1)
-  const pointsOf = async (tag: string) => {
-    const response = await fetch(`http://127.0.0.1:${port}/data/plugin/scalars/scalars?run=first&tag=${tag}`)
-    return ((await response.json()) as number[][]).map(([, step, value]) => [step, value])
-  }
-  const command = [tensorBoard!, '--logdir', runs, '--host', '127.0.0.1', '--port', `${port}`, '--reload_interval', '1']
-  onTestFinished(await startProgram(command, {}, async () => (await pointsOf('train/loss')).length > 0))
-  async function expectSameAsRecord(): Promise<void> {
-    const { metrics } = readRun(first)
-    const scores = metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, Math.fround(row.metric)]] : []))
-    const losses = metrics.flatMap((row) => (row.kind === 'step' ? [[row.step, Math.fround(row.loss)]] : []))
-    await expect.poll(() => Promise.all([pointsOf('test/accuracy'), pointsOf('train/loss')]), { timeout: 30_000 }).toEqual([scores, losses])
-    expect(eventFiles(first)).toHaveLength(1)
-  }
-  await expectSameAsRecord()
-  await tutti('run', '--resume', first, '--steps', '300')
-  await expectSameAsRecord()
-  await train('--out', first, '--force', '--seed', '2')
-  await expectSameAsRecord()
-})
+it.skipIf(!tensorBoard).for(['auto', 'false'])(
+  'TensorBoard with --load_fast=%s follows a resumed or replaced run',
+  slow,
+  async (loader) => {
+    const [port] = await freePorts(1)
+    const pointsOf = async (tag: string) => {
+      const response = await fetch(`http://127.0.0.1:${port}/data/plugin/scalars/scalars?run=first&tag=${tag}`)
+      return ((await response.json()) as number[][]).map(([, step, value]) => [step, value])
+    }
+    const command = [tensorBoard!, '--logdir', runs, '--host', '127.0.0.1', '--port', `${port}`, '--reload_interval', '1']
+    onTestFinished(await startProgram([...command, `--load_fast=${loader}`], {}, async () => (await pointsOf('train/loss')).length > 0))
+    async function expectSameAsRecord(): Promise<void> {
+      const { metrics } = readRun(first)
+      const scores = metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, Math.fround(row.metric)]] : []))
+      const losses = metrics.flatMap((row) => (row.kind === 'step' ? [[row.step, Math.fround(row.loss)]] : []))
+      await expect
+        .poll(() => Promise.all([pointsOf('test/accuracy'), pointsOf('train/loss')]), { timeout: 30_000 })
+        .toEqual([scores, losses])
+      expect(eventFiles(first)).toHaveLength(1)
+    }
+    await expectSameAsRecord()
+    await tutti('run', '--resume', first, '--steps', '300')
+    await expectSameAsRecord()
+    await train('--out', first, '--force', '--seed', '2')
+    await expectSameAsRecord()
+  },
+)
 
 const mlflow = installed('mlflow/bin/mlflow')
 const mlflowHome = tempFolder('mlflow')

@@ -1,10 +1,21 @@
 /** Writes the metrics of a run as an event file of TensorBoard: protobuf messages in the frames of TFRecord. */
-import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import type { MetricRow, RunConfig, RunSummary } from './record.ts'
 
-export const eventFilesIn = (dir: string): string[] => readdirSync(dir).filter((name) => /^events\.out\.tfevents\.\d+\.tutti$/.test(name))
+const allFilesIn = (dir: string): string[] => readdirSync(dir).filter((name) => /^events\.out\.tfevents\.\d+\.tutti$/.test(name))
+
+/** The files that have events. */
+export const eventFilesIn = (dir: string): string[] => allFilesIn(dir).filter((name) => statSync(join(dir, name)).size > 0)
+
+const mostEmptyFiles = 5
+
+/** Empties these files, because the Python loader of a running TensorBoard never gets past a deleted one. */
+export function emptyEventFiles(dir: string, names: readonly string[]): void {
+  for (const name of names) replaceFile(join(dir, name), new Uint8Array())
+  for (const name of allFilesIn(dir).sort().slice(0, -mostEmptyFiles)) rmSync(join(dir, name), { force: true })
+}
 
 /** The event file of one run. It never throws, because a run must not fail for its curves. */
 export class EventFile {
@@ -16,7 +27,9 @@ export class EventFile {
     this.#config = config
     try {
       const first = frame([time(config, 0), field(3, Buffer.from('brain.Event:2'))])
-      const wanted = Buffer.concat([first, ...rows.map((row) => this.#eventOf(row)), ...this.#scoreOf(summary)])
+      // `SessionLog.START` makes TensorBoard forget the points of earlier files.
+      const start = frame([time(config, 0), field(7, Buffer.from([0x08, 1]))])
+      const wanted = Buffer.concat([first, start, ...rows.map((row) => this.#eventOf(row)), ...this.#scoreOf(summary)])
       const names = eventFilesIn(dir)
       const written = names.length === 1 ? readFileSync(join(dir, names[0]!)) : undefined
       if (written?.equals(wanted.subarray(0, written.length))) {
@@ -25,9 +38,9 @@ export class EventFile {
         return
       }
       // A running TensorBoard reads only what is appended, or files with later names. A run may replace another within a second.
-      const later = names.map((name) => Number(name.split('.')[3]) + 1)
+      const later = allFilesIn(dir).map((name) => Number(name.split('.')[3]) + 1)
       const path = join(dir, `events.out.tfevents.${Math.max(Date.parse(config.startedAt), ...later)}.tutti`)
-      for (const name of names) rmSync(join(dir, name), { force: true })
+      emptyEventFiles(dir, names)
       replaceFile(path, wanted)
       this.#path = path
     } catch {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { EventFile, eventFilesIn } from './event-file.ts'
+import { emptyEventFiles, EventFile, eventFilesIn } from './event-file.ts'
 import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary, type Score } from './record.ts'
 import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/files/replace-file.ts'
 
@@ -95,14 +95,16 @@ export class RunFolder {
       this.keepForeign([...Object.values(files), ...learned, ...this.#foreignCompanions()])
     if (!isThere(files.config)) return
     const models = learned.filter(isThere)
-    const others = [...Object.values(files), ...companions, ...eventFilesIn(this.dir)].filter(isThere)
+    const others = [...Object.values(files), ...companions].filter(isThere)
+    const curves = eventFilesIn(this.dir)
     if (how === 'remove') {
       for (const name of others) this.#remove(name)
       if (models.length > 0) this.#writeJSON(replacedFile, models)
-      return
+    } else {
+      this.#remove(replacedFile)
+      this.#setAside([...others, ...curves, ...models])
     }
-    this.#remove(replacedFile)
-    this.#setAside([...others, ...models])
+    emptyEventFiles(this.dir, curves)
   }
 
   /** Moves models that belong to no record to `earlier/`. */
