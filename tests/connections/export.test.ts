@@ -53,15 +53,16 @@ const classifiers = [
 const cases = [...classifiers, 'gpt2', 'bert embedding']
   .flatMap((kind) => ['whole', 'merged', 'adapter'].map((how) => `${kind} ${how}`))
   .filter((name) => !/^(vit|dino).* adapter/.test(name))
+  .concat(['bert-classifier', 'distilbert', 'roberta', 'resnet'].map((kind) => `${kind} same-head adapter`))
 
 describe.skipIf(!python)('Python computes the same', () => {
   const ours: Record<string, number[]> = {}
-  let theirs: Record<string, { outputs: number[] }>
+  let theirs: Record<string, { outputs: number[]; others: number[][] }>
   beforeAll(async () => {
     const folders = []
     for (const name of cases) {
       const base = name.split(' ')[0]!
-      const headed = (model: TrainedModel) => (/gpt2|embedding/.test(name) ? model : model.replaceHead(5))
+      const headed = (model: TrainedModel) => (/gpt2|embedding|same-head/.test(name) ? model : model.replaceHead(5))
       // Rank 9 is reduced in the narrow layers of the tiny models.
       const file = await changed(name, (model) => (name.endsWith('whole') ? headed(model) : headed(model).adapt({ rank: 9 })), base)
       const { stdout, stderr } = await exported(file, name, base, ...(name.endsWith('adapter') ? ['--adapter'] : []))
@@ -113,7 +114,8 @@ describe.skipIf(!python)('Python computes the same', () => {
       missing: /^mpnet|resnet-body adapter/.test(name) ? [expect.stringMatching(/pooler|classifier/)] : [],
     })
     expect(theirs[name]!.outputs).toHaveLength(ours[name]!.length)
-    expect(largestDifference(theirs[name]!.outputs, ours[name]!)).toBeLessThan(1e-4)
+    for (const outputs of [theirs[name]!.outputs, ...theirs[name]!.others])
+      expect(largestDifference(outputs, ours[name]!)).toBeLessThan(1e-4)
   })
 })
 

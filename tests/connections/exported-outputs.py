@@ -2,15 +2,17 @@
 import gc
 import json
 import logging
+import os
 import sys
 
 # The imports create millions of objects, which the collector would visit again and again.
 gc.disable()
 
+import peft
 import torch
 from PIL import Image
 from tokenizers import Tokenizer
-from transformers import AutoTokenizer
+from transformers import AutoTokenizer, pipeline
 from transformers.models.auto.image_processing_auto import AutoImageProcessor
 
 job = json.load(sys.stdin)
@@ -34,6 +36,20 @@ def outputs_of(model, folder):
     return torch.cat([each.flatten() for each in logits]).tolist()
 
 
+def other_models(model, folder):
+    """An adapter must also load without the printed lines."""
+    if not isinstance(model, peft.PeftModel):
+        return []
+    loader, task = {
+        "SEQ_CLS": (peft.AutoPeftModelForSequenceClassification, "text-classification"),
+        "CAUSAL_LM": (peft.AutoPeftModelForCausalLM, "text-generation"),
+        None: (peft.AutoPeftModel, "image-classification"),
+    }[model.active_peft_config.task_type]
+    if os.path.exists(f"{folder}/config.json"):
+        return [loader.from_pretrained(folder, num_labels=model.config.num_labels, ignore_mismatched_sizes=True, dtype="float32")]
+    return [pipeline(task, folder, dtype="float32").model]
+
+
 results = {}
 for case in job["cases"]:
     messages.clear()
@@ -43,7 +59,9 @@ for case in job["cases"]:
         exec("\n".join(line for line in case["python"] if "encode" not in line), scope)
         with torch.no_grad():
             outputs = outputs_of(scope["model"].eval(), case["file"])
-        results[case["name"]] = {"outputs": outputs, "missing": [text for text in messages if "MISSING" in text or "UNEXPECTED" in text]}
+            missing = [text for text in messages if "MISSING" in text or "UNEXPECTED" in text]
+            others = [outputs_of(model.eval(), case["file"]) for model in other_models(scope["model"], case["file"])]
+        results[case["name"]] = {"outputs": outputs, "missing": missing, "others": others}
     except Exception as error:
         results[case["name"]] = {"error": repr(error)}
 print(json.dumps(results))

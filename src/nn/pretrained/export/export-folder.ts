@@ -46,11 +46,14 @@ export async function exportFolder(
   const python = await pythonModel(trained, from, context)
   const { tensors, settings } = adapter ? adapterTensors(trained, python) : { tensors: await modelTensors(python), settings: undefined }
   const [name, revision] = from.startsWith('hf:') ? from.slice(3).split('@') : [resolve(from)]
+  // Python looks for the pretrained model only if the folder has no config.json. But new classes would then get the old names.
+  const hasConfig = !adapter || (python.task !== 'sentences' && hasNewHead(trained, python))
   const files: Files = {
     [adapter ? 'adapter_model.safetensors' : 'model.safetensors']: tensorFile(tensors),
-    ...(settings && { 'adapter_config.json': { peft_type: 'LORA', base_model_name_or_path: name, revision, ...settings } }),
-    // sentence-transformers looks for an adapter only in a folder without this file.
-    ...(!(adapter && python.task === 'sentences') && { 'config.json': await keepingFloats(configOf(trained, python), python) }),
+    ...(settings && {
+      'adapter_config.json': { peft_type: 'LORA', base_model_name_or_path: name, revision, ...peftTask(python), ...settings },
+    }),
+    ...(hasConfig && { 'config.json': await keepingFloats(configOf(trained, python), python) }),
     ...(await inputFiles(trained, python)),
     ...(python.task === 'sentences' && (await sentenceFiles(trained, python))),
   }
@@ -59,7 +62,7 @@ export async function exportFolder(
     library: adapter ? 'peft' : python.task === 'sentences' ? 'sentence-transformers' : 'transformers',
     bytes: writeFolder(dir, files),
     parameters: Object.values(all).reduce((sum, { values }) => sum + values.length, 0),
-    python: loadingLines(python, dir, 'classes.json' in files, adapter ? [name!, revision] : undefined),
+    python: loadingLines(python, dir, files, adapter ? [name!, revision] : undefined),
   }
 }
 
@@ -72,9 +75,20 @@ function hubName({ origin }: TrainedModel): string {
 const tensorFile = (tensors: Readonly<Record<string, StoredTensor>>): Uint8Array =>
   encodeSafetensors(tensors as Record<string, NamedTensor>, { format: 'pt' })
 
-function configOf({ classes, table }: TrainedModel, { base, className, head }: PythonModel): object {
+/** Tells the `AutoPeftModel` classes what to load. peft has no task for images, so their class is named. */
+function peftTask({ task, className }: PythonModel): object {
+  if (task === 'ImageClassification')
+    return { task_type: null, auto_mapping: { base_model_class: className, parent_library: 'transformers' } }
+  return { task_type: { SequenceClassification: 'SEQ_CLS', CausalLM: 'CAUSAL_LM', sentences: 'FEATURE_EXTRACTION' }[task] }
+}
+
+function hasNewHead({ classes }: TrainedModel, { base, head }: PythonModel): boolean {
+  return head !== undefined && (head.bias.shape[0] !== base.values['head.bias']?.length || String(classes) !== String(base.table.classes))
+}
+
+function configOf(trained: TrainedModel, python: PythonModel): object {
+  const [{ classes, table }, { base, className, head }] = [trained, python]
   const { torch_dtype: _, num_labels: __, _num_labels: ___, ...config } = base.config.json
-  const isSameHead = head?.bias.shape[0] === base.values['head.bias']?.length && String(classes) === String(base.table.classes)
   const labels = classes ?? Array.from(head?.bias.values ?? [], (_value, at) => `value${at}`)
   const ofHead = {
     id2label: { ...labels },
@@ -83,7 +97,7 @@ function configOf({ classes, table }: TrainedModel, { base, className, head }: P
   }
   // The table of positions has been resized to the images.
   const size = table.image && 'patch_size' in config && { image_size: table.image.size[0] }
-  return { ...config, architectures: [className], dtype: 'float32', ...(head && !isSameHead && ofHead), ...size }
+  return { ...config, architectures: [className], dtype: 'float32', ...(hasNewHead(trained, python) && ofHead), ...size }
 }
 
 /** JavaScript writes 1.0 as 1, but transformers rejects an integer for such a setting. */
@@ -167,12 +181,7 @@ function writeFolder(dir: string, files: Files): number {
 }
 
 /** @param base - For an adapter: the name and the revision of the pretrained model */
-function loadingLines(
-  { task, head }: PythonModel,
-  dir: string,
-  hasClasses: boolean,
-  base?: readonly [string, string | undefined],
-): string[] {
+function loadingLines({ task, head }: PythonModel, dir: string, files: Files, base?: readonly [string, string | undefined]): string[] {
   const [folder, auto] = [JSON.stringify(dir), `AutoModelFor${task}`]
   // Python would compute with the type in which the pretrained model is stored.
   const exact = base ? ', model_kwargs={"dtype": "float32"}' : ''
@@ -180,9 +189,11 @@ function loadingLines(
     return [
       'from sentence_transformers import SentenceTransformer',
       `model = SentenceTransformer(${folder}${exact})`,
-      ...(head ? [`scores = model.encode(["a text"])${hasClasses ? '  # before the softmax; see classes.json' : ''}`] : []),
+      ...(head ? [`scores = model.encode(["a text"])${'classes.json' in files ? '  # before the softmax; see classes.json' : ''}`] : []),
     ]
   if (!base) return [`from transformers import ${auto}`, `model = ${auto}.from_pretrained(${folder})`]
+  const loader = task === 'ImageClassification' ? 'AutoPeftModel' : `AutoPeftModelFor${task}`
+  if (!('config.json' in files)) return [`from peft import ${loader}`, `model = ${loader}.from_pretrained(${folder}, dtype="float32")`]
   return [
     'from peft import PeftModel',
     `from transformers import AutoConfig, ${auto}`,

@@ -78,24 +78,38 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   )
   if (changed) throw refuse('the adapters belong to other weights', 'those of the pretrained model', `another ${changed[0]}`)
 
-  const layers = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
-  const tensors = headTensors(python, 'base_model.model.')
+  const { tensors, modules } = wholeModules(python)
+  const adapted = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
+  const layers = adapted.filter((layer) => !(peftPrefix + nameOf(`${layer}.weight`) in tensors))
+  if (layers.length === 0) throw refuse('only the classifier has adapters', 'adapters in the encoder', 'none')
   const [ranks, alphas]: [Record<string, number>, Record<string, number>] = [{}, {}]
   for (const [module, parts] of groupedBy(layers, (layer) => nameOf(`${layer}.weight`).replace(/\.weight$/, ''))) {
     if (module.endsWith('c_attn') && parts.length < 3)
       throw refuse('GPT-2 has one layer for the query, key and value', 'adapters on all three', 'fewer')
     const names = (factor: string): string[] => parts.map((layer) => `${layer}.adapter.${factor}`)
     const [down, up] = [stacked(trained, names('down')), stacked(trained, names('up'))]
-    tensors[`base_model.model.${module}.lora_A.weight`] = down
-    tensors[`base_model.model.${module}.lora_B.weight`] = blockDiagonal(up, parts.length)
+    tensors[`${peftPrefix}${module}.lora_A.weight`] = down
+    tensors[`${peftPrefix}${module}.lora_B.weight`] = blockDiagonal(up, parts.length)
     ranks[module] = down.shape[0]!
     alphas[module] = down.shape[0]! * adapterScale(trained.model)
   }
   const [r, alpha] = [Object.values(ranks)[0]!, Object.values(alphas)[0]!]
   const others = (all: Record<string, number>) => Object.fromEntries(Object.entries(all).filter(([module]) => ranks[module] !== r))
-  const head = python.head && task !== 'sentences' ? [nameOf('head.weight').replace(/\.weight$/, '')] : null
-  const layout = { target_modules: Object.keys(ranks), modules_to_save: head, fan_in_fan_out: task === 'CausalLM' }
+  const layout = { target_modules: Object.keys(ranks), modules_to_save: modules, fan_in_fan_out: task === 'CausalLM' }
   return { tensors, settings: { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas), ...layout } }
+}
+
+const peftPrefix = 'base_model.model.'
+
+/** peft stores a classifier whole. In DistilBERT and RoBERTa, that includes the layer before the head, whose adapter is therefore merged. */
+function wholeModules(python: PythonModel): { readonly tensors: Tensors; readonly modules: readonly string[] | null } {
+  const { task, head, nameOf, plain } = python
+  const tensors = headTensors(python, peftPrefix)
+  if (!head || task === 'sentences') return { tensors, modules: null }
+  if (task !== 'SequenceClassification') return { tensors, modules: [nameOf('head.weight').replace(/\.weight$/, '')] }
+  const ofPooler = ['pooler.weight', 'pooler.bias'].filter((name) => nameOf(name).includes('classifier'))
+  for (const name of ofPooler) tensors[peftPrefix + nameOf(name)] = stacked(plain, [name])
+  return { tensors, modules: [...new Set(['head.weight', ...ofPooler].map((name) => nameOf(name).split('.')[0]!))] }
 }
 
 /** Moves each of the stacked matrices into its own columns, so that it multiplies only its own part of the other factor. */
