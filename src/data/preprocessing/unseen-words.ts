@@ -1,6 +1,6 @@
 import { excerpt } from '../files/file-fault.ts'
 import { applySteps, readColumn } from './apply-steps.ts'
-import type { ColumnInfo, Table } from './table.ts'
+import { type ColumnInfo, ignoresCase, type Table } from './table.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { type TrainedColumns, rawColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
@@ -29,17 +29,21 @@ export class UnseenWords implements RowCheck {
   readonly #words = new Map<string, Set<string>>()
   /** Columns with missing values that had none in training. */
   readonly #gaps = new Set<string>()
+  /** Sites withhold their rare categories, and train on them as on missing values. So the model cannot tell which of both occurred. */
+  readonly #isOfSites: boolean
   #rows = 0
   #unseenRows = 0
 
   constructor(like: TrainedColumns, partlyListed: readonly number[] = []) {
     this.#like = like
+    this.#isOfSites = ignoresCase(like.columns)
     this.#partlyListed = partlyListed
   }
 
   count(table: Table, start: number, end: number): void {
     const isUnseen = new Uint8Array(end - start)
     const note = ({ name, words }: ColumnInfo, value: number, row: number): void => {
+      if (Number.isNaN(value) && this.#isOfSites) return
       if (Number.isNaN(value)) this.#gaps.add(name)
       else this.#words.set(name, (this.#words.get(name) ?? new Set()).add(excerpt(words?.[value] ?? String(value))))
       isUnseen[row] = 1
@@ -70,10 +74,11 @@ export class UnseenWords implements RowCheck {
   /** The columns are sorted, so that the note does not depend on the sizes of the blocks. */
   notes(): Note[] {
     if (this.#unseenRows === 0) return []
+    const [kind, reason] = this.#isOfSites ? ['unknown', 'were rare or absent at the sites'] : ['new', 'did not occur in training']
     const categories = [...this.#words.keys()].sort().map((name) => {
       const words = this.#words.get(name)!
       const more = words.size > namedWords ? ` and ${formatCount(words.size - namedWords)} more` : ''
-      return `${name} has the new ${words.size > 1 ? 'categories' : 'category'} ${[...words].slice(0, namedWords).join(', ')}${more}`
+      return `${name} has the ${kind} ${words.size > 1 ? 'categories' : 'category'} ${[...words].slice(0, namedWords).join(', ')}${more}`
     })
     const columns = [...categories, ...[...this.#gaps].sort().map((name) => `${name} is empty`)]
     const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
@@ -81,6 +86,6 @@ export class UnseenWords implements RowCheck {
       ({ columns, steps }) => steps.some(guessesNew) && columns.some((at) => this.#words.has(this.#like.columns[at].name)),
     )
     const how = isEncoded ? 'like similar, rare or unknown categories' : 'as if no known category applied'
-    return [{ message: `${rows} have values that did not occur in training, and are predicted ${how}: ${columns.join('; ')}` }]
+    return [{ message: `${rows} have values that ${reason}, and are predicted ${how}: ${columns.join('; ')}` }]
   }
 }
