@@ -10,6 +10,7 @@ import { leakWarnings } from './leaks.ts'
 import { profileOf } from './profile.ts'
 import { sampleColumns } from './sample.ts'
 import { timeOrderWarnings } from './time-order.ts'
+import { extremeValueWarnings } from './extreme-values.ts'
 
 const noise = (row: number, stream = 0): number => word(7, stream, row, 0) / 2 ** 32
 const table = (record: (row: number) => object, length = 600) =>
@@ -129,4 +130,34 @@ it('expects new rows to have new texts', () => {
   const texts = (first: number) => table((row) => ({ x: `a new comment ${first + row}`, y: classOf(row) }), 25)
   expect(profileOf(texts(0)).columns.map(({ name }) => name)).toEqual(['other'])
   expect(driftWarnings(profileOf(texts(0)), texts(100))).toEqual([])
+})
+
+describe('extreme values', () => {
+  it.each<[string, (row: number) => object, string?]>([
+    ['one typing error', (row) => ({ x: row === 170 ? 35_000 : 100 * noise(row) }), 'x has the extreme value 35000 in 1 row'],
+    ['a frequent marker', (row) => ({ x: row % 10 ? 30 * noise(row) : -999 }), '-999 in 60 rows'],
+    ['both ends', (row) => ({ x: [-1e6, 999][row] ?? noise(row) }), '-1000000, 999 in 2 rows'],
+    ['a flag', (row) => ({ x: row ? Number(noise(row) < 0.1) : 99 }), '99 in 1 row, far outside the 0 to 1'],
+    ['a date for never', (row) => ({ x: row % 200 ? day(row) : '9999-12-31' }), '9999-12-31 in 3 rows'],
+    ['a date for unknown', (row) => ({ x: row ? day(row) : '1970-01-01' }), '1970-01-01 in 1 row'],
+    ['the target', (row) => ({ y: row ? noise(row) : 500 }), 'y has the extreme value 500'],
+    ['a long tail', (row) => ({ x: Math.exp(20 * noise(row)) })],
+    ['mostly zeros', (row) => ({ x: row % 30 ? 0 : 1000 + row })],
+    ['a rare flag', (row) => ({ x: Number(row < 2) })],
+    ['a pause', (row) => ({ x: day(row ? row % 7 : 900) })],
+    ['codes', (row) => ({ shop_id: row ? row % 9 : 9000 })],
+  ])('%s', (_, record, text) => {
+    const warnings = extremeValueWarnings(table((row) => ({ y: noise(row, 5), ...record(row) })))
+    expect(warnings.map(({ message }) => message)).toEqual(text ? [expect.stringContaining(text)] : [])
+  })
+
+  it('finds one outside the sample', () => {
+    expect(extremeValueWarnings(table((row) => ({ x: row === 7 ? 99 : noise(row), y: 'a' }), 30_000))).toMatchObject([{ column: 'x' }])
+  })
+
+  it.each([{ x: 999 }, { on: '9999-12-31' }])('names %j among many new rows', (odd) => {
+    const usual = (row: number) => ({ x: noise(row), on: day(row), y: classOf(row) })
+    const rows = table((row) => ({ ...usual(row + 2000), ...(row === 3 && odd) }))
+    expect(driftWarnings(profileOf(table(usual)), rows)[0].message).toContain(`in 1 row, with values such as ${Object.values(odd)[0]}. The`)
+  })
 })

@@ -3,18 +3,21 @@ import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { type ColumnInfo, matchColumns, type TableRows, tableOf, type Table } from '../../data/preprocessing/table.ts'
-import { binOf, type ColumnProfile, type Profile } from './profile.ts'
+import { binOf, type ColumnProfile, nearDistance, type Profile, valueText } from './profile.ts'
 import { evenSample } from './sample.ts'
 import type { Warning } from './warning.ts'
-import { formatShare } from '../../base/text/format.ts'
+import { counted, formatShare } from '../../base/text/format.ts'
 import type { RowCheck } from '../../data/preprocessing/row-notes.ts'
 import { remembered } from '../../data/preprocessing/remembered.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
+import { isDated } from '../../data/preprocessing/cell-formats.ts'
 
 /** A number is far outside the training range if it exceeds the range by at least this fraction of its length. */
 const smallestMargin = 0.5
 /** A column is reported if this fraction of its numbers is far outside. */
 const farShare = 0.05
+/** A single number is reported if it exceeds the range by this many lengths. */
+const extremeMargin = 10
 /** A column is also reported if this fraction of its rows would have to change bins (total variation distance), in addition to noise. */
 const largestDistance = 0.25
 /** The distribution of fewer rows is not compared. */
@@ -105,7 +108,7 @@ export class DriftCheck implements RowCheck {
 function count(tally: Tally, values: Float64Array, weight: number, margin: number): void {
   const { column, bins } = tally
   const [least, most] = column.range ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
-  const [middle, reach] = [(least + most) / 2, (0.5 + margin) * (most - least)]
+  const [middle, reach] = [(least + most) / 2, (most - least) / 2 + Math.max(nearDistance(column), margin * (most - least))]
   for (const value of values) {
     bins[binOf(column, value)] += weight
     if (!(Math.abs(value - middle) > reach)) continue
@@ -126,20 +129,24 @@ function countWords({ column, bins }: Tally, codes: Float64Array, words: readonl
 /** How much a column differs, and the words for it. */
 type Difference = { readonly label: string; readonly size: number; readonly text: string } | undefined
 
-const plain = (value: number): string => String(Number(value.toPrecision(5)))
-
-function farOutside({ column: { label, range }, bins, far, farthest }: Tally, sampled: number): Difference {
+function farOutside({ column, bins, far, farthest }: Tally, sampled: number): Difference {
   const share = far / sumOf(bins)
-  if (!range || !(share >= farShare)) return undefined
-  const known = `far outside the training range of ${plain(range[0])} to ${plain(range[1])}`
+  const { label, range } = column
+  if (!range || far === 0) return undefined
+  const isExtreme = Math.max(range[0] - farthest, farthest - range[1]) > extremeMargin * (range[1] - range[0])
+  if (share < farShare && !isExtreme) return undefined
+  const rows = share < farShare ? counted(Math.round(far), 'row') : `${formatShare(share)} of the rows`
+  const known = `far outside the training range of ${valueText(column, range[0])} to ${valueText(column, range[1])}`
   const text =
     sampled === 1
-      ? `${plain(farthest)}, which is ${known}`
-      : `${known} in ${formatShare(share)} of the rows, with values such as ${plain(farthest)}`
-  return { label, size: 1 + share, text: `${label} is ${text}` }
+      ? `${valueText(column, farthest)}, which is ${known}`
+      : `${known} in ${rows}, with values such as ${valueText(column, farthest)}`
+  return { label, size: share < farShare ? share : 1 + share, text: `${label} is ${text}` }
 }
 
 function shifted({ column, bins }: Tally, sampled: number, trainRows: number): Difference {
+  // New rows are expected to have later dates.
+  if (isDated(column)) return undefined
   const { label, words, edges = [], shares } = column
   const total = sumOf(bins)
   const now = bins.map((rows) => rows / total)
@@ -152,8 +159,8 @@ function shifted({ column, bins }: Tally, sampled: number, trainRows: number): D
     ...(words?.map((word, at) => ({ is: word, from: at + 1, to: at + 2 })) ?? []),
     ...(words ? [{ is: 'a new or rare category', from: words.length + 1, to: words.length + 2 }] : []),
     ...edges.flatMap((edge, at) => [
-      { is: `at most ${plain(edge)}`, from: 1, to: at + 2 },
-      { is: `above ${plain(edge)}`, from: at + 2, to: shares.length },
+      { is: `at most ${valueText(column, edge)}`, from: 1, to: at + 2 },
+      { is: `above ${valueText(column, edge)}`, from: at + 2, to: shares.length },
     ]),
   ].map(({ is, from, to }) => ({ is, after: sumOf(now.slice(from, to)), before: Math.min(1, sumOf(shares.slice(from, to))) }))
   const { is, after, before } = events.reduce((a, b) => (b.after - b.before > a.after - a.before ? b : a))

@@ -16,6 +16,7 @@ import type { Warning } from './warning.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
+import { extremeValueWarnings } from './extreme-values.ts'
 
 /** The best of many models beats the baseline a little even on noise, so it must be better by this many standard deviations of the folds. */
 const deviations = 1
@@ -48,11 +49,13 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   const isHeldOut = ({ column }: Warning): boolean => columns.some(({ at, label }) => label === column && isUnseen(parts, at))
   const leaks = found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))
   const noSignal = search ? noSignalWarnings(search) : []
-  if (!test) return [...leaks, ...noSignal]
+  const extremes = extremeValueWarnings(all)
+  if (!test) return [...leaks, ...extremes, ...noSignal]
   const scores = known ?? (await scoreRows(model, test, train, parts.weights))
   const places = columns.map(({ at }) => at)
   return [
     ...leaks,
+    ...extremes,
     ...(search ? scoreGapWarnings(scores, search) : []),
     // If the dataset came with test rows, they may well be later than all others.
     ...(train === all ? [] : timeOrderWarnings(columns, rule)),

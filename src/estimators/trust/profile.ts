@@ -10,6 +10,8 @@ import { replaceFile } from '../../base/files/replace-file.ts'
 import { type SampledColumn, sampleColumns } from './sample.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
+import { isDated } from '../../data/preprocessing/cell-formats.ts'
+import { textOfDays } from '../../data/dates/day-count.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories. */
 export interface ColumnProfile extends ColumnInfo {
@@ -54,19 +56,26 @@ export function binOf({ words, edges = [] }: Pick<ColumnProfile, 'words' | 'edge
   return 1 + bin
 }
 
+/** A value within this distance of the others is never far from them. For dates, it is 20 years, because records pause and models age. */
+export const nearDistance = (column: ColumnInfo): number => (isDated(column) ? 7305 : 0)
+
+/** A value of a column for a message. */
+export const valueText = (column: ColumnInfo, value: number, digits = 5): string =>
+  isDated(column) ? textOfDays(Math.floor(value), false) : String(Number(value.toPrecision(digits)))
+
 /** A profile without columns. It reads no value. */
 export function namesOf(data: Dataset): Profile {
   const table = { name: data.name, rows: data.rows, target: data.targetName }
   return { version: 1, rows: 0, width: widthOf(data), isNamed: tableOf(data).isNamed, table, columns: [] }
 }
 
-/** Summarises the columns of a table. It leaves out ids, unique texts and points in time, because new rows are expected to have new ones. */
+/** Summarises the columns of a table. It leaves out ids, unique texts and numbers that count time, because new rows are expected to have new ones. */
 export function profileOf(data: Dataset): Profile {
   const { columns } = sampleColumns(data)
   const ranges = columns.length === 0 ? [] : rangesOf(data)
   const isUnique = ({ words, values }: SampledColumn): boolean =>
     words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
-  const compared = columns.filter((column) => (column.date ?? 'time') === 'time' && timeDirection(column) === 0 && !isUnique(column))
+  const compared = columns.filter((column) => isDated(column) || (timeDirection(column) === 0 && !isUnique(column)))
   return {
     ...namesOf(data),
     rows: columns[0]?.values.length ?? 0,
@@ -99,7 +108,7 @@ function sharesOf(bins: Pick<ColumnProfile, 'words' | 'edges'>, values: Float64A
 }
 
 /** The smallest and the largest finite value of each column. All rows are read, because a sample would miss the extremes. */
-function rangesOf(data: Dataset): (readonly [number, number])[] {
+export function rangesOf(data: Dataset): (readonly [number, number])[] {
   const width = widthOf(data)
   const least = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
   const most = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)

@@ -10,6 +10,7 @@ export interface Warning {
     | 'few-rows'
     | 'duplicates'
     | 'drift'
+    | 'extreme-values'
     | 'no-signal'
     | 'score-gap'
     | 'new-class'

@@ -17,6 +17,7 @@ import type { Candidate, Workflow } from './workflow.ts'
 import { mutualInfoScore } from '../../data/metrics/cluster-agreement.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { predictionCost } from '../explain/prediction-cost.ts'
+import { extremeValueWarnings } from '../trust/extreme-values.ts'
 
 /** The training rows that a model without a target puts into one group. */
 export interface Cluster {
@@ -46,7 +47,10 @@ export async function judge(
   const known = { ...parts, train: labelledRows(parts.train), all: labelledRows(parts.all) }
   const rows = known.test ?? known.train
   const columns = folder && isTable(parts.all) ? columnUses(table, parts, scored) : undefined
-  if (task === 'nothing') return { clusters: folder && (await countClusters(scored, rows)), columns, warnings: [], importances: [] }
+  if (task === 'nothing') {
+    const clusters = folder && (await countClusters(scored, rows))
+    return { clusters, columns, warnings: extremeValueWarnings(parts.all), importances: [] }
+  }
   const trainWeights = parts.weights && labelledWeights(parts.train, parts.weights.train)
   const weights = parts.weights?.test ?? trainWeights
   const keeper = sampleKeeper(scored, rows)

@@ -49,6 +49,7 @@ import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start
 import { hasSettings, recallSettings, rememberSettings } from './saved-settings.ts'
 import { runStandby } from './standby.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
+import { warningText } from '../../../estimators/trust/warning.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -277,6 +278,8 @@ async function loadOwn(settings: RunSettings, system: AnySystem | undefined, out
   })
   const { workload, data } = tableWorkload(await withTestRows(read, settings), options)
   await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
+  const { extremeValueWarnings } = await import('../../../estimators/trust/extreme-values.ts')
+  for (const warning of extremeValueWarnings(read)) output.note(warningText(warning))
   return { workload, data }
 }
 
