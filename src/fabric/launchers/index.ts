@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { fabricNames, type Launch, type LaunchOptions, type LaunchResult, usesMpi } from '../launch.ts'
 import { parseHosts, requireSlots } from '../mpi/host-list.ts'
+import { requireRuntime } from '../../base/require-runtime.ts'
 
 /**
  * Runs a rank module on every rank of a fabric. Resolves after all its threads and processes have ended.
@@ -9,6 +10,7 @@ import { parseHosts, requireSlots } from '../mpi/host-list.ts'
  * @throws {ConfigError} for invalid options; {@link TransportError} if the fabric is not available (no mpirun, or an unsupported MPI).
  */
 export const launch: Launch = async <Job, Result>(given: LaunchOptions<Job>): Promise<LaunchResult<Result>> => {
+  requireRuntime()
   checkLaunch(given)
   // Timers and the int32 words that threads share hold at most 2³¹ − 1 ms.
   const options = { ...given, timeoutMs: Math.min(given.timeoutMs ?? defaultTimeoutMs, 0x7fffffff) }
