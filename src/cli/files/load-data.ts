@@ -57,6 +57,8 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly isLegacy?: boolean
   /** Whether the model may rely on the number and the order of the columns, so that `detect` stays `basic`. */
   readonly fixesColumns?: boolean
+  /** Whether the command has read the file before, and has printed its number of rows. */
+  readonly isRepeated?: boolean
   /** For a pretrained model: how its images are resized. */
   readonly image?: ImageResize | undefined
 }
@@ -93,7 +95,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
-  noteRowsRead(path, dataset.rows, output)
+  if (!settings.isRepeated) noteRowsRead(path, dataset.rows, output)
   return dataset
 }
 
@@ -103,7 +105,7 @@ export async function readFeatures(source: string, settings: FileSettings, outpu
   if (!inUtc.dates || settings.isLegacy) return inUtc
   const { hasSeveralZones, keepsDurations } = await import('../../data/preprocessing/local-times.ts')
   if (!hasSeveralZones(inUtc)) return inUtc
-  const local = await readUserFile(source, { ...settings, zones: 'local' }, output)
+  const local = await readUserFile(source, { ...settings, zones: 'local', isRepeated: true }, output)
   return keepsDurations(inUtc, local) ? local : inUtc
 }
 

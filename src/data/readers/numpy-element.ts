@@ -1,5 +1,6 @@
 import type { DateOrder } from '../dates/date-text.ts'
 import { daysIn, type TimeUnit } from '../dates/day-count.ts'
+import { ofHalf } from '../../base/memory/half-float.ts'
 
 /** An element type of a NumPy array. */
 export interface NumpyElement {
@@ -30,7 +31,7 @@ const numbers: Readonly<Record<string, Read>> = {
     view.getUint32(at + (isLittle ? 4 : 0), isLittle) * 2 ** 32 + view.getUint32(at + (isLittle ? 0 : 4), isLittle),
   i8: (view, at, isLittle) =>
     view.getInt32(at + (isLittle ? 4 : 0), isLittle) * 2 ** 32 + view.getUint32(at + (isLittle ? 0 : 4), isLittle),
-  f2: (view, at, isLittle) => half(view.getUint16(at, isLittle)),
+  f2: (view, at, isLittle) => ofHalf(view.getUint16(at, isLittle)),
   f4: (view, at, isLittle) => view.getFloat32(at, isLittle),
   f8: (view, at, isLittle) => view.getFloat64(at, isLittle),
 }
@@ -99,18 +100,4 @@ function plainText(view: DataView, at: number, size: number): string {
   return Buffer.from(view.buffer, view.byteOffset + at, size)
     .toString()
     .replace(/(?<!\0)\0+$/, '')
-}
-
-function half(bits: number): number {
-  const exponent = (bits >> 10) & 31
-  const fraction = bits & 1023
-  const size =
-    exponent === 0
-      ? fraction * 2 ** -24
-      : exponent === 31
-        ? fraction
-          ? Number.NaN
-          : Number.POSITIVE_INFINITY
-        : (1 + fraction / 1024) * 2 ** (exponent - 15)
-  return bits >> 15 ? -size : size
 }

@@ -2,13 +2,14 @@
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { cutRange, denseRows, lazyTensor } from '../../data/disk/lazy-tensor.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { nearDistance, rangesOf, valueText } from './profile.ts'
 import { type SampledColumn, sampleColumns } from './sample.ts'
 import type { Warning } from './warning.ts'
+import { copyTensor } from '../../data/disk/blocks.ts'
 
 type Range = readonly [low: number, high: number]
 
@@ -35,7 +36,9 @@ export function extremeValueWarnings(data: Dataset): Warning[] {
 
 function targetAsTable({ name, rows, target, classes, targetName = 'the target' }: Dataset): Dataset | undefined {
   if (classes || target?.shape.length !== 1) return undefined
-  const features = { dtype: target.dtype, shape: [rows, 1], values: target.values } as Dataset['features']
+  const features = lazyTensor(
+    denseRows({ dtype: target.dtype, shape: [rows, 1] }, (start, end, into) => copyTensor(target, { start, end }, into)),
+  )
   return makeDataset({ name, features, featureNames: [targetName], declared: ['numeric'], normalize: { scale: 1, shift: 0 } })
 }
 

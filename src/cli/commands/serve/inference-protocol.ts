@@ -9,6 +9,7 @@ import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Routes } from './http-server.ts'
 import { isObject, parseBody, requireFewRows } from './request-rows.ts'
 import type { RequestForm } from './request-form.ts'
+import { ofHalf, shortestOfHalf } from '../../../base/memory/half-float.ts'
 
 /** Answers the rows of one request. */
 export type AnswerRows = (
@@ -112,20 +113,6 @@ function decode(bytes: Buffer, datatype: string, keepsBytes: boolean, areCategor
   const values = new Type(Uint8Array.from(bytes).buffer, 0, Math.floor(bytes.length / Type.BYTES_PER_ELEMENT))
   if (datatype === 'FP16') return Array.from(values as Uint16Array, areCategories ? shortestOfHalf : ofHalf)
   return Array.from(values as Iterable<number | bigint>, (value) => (datatype === 'BOOL' ? value !== 0 : numberOf(value)))
-}
-
-function ofHalf(bits: number): number {
-  const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023]
-  if (exponent === 31) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY
-  return sign * (exponent ? 1024 + fraction : 2 * fraction) * 2 ** (exponent - 25)
-}
-
-/** The shortest number that rounds to these bits, so that 0.09998 finds the category `0.1`. */
-function shortestOfHalf(bits: number): number {
-  const value = ofHalf(bits)
-  if (Number.isInteger(value)) return value
-  const spacing = Math.abs(ofHalf(bits ^ 1) - value)
-  return [1, 2, 3, 4].map((digits) => Number(value.toPrecision(digits))).find((short) => Math.abs(short - value) < spacing / 2) ?? value
 }
 
 /** A long integer is an id, which must keep its digits. */
