@@ -102,7 +102,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
 /** Reads a table whose times become features. If their offsets differ, it is read again, because people act by their local hour. */
 export async function readFeatures(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const inUtc = await readUserFile(source, settings, output, check)
-  if (!inUtc.dates || settings.isLegacy) return inUtc
+  if (!inUtc.dates) return inUtc
   const { hasSeveralZones, keepsDurations } = await import('../../data/preprocessing/local-times.ts')
   if (!hasSeveralZones(inUtc)) return inUtc
   const local = await readUserFile(source, { ...settings, zones: 'local', isRepeated: true }, output)

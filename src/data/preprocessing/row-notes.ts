@@ -1,14 +1,12 @@
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { warnOnce } from '../../base/warn.ts'
-import { type Dataset, isDataset } from '../dataset.ts'
+import { isDataset } from '../dataset.ts'
 import { cutRange } from '../disk/lazy-tensor.ts'
 import type { ReadingNotes } from './checked-rows.ts'
 import { isColumnBlock, matchedTable, type TrainedColumns, usedColumns } from './column-block.ts'
 import type { Table } from './table.ts'
 import { remembered } from './remembered.ts'
-import { isLocal } from '../dates/date-order.ts'
-import { noteUtc } from './cell-formats.ts'
 
 /** A remark about new rows. It may contain names from the data, so escape it for pages. */
 export interface Note {
@@ -23,8 +21,6 @@ export interface RowCheck {
   count(table: Table, start: number, end: number, like: TrainedColumns): void
   notes(): readonly Note[]
 }
-
-const localColumns = remembered(({ columns }: TrainedColumns) => columns.filter(({ date }) => isLocal(date)))
 
 const blockRows = 4096
 
@@ -64,7 +60,6 @@ export class RowNotes implements ReadingNotes {
   add(block: object): void {
     const like = this.#like
     if (!like || !(isColumnBlock(block) || (isDataset(block) && !block.scaled && (like.parts ?? block.featureNames)))) return
-    if (isDataset(block)) this.#noteUtc(block, like)
     const table = matchedTable(block, like, usedColumns(like))
     for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows ?? blockRows))
       for (const check of this.#checks) check.count(table, start, end, like)
@@ -90,10 +85,6 @@ export class RowNotes implements ReadingNotes {
       if (!firsts.has(cause) && firsts.size < mostWarnings) firsts.set(cause, line)
       warnOnce(model, `predict: ${firsts.get(cause) ?? 'this model shows no further notes (pass onNote to predictRows to get all)'}`)
     }
-  }
-
-  #noteUtc({ featureNames = [], categories = [] }: Dataset, like: TrainedColumns): void {
-    for (const column of localColumns(like)) noteUtc(column, categories[featureNames.indexOf(column.name)]?.at(-1), this)
   }
 
   #absentText(): string {

@@ -26,7 +26,7 @@ import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { isDated, orderOfNew, noteOrder, noteUtc } from '../../data/preprocessing/cell-formats.ts'
 import { usedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
-import { haveOtherRules, plainOrder, withRules } from '../../data/dates/date-order.ts'
+import { haveOtherRules, isLocal, plainOrder, withRules } from '../../data/dates/date-order.ts'
 
 /**
  * Reads a file in blocks, with each column parsed as in training.
@@ -60,12 +60,18 @@ export async function* tableBlocks(
       ]
   try {
     for await (const dataset of datasets) {
+      if (like && !isText) noteTextsInUtc(dataset, like.columns, notes)
       const rows = blockRowsFor(widthOf(dataset))
       yield* dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })
     }
   } catch (error) {
     throw commandFault(error)
   }
+}
+
+function noteTextsInUtc({ featureNames = [], categories = [] }: Dataset, trained: readonly ColumnInfo[], notes: ReadingNotes): void {
+  for (const column of trained.filter(({ date }) => isLocal(date)))
+    for (const text of categories[featureNames.indexOf(column.name)] ?? []) noteUtc(column, text, notes)
 }
 
 /** Reads a file that cannot be read line by line. If it is large, its rows go to a scratch file. */
