@@ -108,7 +108,8 @@ describe('--standby', slow, () => {
     driver.child.kill('SIGKILL')
     await until(() => textIn(out, 'config.json') !== config && textIn(out, 'metrics.jsonl'))
     standbys.find(({ child }) => child.pid === readLock(out)?.pid)!.child.kill('SIGINT')
-    expect((await Promise.all(standbys.map(({ ended }) => ended))).sort()).toEqual([0, 130])
+    const exitCodes = await Promise.all(standbys.map(({ ended }) => ended))
+    expect(exitCodes.sort(), standbys.map(({ stderr }) => stderr()).join('')).toEqual([0, 130])
     for (const { stderr } of standbys) expect(stderr()).not.toContain('no effect')
   })
 

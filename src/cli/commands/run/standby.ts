@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { TuttiError } from '../../../base/errors.ts'
+import { isLocked } from '../../../engine/records/folder-lock.ts'
 import { RunFolder, readConfig } from '../../../engine/records/run-folder.ts'
 import { standBy } from '../../../engine/records/standby.ts'
 import type { CommandContext } from '../../terminal/context.ts'
@@ -22,8 +23,9 @@ export async function runStandby(dir: string, { output, endWith }: CommandContex
     try {
       return await takeOver()
     } catch (error) {
-      // Another standby may have been faster.
-      if (!(error instanceof TuttiError && error.details['isLocked'])) throw error
+      // Another standby may have been faster. It may also have moved the settings or the checkpoint before this one could read them.
+      const isTaken = error instanceof TuttiError && (error.details['isLocked'] || (error.isUsage && isLocked(dir)))
+      if (!isTaken) throw error
     }
   }
 }
