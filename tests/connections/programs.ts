@@ -69,13 +69,14 @@ export async function startPostgres({ tls = false } = {}) {
   call('initdb', ['-D', 'data', '-A', 'scram-sha-256', '-U', 'ann', '--pwfile=password', '--no-sync'])
   const sql = (text: string, input?: string) =>
     call('psql', ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'ann', '-Atc', text, 'postgres'], input)
-  const settings = ['listen_addresses=127.0.0.1', `port=${port}`, 'unix_socket_directories=', 'fsync=off', 'shared_memory_type=mmap']
+  const settings = ['listen_addresses=127.0.0.1', `port=${port}`, `unix_socket_directories=${dir}`, 'fsync=off', 'shared_memory_type=mmap']
   if (tls) {
     const { certFile, keyFile } = await writeCertificate(dir, 'server')
     if (user) chownSync(keyFile, user.uid, user.gid)
     const bob = await writeCertificate(dir, 'bob')
     settings.push('ssl=on', `ssl_cert_file=${certFile}`, `ssl_key_file=${keyFile}`, `ssl_ca_file=${bob.certFile}`)
-    writeFileSync(join(dir, 'data/pg_hba.conf'), 'hostssl all bob 127.0.0.1/32 cert\nhost all ann 127.0.0.1/32 scram-sha-256\n')
+    const rules = ['hostssl all bob HOST cert', 'host all ann HOST scram-sha-256', 'hostnossl all cy HOST password', 'local all ann trust']
+    writeFileSync(join(dir, 'data/pg_hba.conf'), `${rules.join('\n').replaceAll('HOST', '127.0.0.1/32')}\n`)
   }
   const server = [`${postgresPrograms}/postgres`, '-D', 'data', ...settings.flatMap((each) => ['-c', each])]
   const end = await startProgram(server, how, () => sql('select 1').length > 0)

@@ -206,6 +206,54 @@ describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
     expect(rows).toMatchObject({ rows: 50, featureNames })
   })
 
+  const read = (query: string, options: data.CsvOptions = {}, parameters = '') =>
+    data.readFile(address() + parameters, { query, target: 'none', dtype: 'float64', ...options })
+  const valuesOf = async (...args: Parameters<typeof read>) => [...(await read(...args)).features.values]
+
+  it('guesses neither the notation of numbers nor the meaning of texts', async () => {
+    const query = "values (1.125, '3,4', 'NA', '1.1'), (null, '5,6', 'None', '1.10'), (2.5, '7,8', null, '007'); /* end */"
+    const { categories, features } = await read(query)
+    expect(categories).toEqual([null, ['3,4', '5,6', '7,8'], ['NA', 'None'], ['007', '1.1', '1.10']])
+    expect([...features.values]).toEqual([1.125, 0, 0, 1, NaN, 1, 1, 2, 2.5, 2, NaN, 0])
+  })
+
+  it('keeps rows that look empty, like the header or like a note', async () => {
+    const query = "select * from (values ('a', 'b'), ('NA', '1'), ('NA', '2'), (null, null), ('', null), ('Note: x', null)) as t (a, b)"
+    const { classes, target } = await read(query, { target: 'a', unlabelled: 'keep' })
+    expect([classes, ...target!.values]).toEqual([['NA', 'Note: x', 'a'], 2, 0, 0, -1, -1, 1])
+  })
+
+  it.each(['postgres', 'sql_standard', 'postgres_verbose', 'iso_8601'])('reads times as days with the style %s', async (style) => {
+    const query = `values (age(date '2024-03-03', '2024-02-01'), timetz '08:00+02', date 'infinity'), (-interval '1 day 12:00', null, '-infinity'),
+      ('1 year', '18:00Z', '1970-01-11'), ('84.375 s', null, 'infinity'), ('0', null, null), (null, null, null)`
+    const days = [32, 0.25, NaN, -1.5, NaN, NaN, 365.25, 0.75, 10, 1 / 1024, NaN, NaN, 0, NaN, NaN, NaN, NaN, NaN]
+    expect(await valuesOf(query, {}, `?options=-cintervalstyle%3D${style}`)).toEqual(days)
+  })
+
+  it('uses the time zone of the session', async () => {
+    const query = "select timestamptz '1970-01-02', timestamptz '0001-01-01Z', date 'infinity'"
+    expect(await valuesOf(query, {}, '?options=-ctimezone%3DAmerica/Chicago')).toEqual([1.25, -719_162, NaN])
+    vi.stubEnv('PGTZ', 'Asia/Tokyo')
+    expect(await valuesOf(query).finally(vi.unstubAllEnvs)).toEqual([0.625, -719_162, NaN])
+  })
+
+  it('gives copied columns their types', async () => {
+    const out = join(home, 'copied.json')
+    const query =
+      "(select 1.10 as price, '12' as code, ' NA' as land, * from customers limit 1) union all select null, null, null, (null::customers).*"
+    await tutti('predict', model, address(), '--query', query, '--keep-all', '-o', out)
+    expect(JSON.parse(readFileSync(out, 'utf8'))).toMatchObject([
+      { price: 1.1, code: '12', land: ' NA' },
+      { price: null, code: null },
+    ])
+  })
+
+  it('gives a stream its texts as classes', async () => {
+    const query = "select n % 3 as x, (array['NA', '1.1', '1.10'])[1 + n % 3] as y from generate_series(1, 600) n"
+    const { stdout } = await tutti('stream', address(), '--query', query, '--out', join(home, 'texts'))
+    expect(stdout).toMatch(/\b1\.1,.*\n.*\b1\.10,.*\n.*\bNA,.*\n$/)
+  })
+
   it('resumes with PGPASSWORD, but not after the rows have changed', async () => {
     const out = join(home, 'resumed')
     expect((await tutti('run', '--data', address(), '--query', all, '--steps', '4', '--out', out)).exitCode).toBe(0)

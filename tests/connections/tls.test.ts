@@ -1,11 +1,12 @@
 /** Tables from a web server and from PostgreSQL with TLS. */
 import { once } from 'node:events'
-import { copyFileSync, mkdirSync, readFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { data } from '../../dist/index.js'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { skipsPostgres, startPostgres, tuttiTrusting, writeCertificate } from './programs.ts'
 
@@ -31,7 +32,7 @@ describe.skipIf(skipsPostgres())('PostgreSQL with TLS', () => {
   let server: Awaited<ReturnType<typeof startPostgres>>
   beforeAll(async () => {
     server = await startPostgres({ tls: true })
-    server.sql('create role bob login')
+    server.sql("create role bob login; create role cy login password 'clear'")
   })
   afterAll(() => server.stop())
 
@@ -45,6 +46,12 @@ describe.skipIf(skipsPostgres())('PostgreSQL with TLS', () => {
   it.each([
     ['', true],
     ['sslmode=disable', false],
+    ['sslmode=allow', false],
+    ['sslmode=allow&user=bob&sslcert=DIR/bob.crt&sslkey=DIR/bob.key', true],
+    ['user=cy&password=clear', false],
+    ['host=DIR&sslmode=require', false],
+    ['require_auth=scram-sha-256&target_session_attrs=read-write', true],
+    ['require_auth=!password,!none&target_session_attrs=prefer-standby', true],
     ['sslmode=require&channel_binding=require', true],
     ['sslmode=verify-ca&sslrootcert=DIR/server.crt', true],
     ['sslmode=verify-full&sslrootcert=DIR/server.crt', true],
@@ -60,10 +67,36 @@ describe.skipIf(skipsPostgres())('PostgreSQL with TLS', () => {
     ['sslmode=verify-ca', /a file in sslrootcert/],
     ['sslrootcert=DIR/none.crt', /none.crt.*check the files/],
     ['sslmode=disable&channel_binding=require', /offers no channel binding/],
-    ['channel_binding=required', /expected disable, prefer, require, got required/],
+    ['channel_binding=required', /expected one of disable, prefer, require, got required/],
+    ['sslMode=verify-full', /sslMode is not supported .did you mean sslmode/],
+    ['gssencmode=require', /gssencmode cannot be used/],
+    ['user=cy&password=clear&require_auth=scram-sha-256', /method password, which require_auth forbids/],
+    ['host=DIR&require_auth=!none', /method none, which require_auth forbids/],
+    ['user=cy&password=clear&sslmode=require', /no pg_hba.conf entry/],
+    ['target_session_attrs=standby', /is not standby/],
+    ['dbname=other', /database "other" does not exist/],
+    ['service=absent', /service cannot be used/],
     ['sslmode=on', /expected one of disable, .*, got on/],
   ])('refuses %s', async (settings, line) => {
     await expect(isEncrypted(settings)).rejects.toThrow(line)
+  })
+
+  it.each([
+    'ann@/template1?host=DIR&port=PORT',
+    'ann:se%23cret@FOLDER:1,127.0.0.1:PORT/template1',
+    '?service=shop',
+    'ann@127.0.0.1:PORT/postgres?dbname=template1&passfile=HOME/passwords',
+  ])('finds the database of %s, without a warning', async (rest) => {
+    const values: Record<string, string> = { DIR: server.dir, FOLDER: encodeURIComponent(server.dir), PORT: `${server.port}`, HOME: home }
+    const filled = (text: string): string => text.replaceAll(/[A-Z]{3,}/g, (name) => values[name]!)
+    writeFileSync(join(home, 'passwords'), '*:*:other:ann:wrong\n*:*:*:ann:se#cret\n*:*:*:*:wrong\n', { mode: 0o600 })
+    writeFileSync(join(home, 'services'), filled('[shop]\nhost=DIR\nport=PORT\n# user=bob\nuser=ann\ndbname=template1\n[other]\nuser=cy\n'))
+    vi.stubEnv('PGSERVICEFILE', join(home, 'services'))
+    const { warnings } = await withWarnings(async () => {
+      const { categories } = await data.readFile(`postgres://${filled(rest)}`, { query: 'select current_database()', target: 'none' })
+      expect(categories).toEqual([['template1']])
+    })
+    expect(warnings).toEqual([])
   })
 
   it('checks the name of the host only for verify-full', async () => {

@@ -55,13 +55,21 @@ export async function loadAmqplib(): Promise<typeof import('amqplib')> {
   }
 }
 
+/** The helpers of pgpass. Its main function cannot take the path of a file. */
+interface Pgpass {
+  getFileName(): string
+  parseLine(line: string): { readonly password: string } | null
+  match(login: object, entry: object): boolean
+}
+
 /** @throws {BackendError} BACKEND with the command that installs the client of PostgreSQL */
 export async function loadPostgres() {
   try {
     const [pg, copy] = [(await import('pg')).default, (await import('pg-copy-streams')).default]
-    return { Client: pg.Client, escapeIdentifier: pg.escapeIdentifier, copyTo: copy.to }
+    const pgpass = (await import('pgpass/lib/helper.js')).default as Pgpass
+    return { Client: pg.Client, copyTo: copy.to, pgpass }
   } catch (cause) {
-    throw missingClient('postgres', 'pg pg-copy-streams', cause)
+    throw missingClient('postgres', 'pg pg-copy-streams pgpass@1.0.5', cause)
   }
 }
 

@@ -55,6 +55,10 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly unlabelled?: 'drop' | 'keep'
   /** Whether tutti 0.3.0 or older started this run. Its checkpoint needs the same numbers, so `detect` stays `basic`. */
   readonly isLegacy?: boolean
+  /** Whether tutti 0.4.0 or older started this run. It guessed the types of all sources, and its checkpoint needs the same rows. */
+  readonly isUntyped?: boolean
+  /** The columns that keep their exact texts. */
+  readonly keys?: readonly string[] | undefined
   /** Whether the model may rely on the number and the order of the columns, so that `detect` stays `basic`. */
   readonly fixesColumns?: boolean
   /** Whether the command has read the file before, and has printed its number of rows. */
@@ -64,9 +68,13 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
 }
 
 /** The local path of the user's table, which is fetched if it is remote. */
-export async function pathOfTable(source: string, { query }: Pick<FileSettings, 'query'>, output: Output): Promise<string> {
+export async function pathOfTable(
+  source: string,
+  { query, isUntyped }: Pick<FileSettings, 'query' | 'isUntyped'>,
+  output: Output,
+): Promise<string> {
   if (remoteKind(source) || query !== undefined) (await import('../../data/remote/local-copy.ts')).requireQuery([source], query, '--query')
-  return await localPath(source, { query }, output)
+  return await localPath(source, { query, isUntyped }, output)
 }
 
 /** Reads the user's table. */
@@ -74,15 +82,16 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const path = await pathOfTable(source, settings, output)
   const { findReader } = await import('../../data/readers/find-reader.ts')
   const { readFile } = await import('../../data/readers/read-file.ts')
-  const { target, rows, task, unlabelled = 'drop' } = settings
+  const { target, rows, keys, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
   const { image, isLegacy, fixesColumns } = settings
   const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
-    ...present({ target, rows }),
+    ...present({ target, rows, keys }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
     ...readerOptions(settings),
     ...present({ detect }),
+    ...(settings.isUntyped && (id === 'parquet' || id === 'arrow') && { guessTypes: true }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }
@@ -115,7 +124,7 @@ export function readerOptions(settings: FileSettings) {
   return {
     ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat(), text: text?.flat() }),
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
-    ...present({ decimal, dtype, dates, zones, sheet, headerRow, encoding }),
+    ...present({ decimal, dtype, dates, zones, sheet, headerRow, encoding, guessTypes: settings.guessTypes }),
   }
 }
 

@@ -29,7 +29,11 @@ export function withSecretsAside(source: string, output: Output): string {
 }
 
 /** The path of a local file, or of the copy of a remote one. Standard input can be read only once, so a second call gets the same copy. */
-export async function localPath(source: string, options: Pick<CopyOptions, 'query' | 'only'>, output: Output): Promise<string> {
+export async function localPath(
+  source: string,
+  options: Pick<CopyOptions, 'query' | 'isUntyped' | 'only'>,
+  output: Output,
+): Promise<string> {
   if (remoteKind(source) === undefined) return source
   const { addresses, copies } = knownTo(output)
   const { localCopy } = await import('../../data/remote/local-copy.ts')

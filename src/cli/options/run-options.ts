@@ -15,6 +15,7 @@ import { optimizerNames } from './optimizers.ts'
 import {
   argument,
   kebabCase,
+  parseBoolean,
   parseBytes,
   parseCells,
   parseCount,
@@ -123,6 +124,7 @@ const reading = {
     doc: 'basic reads 02134 as a number and 1/13/99 as text, and rejects a stray word among numbers (default: full)',
     parse: parseOneOf(['basic', 'full']),
   },
+  guessTypes: { doc: 'find numbers and missing values in the text columns of Parquet, Arrow and PostgreSQL', parse: parseBoolean },
   ignore: { value: 'a,b', doc: 'columns to leave out: names, or numbers from 0', parse: parseCells, repeatable: true },
   numeric: {
     value: 'a,b',

@@ -6,6 +6,7 @@ import { csvRecords, type RecordSource } from '../../data/readers/csv-records.ts
 import { recordsOf } from '../../data/readers/json.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { readFile } from '../../data/readers/read-file.ts'
+import { emptyRowField, type SourceTypes } from '../../data/readers/source-types.ts'
 import type { SelectingOptions } from '../../data/readers/table-options.ts'
 import { readSheet, type XlsxOptions } from '../../data/readers/xlsx.ts'
 import { blocks } from '../../data/rows/blocks.ts'
@@ -23,6 +24,8 @@ export interface CellBlock {
   readonly lines?: readonly number[]
   /** The decimal separator, if all cells are fields of a text file. */
   readonly point?: string
+  /** Present for the result of a query. */
+  readonly declared?: SourceTypes | undefined
 }
 
 export type CellOptions = CsvOptions & XlsxOptions & Pick<RecordSource, 'keepsEmpty'>
@@ -50,11 +53,13 @@ export async function* cellBlocks(path: string, options: CellOptions): AsyncGene
 async function* textCells(path: string, options: CsvOptions, source: RecordSource): AsyncGenerator<Required<CellBlock>> {
   const all: SelectingOptions = { ...options, target: 'none', select: (width) => [...Array(width).keys()] }
   for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, all, {}, { ...source, forgetsTexts: true })) {
-    const { width, point } = layout
+    const { width, point, types: declared } = layout
     const names = columns.roles.map((_, place) => columns.names?.[place] ?? `column${place}`)
     const lines = Array.from({ length: end - first }, (_, row) => parser.records[2 * (first + row) + 1]!)
     const rows = lines.map((_, row) => names.map((_, place) => texts.unchanged(parser.block.words[2 * (at + row * width + place)]!)))
-    yield { names, rows, lines, point, typeAt: detecting(rows, (field) => typeOfField(field, point)) }
+    if (declared) for (const row of rows) if (row[0] === emptyRowField) row[0] = ''
+    const detected = detecting(rows, (field) => typeOfField(field, point))
+    yield { names, rows, lines, point, declared, typeAt: (place) => (declared?.[place] === 'text' ? { type: 'text' } : detected(place)) }
   }
 }
 

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { partFiles } from '../../data/files/part-files.ts'
+import { looseName } from '../../data/preprocessing/column-places.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { CellBlock } from './cell-blocks.ts'
 import { commonType, valueOfField } from './cell-types.ts'
 import { type Column, distinctColumns, type Row } from './columns.ts'
+import { Notations } from './notations.ts'
 
 /** The columns of input files that an output repeats. */
 export interface CopiedTable {
@@ -17,6 +19,8 @@ interface Copying {
   readonly isTyped: boolean
   /** Names, or numbers from 0 (default: all columns). */
   readonly keep?: readonly string[] | undefined
+  /** The names of columns whose fields stay text, whatever they look like. */
+  readonly texts?: readonly string[]
   readonly signal: AbortSignal
 }
 
@@ -24,16 +28,24 @@ interface Copying {
 export async function copiedTable(
   files: readonly string[],
   read: (file: string) => AsyncIterable<CellBlock>,
-  { isTyped, keep, signal }: Copying,
+  { isTyped, keep, texts = [], signal }: Copying,
 ): Promise<CopiedTable> {
   const keysOf = ({ names }: CellBlock): string[] =>
     distinctColumns(names.map((name) => ({ name, type: undefined }))).map(({ name }) => name)
   const found = new Map<string, Column>()
+  const notations = new Notations()
+  const textNames = new Set(texts.map(looseName))
+  function typeOf(block: CellBlock, at: number, key: string): Omit<Column, 'name'> {
+    if (!isTyped) return { type: 'text' }
+    const own = block.typeAt(at)
+    if (!block.point || block.declared || own.type === 'text') return own
+    return textNames.has(looseName(key)) || notations.carryMeaning(key, block, at, own.type) ? { type: 'text' } : own
+  }
   for (const file of files)
     for await (const block of read(file)) {
       signal.throwIfAborted()
       for (const [at, key] of keysOf(block).entries())
-        found.set(key, merged(found.get(key), { name: block.names[at]!, ...(isTyped ? block.typeAt(at) : { type: 'text' }) }))
+        found.set(key, merged(found.get(key), { name: block.names[at]!, ...typeOf(block, at, key) }))
       if (block.lines ? !isTyped : block.rows.length === 0 && !partFiles(file)) break
     }
   const all = [...found.keys()]

@@ -55,6 +55,42 @@ it('finds the columns and their types in all files', async () => {
   ])
 })
 
+it.each([
+  ['1.1 1.10', false],
+  ['1.9 1.10', false],
+  ['1 1.0', false],
+  ['true TRUE', false],
+  ['0.12345678901234567891 2', false],
+  ['1.10 1.25 3 0 -0.00', true],
+  ['1.0 0.30000000000000004 1e-05', true],
+])('copies the fields %s as numbers: %s', async (line, areNumbers) => {
+  const fields = line.split(' ')
+  const records = await recordsOf(file('versions.csv', `x,kept\n${fields.map((field) => `1,${field}\n`).join('')}`))
+  expect(records).toMatchObject(fields.map((field) => ({ kept: areNumbers ? Number(field) + 0 : field })))
+})
+
+it('only copies the columns that the model does not use', async () => {
+  const columns = { x: [1, 2], huge: [1e308, null], endless: [Infinity, 0.5], comma: ['1,5', '2,5'], price: ['$1', '2 €'] }
+  parquetWriteFile({
+    filename: at('odd.parquet'),
+    columnData: Object.entries(columns).map(([name, data]) => ({ name, data, ...(name === 'huge' && { type: 'DOUBLE' }) })),
+  })
+  expect(await recordsOf(at('odd.parquet'))).toEqual([
+    { x: 1, huge: 1e308, endless: 'Infinity', comma: '1,5', price: '$1', value: 1 },
+    { x: 2, huge: null, endless: 0.5, comma: '2,5', price: '2 €', value: 2 },
+  ])
+  expect((await tutti('predict', named, at('odd.parquet'), '--keep', 'huge')).stdout).toBe('1e+308,1\n,2\n')
+})
+
+it('gives the members of a workbook the same flags in both of their headers', () => {
+  const bytes = Buffer.from(xlsxEncoder([{ name: 'x', type: 'text' }]).end(() => undefined))
+  const entries = Array.from(bytes.toString('latin1').matchAll(/PK/g), ({ index }) => index).filter(
+    (start) => bytes.readUInt16BE(start + 2) === 0x102,
+  )
+  const flags = entries.map((start) => [bytes.readUInt16LE(start + 8), bytes.readUInt16LE(bytes.readUInt32LE(start + 42) + 6)])
+  expect(flags).toEqual(Array(6).fill([8, 8]))
+})
+
 it('keeps all digits of Parquet columns', async () => {
   const columns = [
     { name: 'x', type: 'INT64' },

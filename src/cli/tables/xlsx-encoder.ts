@@ -11,6 +11,11 @@ import { type Column, type Encoder, isNumeric, millisOf, type Row, textOf } from
 const [sheetRows, mostColumns, mostLetters] = [2 ** 20, 2 ** 14, 32_767]
 /** A member of a zip archive must stay below 4 GiB. */
 const sheetBytes = 2 ** 31
+/**
+ * Bit 3 of a member's flags. fflate sets it only in the local header, but strict readers need it in the central directory, too. fflate
+ * writes the property `flag` to both, from bit 1 on.
+ */
+const sizesFollow = 8
 
 const schemas = 'http://schemas.openxmlformats.org'
 const main = `xmlns="${schemas}/spreadsheetml/2006/main"`
@@ -38,7 +43,7 @@ export function xlsxEncoder(columns: readonly Column[], mostRows = sheetRows): E
   let [xml, sheets, rows, bytes] = ['', 0, 0, 0]
 
   function startMember(name: string, start: string): void {
-    member = new ZipDeflate(name, { level: 2 })
+    member = Object.assign(new ZipDeflate(name, { level: 2 }), { flag: sizesFollow >> 1 })
     zip.add(member)
     xml = `<?xml version="1.0" encoding="UTF-8"?>${start}`
   }

@@ -13,6 +13,9 @@ const units: Readonly<Record<number, Unit>> = {
   [TimeUnit.NANOSECOND]: 'ns',
 }
 const binary: readonly number[] = [Type.Binary, Type.LargeBinary, Type.BinaryView, Type.FixedSizeBinary]
+const texts: readonly number[] = [Type.Utf8, Type.LargeUtf8, Type.Utf8View, ...binary]
+
+export const isText = (type: DataType): boolean => texts.includes(valueType(type).typeId)
 
 /** The type of the values behind a dictionary or run-end encoding. */
 export function valueType(type: DataType): DataType {

@@ -36,11 +36,9 @@ function isStream(head: Uint8Array): boolean {
 
 export async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile & { table: Table }> {
   const content = await readAll(path, { copies: 3, mend: 'save the table as Parquet, or as a folder of smaller files' }, context)
-  const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayUnit, extraction }] = await Promise.all([
-    import('@uwdata/flechette'),
-    import('fzstd'),
-    import('./arrow-columns.ts'),
-  ])
+  const { CompressionType, setCompressionCodec, tableFromIPC } = await import('@uwdata/flechette')
+  const { decompress } = await import('fzstd')
+  const { arrowColumn, dayUnit, extraction, isText } = await import('./arrow-columns.ts')
   const encode = (): never => {
     throw new Error('writing is not supported')
   }
@@ -61,6 +59,7 @@ export async function openArrow(path: string, options: TableOptions, context: Re
       width: names.length,
       names,
       days: places.map((place) => dayUnit(table.schema.fields[place].type)?.order),
+      types: places.map((place) => (isText(table.schema.fields[place].type) ? 'text' : undefined)),
       assumed: indexNote(table.names, index),
       async *blocks(order) {
         yield { columns: order.map((place) => columns[place]), rows, line: 1 }

@@ -8,6 +8,7 @@ import { requireRoomToStore } from '../disk/row-writer.ts'
 import { type ColumnBlock, firstValues, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { extrapolate } from './estimate-lines.ts'
 import { columnOrder, partFault, type Parts } from './parts.ts'
+import type { SourceType, SourceTypes } from './source-types.ts'
 import { type DayColumns, nameOfColumn } from './table-columns.ts'
 import type { TableOptions } from './table-options.ts'
 
@@ -17,6 +18,7 @@ export interface ColumnFile extends AsyncDisposable {
   readonly width: number
   readonly names: readonly string[] | undefined
   readonly days: DayColumns
+  readonly types?: SourceTypes
   readonly assumed?: readonly Assumption[]
   /** @param order - The position in the file of each column of the blocks */
   blocks(order: readonly number[], wanted: Wanted): AsyncIterable<Omit<ColumnBlock, 'path'>>
@@ -29,7 +31,8 @@ export async function readColumnFiles(
   options: TableOptions,
 ): Promise<Dataset> {
   const { files, settled } = parts
-  let first: Pick<ColumnFile, 'rows' | 'width' | 'names' | 'days' | 'assumed'> | undefined
+  let first: Pick<ColumnFile, 'rows' | 'width' | 'names' | 'days' | 'types' | 'assumed'> | undefined
+  let areTypesMixed = false
   let late: LateColumns = new Map()
 
   async function expectedRows({ rows, width }: ColumnFile): Promise<number> {
@@ -53,7 +56,9 @@ export async function readColumnFiles(
       const order = columnOrder(area, name, namesOf(like), namesOf(file))
       const days = order.map((place) => file.days[place])
       const ofTable = days.map((own, column) => (late.has(column) ? late.get(column)!.days : own))
-      first ??= { names: like.names, width: like.width, days: ofTable, assumed: file.assumed ?? [], rows: await expectedRows(file) }
+      const types = order.map((place, column) => (late.has(column) ? late.get(column)!.type : file.types?.[place]))
+      first ??= { names: like.names, width: like.width, days: ofTable, types, assumed: file.assumed ?? [], rows: await expectedRows(file) }
+      areTypesMixed ||= !settled && !options.guessTypes && types.some((type, column) => type !== first!.types![column])
       const others = [...order.keys()].filter((column) => days[column] !== first!.days[column])
       for await (const block of file.blocks(order, wanted)) {
         // A column without any value may have any type.
@@ -66,21 +71,25 @@ export async function readColumnFiles(
   }
 
   const read = (): Promise<Dataset> => readColumns({ area, path, parts, blocks, facts: () => ({ ...first!, late }) }, options)
-  try {
-    return await read()
-  } catch (error) {
-    // The search takes an extra pass, so it starts only after the types of the first rows have failed.
-    if (error instanceof DataError && first) late = await lateColumns(area, files, open, namesOf(first)).catch(() => late)
-    if (late.size === 0) throw error
+  /** The search takes an extra pass, so it starts only after the types of the first rows have failed. */
+  async function readWithLate(): Promise<Dataset | undefined> {
+    if (first) late = await lateColumns(area, files, open, namesOf(first)).catch(() => late)
+    if (late.size === 0) return undefined
     first = undefined
     parts.restart()
+    parts.settled = settled
     return await read()
   }
+  return await read().then(
+    async (dataset) => (areTypesMixed ? await readWithLate() : undefined) ?? dataset,
+    async (error: unknown) => (error instanceof DataError ? await readWithLate() : undefined) ?? Promise.reject(error),
+  )
 }
 
 interface LateColumn {
   readonly values: readonly unknown[]
   readonly days: DateOrder | undefined
+  readonly type: SourceType | undefined
 }
 
 type LateColumns = ReadonlyMap<number, LateColumn>
@@ -105,7 +114,8 @@ async function lateColumns(
         const row = all.findIndex(isPresent)
         if (row < 0) continue
         found.add(column)
-        if (!isFirst || row >= sampledRows) late.set(column, { values: all.slice(row, row + sampledRows), days: file.days[place] })
+        if (!isFirst || row >= sampledRows)
+          late.set(column, { values: all.slice(row, row + sampledRows), days: file.days[place], type: file.types?.[place] })
       }
       if (found.size === names.length) return late
       isFirst = false

@@ -18,6 +18,7 @@ import {
   settledColumns,
   type TableColumns,
 } from './table-columns.ts'
+import type { SourceTypes } from './source-types.ts'
 import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
@@ -55,6 +56,7 @@ interface ColumnFacts {
   /** The same for some columns, whose first rows are all missing. */
   readonly late?: ReadonlyMap<number, { readonly values: readonly unknown[] }>
   readonly days?: DayColumns
+  readonly types?: SourceTypes
   readonly assumed?: readonly Assumption[]
   /** The estimated total number of rows. */
   readonly rows?: number | undefined
@@ -131,7 +133,7 @@ function decisiveValues(values: readonly unknown[]): readonly unknown[] {
 }
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
-  const { names, sample, late, days } = facts()
+  const { names, sample, late, days, types } = facts()
   const { columns, texts, line } = blocks[0]
   // Numeric columns need only a small sample, unless the first column may be an index.
   const areNumbers = !texts && columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
@@ -146,10 +148,10 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
     return (c === 0 || order || options.missingValues ? values : decisiveValues(values)).map(fieldOf)
   })
   const lineOf = (row: number): number => line + row
-  return findColumns({ area, path, width: columns.length, names, rows: [], columns: fields, lineOf, point: '.', days }, options)
+  return findColumns({ area, path, width: columns.length, names, rows: [], columns: fields, lineOf, point: '.', days, types }, options)
 }
 
-/** Reads columns of typed values into a dataset, with the same result as for a CSV file with the same options. */
+/** Reads columns of typed values into a dataset, like a CSV file, except that declared text stays text. */
 export async function readColumns(source: ColumnSource, options: TableOptions): Promise<Dataset> {
   const reader = new ColumnReader(source, options)
   for await (const blocks of sampleFirst(source.blocks(reader.wanted))) if (reader.add(blocks)) break

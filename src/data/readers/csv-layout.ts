@@ -8,6 +8,7 @@ import { countNotes, findHeader } from './csv-header.ts'
 import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, numberOf } from './number-text.ts'
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
+import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const
@@ -19,13 +20,12 @@ const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
 const sampledFields = 200_000
 
-/** The first line of a file that tutti has made from a query. Its delimiter and its header are known, so they are not guessed. */
-export const knownLayout = '#tutti:commas+header\n'
-
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {
   const { bytes } = head
-  const isKnown = Buffer.from(bytes.subarray(0, knownLayout.length)).toString('latin1') === knownLayout
+  const types = queryTypes(bytes)
+  if (types) return layoutOfQuery(head, types, asked)
+  const isKnown = isQueryResult(bytes)
   const options: CsvOptions = isKnown ? { ...asked, delimiter: ',', headerRow: 2 } : asked
   const { headerRow = 0 } = options
   // An editor may have added one LF to the end of a file whose lines end with CR.
@@ -75,6 +75,20 @@ export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undef
     sample,
     assumed: [...assumed, ...notes],
   }
+}
+
+/** Nothing is guessed in the result of a query. A decimal comma can apply only to its texts, so no other column may have a point. */
+function layoutOfQuery(head: TextHead, types: SourceTypes, options: CsvOptions): CsvLayout | undefined {
+  const hasPoints = types.includes('number')
+  if (hasPoints && options.decimal === ',')
+    throw new ConfigError("postgres: decimal: ',' would change the numbers of the result (convert texts such as 1,5 in the query)")
+  if (options.header === false) throw new ConfigError('postgres: the result of a query always has a header (leave out that option)')
+  const point = hasPoints ? '.' : (options.decimal ?? options.usualDecimal ?? '.')
+  const [syntax, width] = [{ newline: '\n', delimiter: ',', quote: '"', point } as const, types.length]
+  const [, first, ...sample] = head.records(syntax, sampledRows({ width, skip: 0 }) + 2)
+  if (!first) return undefined
+  const above = { skip: 2, skipLines: 2, header: first.fields, areNamesValues: true } as const
+  return { ...syntax, ...above, width, names: options.columns ?? first.fields, types, sample, assumed: [] }
 }
 
 /** The number of rows from which the column types are detected. */

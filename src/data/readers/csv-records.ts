@@ -79,11 +79,11 @@ export async function* csvRecords(
       content !== undefined,
     ).takeHead()
   const layout = settled?.layout ?? (await heads.layoutOf(path, files, open))
-  const { width, names, point, sample } = layout
+  const { width, names, point, types, sample } = layout
   const rows = sample.map(({ fields }) => fields)
   const columns = settled
     ? settledColumns('csv', path, settled.columns)
-    : findColumns({ area: 'csv', path, width, names, point, rows, lineOf: (row) => sample[row].line }, options)
+    : findColumns({ area: 'csv', path, width, names, point, types, rows, lineOf: (row) => sample[row].line }, options)
   const kinds = Uint8Array.from(columns.roles, (role, column) => {
     if (role === 'ignored') return cellKinds.unwanted
     if (refusesNumbers(columns, column)) return cellKinds.text
@@ -230,7 +230,7 @@ function strayQuoteNote({ parser, texts, first, end, at }: Rows, layout: CsvLayo
   const { records, block } = parser
   const { width, delimiter } = layout
   const lineOf = (record: number): number => (record < end ? records[2 * record + 1] : parser.line)
-  if (width < 2 || lineOf(end) - lineOf(first) <= end - first) return undefined
+  if (layout.types || width < 2 || lineOf(end) - lineOf(first) <= end - first) return undefined
   const hasRows = (text: string): boolean => {
     const lines = text.split('\n').slice(1, -1)
     const rows = lines.filter((line) => line.split(delimiter).length === width).length

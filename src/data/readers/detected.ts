@@ -5,6 +5,7 @@ import type { CellSyntax } from '../../base/kernels/cells.ts'
 import type { Assumption } from '../assumption.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import type { DecimalPoint } from './number-text.ts'
+import type { SourceTypes } from './source-types.ts'
 
 /** The fields of one record, and the line on which it begins. */
 export interface TextRecord {
@@ -27,6 +28,8 @@ export interface CsvLayout extends CellSyntax {
   readonly width: number
   /** The column names. Undefined if neither a header nor an option gives them. */
   readonly names: readonly string[] | undefined
+  /** Present for the result of a query. */
+  readonly types?: SourceTypes
   /** The first rows. */
   readonly sample: readonly TextRecord[]
   readonly assumed: readonly Assumption[]
@@ -38,6 +41,9 @@ export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
 /** The meaning of a text in a column of numbers: a `missing` value, or a sign that the whole column is `text`. */
 export type StrayRule = 'missing' | 'text'
 
+/** Why a column keeps its exact texts: it is a `key`, or its source declares `text`. A `late text` is empty in the first rows. */
+export type LiteralKind = 'key' | 'text' | 'late text'
+
 /** The final names and types of the columns of a table, after all rows have been read. */
 export interface PlainColumns {
   readonly names: readonly string[] | undefined
@@ -47,6 +53,7 @@ export interface PlainColumns {
   readonly percents: readonly number[]
   readonly dates: readonly (readonly [column: number, order: DateOrder])[]
   readonly strays?: readonly (readonly [column: number, rule: StrayRule])[]
+  readonly literals?: readonly (readonly [column: number, kind: LiteralKind])[]
   readonly dtype?: 'float64'
 }
 

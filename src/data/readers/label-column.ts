@@ -12,7 +12,11 @@ const distinctLimit = 1000
 /** Maximum number of classes. A column with more distinct values contains ids, which would fill the heap. */
 const mostClasses = 2_000_000
 
-type LabelOptions = Pick<ReadOptions, 'task' | 'classes'> & { readonly dtype?: 'float32' | 'float64' | undefined }
+interface LabelOptions extends Pick<ReadOptions, 'task' | 'classes'> {
+  readonly dtype?: 'float32' | 'float64' | undefined
+  /** Whether each different text is a class, even if it looks like a number. */
+  readonly isLiteral?: boolean
+}
 
 /** The result of {@link LabelColumn.add} for a missing target. */
 export const noLabel = 'a value'
@@ -25,6 +29,7 @@ export const noLabel = 'a value'
 export class LabelColumn {
   readonly #fixed: ReadonlyMap<string, number> | undefined
   readonly #classNames: readonly string[] | undefined
+  readonly #isLiteral: boolean
   readonly #read: (text: string) => number
   /** The code of each target text, in order of appearance. Undefined once the task is known to be regression. */
   #codes: Map<string, number> | undefined = new Map()
@@ -44,6 +49,7 @@ export class LabelColumn {
     this.#values = new RowWriter(options.dtype ?? 'float32', expectedRows, 'target')
     this.#classNames = options.classes
     this.#read = read
+    this.#isLiteral = options.isLiteral === true
     const task = options.classes ? 'classification' : (options.task ?? 'auto')
     if (options.classes) {
       const names = options.classes.map((name) => name.normalize('NFC'))
@@ -54,7 +60,7 @@ export class LabelColumn {
     }
     if (task === 'regression') this.#codes = undefined
     else this.#rowCodes = new RowWriter('int32', expectedRows, 'target')
-    this.#areNumbers = task === 'auto'
+    this.#areNumbers = task === 'auto' && !this.#isLiteral
   }
 
   get rows(): number {
@@ -77,7 +83,7 @@ export class LabelColumn {
     }
     let code = this.#codes?.get(text)
     if (code === undefined) {
-      if (text === '' || /^[+-]?nan$/i.test(text)) return noLabel
+      if (text === '' || (!this.#isLiteral && /^[+-]?nan$/i.test(text))) return noLabel
       const value = this.#read(text)
       if (!this.#codes) {
         if (Number.isNaN(value)) return 'a finite number as label'
@@ -139,7 +145,7 @@ export class LabelColumn {
     if (!this.#codes) return { target: this.#values.finish([]) }
     const found = [...this.#codes.keys()]
     const arePlain = found.every(isPlain)
-    const names = arePlain ? found.map(canonical) : withOneSpelling(found)
+    const names = this.#isLiteral ? found : arePlain ? found.map(canonical) : withOneSpelling(found)
     const areNumbers = !this.#numbers.some(Number.isNaN)
     const classes = [...new Set(names)].sort()
     if (areNumbers) classes.sort((a, b) => this.#read(a) - this.#read(b))

@@ -102,6 +102,8 @@ const ofTables: Cases = {
   ],
   dtype: { value: 'float64' },
   text: [{ value: ['x'] }, { value: ['town'], rejected: 'unknown column' }],
+  keys: [{ value: ['x'] }, { value: ['town'], rejected: 'unknown column' }],
+  guessTypes: { value: true, result: fileResult('digits.arrow', tableToIPC(tableFromArrays({ x: ['1', '2'], y: [0, 1] }), {})!) },
   detect: { value: 'full', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
 }
 const ofSheets: Cases = {
@@ -175,6 +177,8 @@ it('numpy', async () => {
       missing: [...onlyAlone('drop'), ...onlyAlone('mean'), { value: 'error', rejected: 'has missing values' }],
       numeric: { value: [0], rejected: unused },
       text: { value: [0], rejected: unused },
+      keys: { value: [0], rejected: unused },
+      guessTypes: ofTables['guessTypes']!,
       detect: { value: 'full', rejected: unused },
       categories: { value: [['1', '9']], rejected: unused },
       dates: { value: 'day', rejected: unused },

@@ -158,6 +158,13 @@ export class ParquetTable {
     return /^(DATE|TIMESTAMP)/.test(converted) || /^(DATE|TIMESTAMP)$/.test(logical?.type ?? '') || type === 'INT96' ? 'year' : undefined
   }
 
+  /** Whether a column has texts. Old writers store them as unmarked bytes. */
+  isText(name: string): boolean {
+    const { element, isLongInteger } = this.#columns.find((column) => column.name === name)!
+    const { type = '', converted_type: converted, logical_type: logical } = element
+    return type.endsWith('BYTE_ARRAY') && !isLongInteger && /^(UTF8|STRING|ENUM|UUID|)$/.test(converted ?? logical?.type ?? '')
+  }
+
   /** Yields the rows of the named columns: as cells if a kernel reads them, else as values. @param check - Called regularly; throws to stop */
   async *blocks(
     names: readonly string[],

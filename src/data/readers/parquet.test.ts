@@ -125,6 +125,6 @@ it.each([
   const read = (c: number) => column((k) => categories![c]![features.values[2 * k + c]] ?? null)
   expect(read(0)).toEqual(texts.many.map((text) => text!.trim()))
   expect(categories![0]).toEqual([...new Set(read(0) as string[])].sort())
-  expect(read(1)).toEqual(column((k) => ['n7', null, 'é', null, 'é', 'n7', null][k % 7]))
+  expect(read(1)).toEqual(column((k) => ['n7', null, 'é', null, 'é', 'n7', 'NA'][k % 7]))
   expect(column((k) => classes![target!.values[k]])).toEqual(texts.label)
 })

@@ -64,6 +64,7 @@ async function readParquet(
         width: names.length,
         names,
         days: names.map((name) => table.dayOrder(name)),
+        types: names.map((name) => (table.isText(name) ? 'text' : undefined)),
         assumed: indexNote(table.names, index),
         async *blocks(order, wanted) {
           const ordered = order.map((place) => names[place])

@@ -19,6 +19,7 @@ import type { CsvOptions } from './csv-options.ts'
 import { Parts } from './parts.ts'
 import { findReader } from './find-reader.ts'
 import { readParts } from './read-file.ts'
+import { emptyRowField, queryMark } from './source-types.ts'
 import { columnIndex } from './table-columns.ts'
 import { column, type SelectingOptions } from './table-options.ts'
 import { warnOfUnused } from './unused-options.ts'
@@ -91,7 +92,8 @@ async function readText(path: string, encoding: string | undefined, context: Rea
     const mend = 'save it as a table with one row per item'
     throw fileFault({ area: 'baskets', path, what: 'the text is too long', expected: 'at most 512 MiB', got: 'more', mend })
   }
-  return new Letters(path, encoding !== undefined).decode(Buffer.concat(pieces))
+  const text = new Letters(path, encoding !== undefined).decode(Buffer.concat(pieces))
+  return text.startsWith(queryMark) ? text.slice(text.indexOf('\n') + 1).replaceAll(`"${emptyRowField}"`, '') : text
 }
 
 const isNumber = (name: string | number): boolean => /^-?\d+$/.test(String(name))

@@ -16,7 +16,7 @@ import { readerById, readers, type ReaderId, type ReaderOptions } from './index.
 import type { LibsvmOptions } from './libsvm.ts'
 import { Parts } from './parts.ts'
 import type { Reader, ReadOptions } from './reader.ts'
-import { type TableOptions, withTargetAs } from './table-options.ts'
+import { type SelectingOptions, type TableOptions, withTargetAs } from './table-options.ts'
 import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
@@ -73,11 +73,17 @@ export function readLibsvm(path: string, options?: LibsvmOptions & ReadContext, 
   return readWith(readers.libsvm, path, options ?? {}, context)
 }
 
+/** Reads a local table as a model needs it. The dataset has no source, because the options of `inner` cannot be saved. */
+export async function readNeeded(path: string, options: CsvOptions, inner: SelectingOptions, context: ReadContext = {}): Promise<Dataset> {
+  return changeDataset(await readWith(await findReader(path), path, options, context, inner), { source: undefined })
+}
+
 async function readWith<O extends ReadOptions>(
   reader: Reader<O>,
   path: string,
   given: O & ReadContext,
   outer: ReadContext,
+  inner: SelectingOptions = {},
 ): Promise<Dataset> {
   using _warnings = warningScope()
   const [plain, context] = splitContext<O>(reader.id, given, outer)
@@ -95,7 +101,7 @@ async function readWith<O extends ReadOptions>(
     const parts = files && new Parts(files)
     return {
       parts,
-      dataset: await readParts(reader, path, { ...(files && { name: sourceName(path) }), ...options, ...more }, context, parts),
+      dataset: await readParts(reader, path, { ...(files && { name: sourceName(path) }), ...options, ...inner, ...more }, context, parts),
     }
   }
   const { parts, dataset } = await read().catch((error: unknown) => {

@@ -27,7 +27,7 @@ export class Strays {
     if (this.#mixed.has(column)) return
     const fault = (): DataError => unreadableField(columns, column, text, place)
     const [rule, isAmount] = [columns.strays.get(column), columns.amounts.has(column)]
-    const isValue = columns.dates.has(column) ? /\d/.test(text) : isOtherNotation(text)
+    const isValue = columns.dates.has(column) || columns.perhapsDates.has(column) ? /\d/.test(text) : isOtherNotation(text)
     const found = this.#found.get(column) ?? { line: place.line, texts: new Set<string>() }
     if (!rule || (rule === 'missing' && isValue) || found.texts.size > mostDeclared) throw fault()
     this.#found.set(column, found)

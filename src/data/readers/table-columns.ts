@@ -12,7 +12,9 @@ import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.t
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { longIntegers } from './long-integers.ts'
 import { unitNote } from './units.ts'
-import type { ColumnRole, PlainColumns, StrayRule } from './detected.ts'
+import type { ColumnRole, LiteralKind, PlainColumns, StrayRule } from './detected.ts'
+import { emptyLastColumns, isBookedNegative, isFlag, isPercent, isWord, measureAmong, ordinaryText, percent } from './field-forms.ts'
+import { isInfinite, isTemporal, type SourceTypes } from './source-types.ts'
 import { areCodes, areLevels, currencyOf, doubt, manyStrays, strayRule } from './mixed-column.ts'
 import { timeCount } from '../dates/time-counts.ts'
 
@@ -42,11 +44,13 @@ export interface TableSample {
   readonly lineOf: (row: number) => number
   readonly point: DecimalPoint
   readonly days?: DayColumns | undefined
+  readonly types?: SourceTypes | undefined
 }
 
 /** Columns of a table and what they are read as. */
-export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names' | 'point'> {
+export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names' | 'point' | 'types'> {
   readonly roles: readonly ColumnRole[]
+  readonly literals: ReadonlyMap<number, LiteralKind>
   /** Numeric columns whose numbers have extra characters, such as `$1,200`. */
   readonly amounts: ReadonlySet<number>
   /** Columns that were detected as numeric because all their values are percentages. */
@@ -71,7 +75,8 @@ export function settledColumns(area: string, path: string, plain: PlainColumns):
   const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
   // The first reading has already rejected booleans in other columns.
   const flags = new Set(plain.roles.flatMap((role, column) => (role === 'numeric' ? [column] : [])))
-  return { ...plain, ...sets, strays: new Map(plain.strays), area, path, flags, perhapsDates: new Set(), assumed: [] }
+  const rules = { strays: new Map(plain.strays), literals: new Map(plain.literals) }
+  return { ...plain, ...sets, ...rules, area, path, flags, perhapsDates: new Set(), assumed: [] }
 }
 
 /** Parses a text according to the type of its column. Returns NaN if it is not a valid value. */
@@ -84,13 +89,6 @@ export function valueIn({ amounts, percents, flags, dates, point, currencies }: 
   const value = (amounts.has(column) ? amountOf : numberOf)(text, point)
   return Number.isNaN(value) && flags?.has(column) ? (truthOf(text) ?? value) : value
 }
-
-/** Whether a text is a negative number as accounting programs write it: `(12.50)` or `12.50-`. */
-const isBookedNegative = (text: string): boolean => /^(\(\d[\d.,]*\)|\d[\d.,]*-)$/.test(text)
-
-const percent = /\s*%$/
-
-const isPercent = (text: string): boolean => percent.test(text) && isAmount(text) && !/[\p{Sc}(]/u.test(text)
 
 /** Whether a column has percentages or dates, in which a plain number is invalid. For example, `12` could mean 12% or 1200%. */
 export function refusesNumbers({ percents, dates }: TableColumns, column: number): boolean {
@@ -123,20 +121,13 @@ const saveAsDates = "To have them read as dates, save them as 2024-12-31 (pandas
 /** A number that needs no note, because it has no leading zeros. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
-/** A text that is no number, amount or number with a unit. */
-const ordinaryText = /^(?:[^\d\p{Sc}%]*|[A-Z]?[a-z][^\p{Sc}%]*)$/u
-
-const isWord = (text: string): boolean => !/\d/.test(text)
-
-const isFlag = (text: string): boolean => text === '0' || text === '1' || text === '0.0' || text === '1.0' || truthOf(text) !== undefined
-
 /**
  * Decides the role of each column from the first rows and the options.
  * @throws {ConfigError} if an option names an unknown column
  * @throws {DataError} if the type of a column is ambiguous
  */
 export function findColumns(sample: TableSample, options: SelectingOptions): TableColumns {
-  const { area, path, width, names, rows, point, days } = sample
+  const { area, path, width, names, rows, point, days, types } = sample
   // The last column may be a target, which needs no name.
   if (names && names.length < width - 1)
     warn(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
@@ -146,22 +137,17 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     return settledColumns(area, path, { names, point, roles, amounts: [], percents: [], dates: [] })
   }
   const assumed: Assumption[] = []
-  const missing = new Set(options.missingValues ?? missingWords)
+  const missing = new Set([...(options.missingValues ?? missingWords), ...(options.markers ?? [])])
   const columnOf = (column: string | number): number => columnIndex(area, column, width, names)
   const listed = (columns: readonly (string | number)[] | undefined): ReadonlySet<number> => new Set((columns ?? []).map(columnOf))
   const columns = sample.columns ?? Array.from({ length: width }, (_, column) => rows.map((row) => row[column] ?? ''))
-  const dropped = new Set<number>()
-  for (
-    let last = width - 1;
-    last > 0 && columns[0].length > 0 && (names?.[last] ?? '') === '' && columns[last].every((text) => text === '');
-    last--
-  )
-    dropped.add(last)
+  const dropped = new Set(emptyLastColumns(columns, names))
   const namedLabel = typeof options.target === 'number' ? columnOf(options.target) : undefined
   const { categorical = 'auto' } = options
-  const words = new Set([...listed(categorical === 'auto' ? [] : categorical), ...listed(options.text)])
+  const literals = new Map<number, LiteralKind>(options.keys?.map((name) => [columnOf(name), 'key']))
+  const words = new Set([...literals.keys(), ...listed(categorical === 'auto' ? [] : categorical), ...listed(options.text)])
   const numeric = listed(options.numeric)
-  const twice = options.text?.find((name) => numeric.has(columnOf(name)))
+  const twice = [...(options.text ?? []), ...(options.keys ?? [])].find((name) => numeric.has(columnOf(name)))
   if (twice !== undefined)
     throw new ConfigError(faultText(`${area}: column ${twice} has two types`, 'numeric or text', 'both', 'choose one'))
   const isClosed = categorical !== 'auto' && (categorical.length === 0 || options.markers !== undefined)
@@ -232,9 +218,24 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
   const categories = [...(options.categories ?? [])]
   const long = columns.map((texts, column) => (isFull ? longIntegers(texts, names?.[column]) : undefined))
+  const needs = names && options.needs?.(names, types)
+  /** Declared text stays text. Dates are the exception, because many tables store them as text. */
+  const staysText = (column: number, present: readonly string[]): boolean => {
+    if (literals.has(column)) return true
+    if (types?.[column] !== 'text' || options.guessTypes || isClosed || numeric.has(column)) return false
+    const isOpen = !words.has(column)
+    if (isOpen && (long[column] === 'dates' || areMostlyDates(present))) return false
+    literals.set(column, isOpen && present.length === 0 ? 'late text' : 'text')
+    const measure = isOpen ? measureAmong(present) : undefined
+    if (measure)
+      note('numbers', column, `is stored as text, so ${excerpt(measure)} is a name; numeric: [${named(names, column)}] reads numbers`)
+    return true
+  }
   const roles = columns.map((texts, column): ColumnRole => {
-    const present = texts.filter((text) => !missing.has(text))
+    const type = types?.[column]
+    const present = texts.filter((text) => !missing.has(text) && !isInfinite(type, text))
     if (column === label) {
+      if (options.task !== 'regression' && staysText(column, present)) return 'label'
       const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
       if (!isClass && areMostlyDates(present)) {
         const { order, note: otherwise } = dateColumn(present, { ...options, zones: 'utc' }, names?.[column])
@@ -253,11 +254,13 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       if (!isClass) noteUnits(column, present)
       return 'label'
     }
-    if (ignored.has(column) || dropped.has(column)) return 'ignored'
-    const typed = words.has(column) ? undefined : days?.[column]
+    if (ignored.has(column) || dropped.has(column) || needs?.[column] === 'nothing') return 'ignored'
+    const unseen = present.length === 0 && isTemporal(type) ? (type === 'time' ? type : 'year') : undefined
+    const typed = words.has(column) ? undefined : (days?.[column] ?? unseen)
     const order = told?.shift() ?? typed
+    const isText = needs?.[column] === 'text' || (!order && staysText(column, present))
     // The given categories also apply if this file has only those that look like numbers.
-    if (categories.shift()) return 'categorical'
+    if (categories.shift() || isText) return 'categorical'
     const isMixed = options.mixed?.includes(column)
     const guess = told || words.has(column) || numeric.has(column) || isClosed ? undefined : long[column]
     if (guess === 'codes') return asCodes(column, `long codes such as ${present[0]}`)
@@ -323,13 +326,14 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     noteUnits(column, present)
     return 'categorical'
   })
+  for (const column of [...dates.keys(), ...perhapsDates]) if (isTemporal(types?.[column])) strays.set(column, 'missing')
   // A worker that gets the options `dates` and `categories` must choose the same dtype.
   const isFeature = (column: number): boolean => column !== label && roles[column] !== 'ignored' && !words.has(column)
   const isLong = (column: number): boolean => long[column] !== undefined && roles[column] === 'numeric' && !dates.has(column)
   const isExact = isFull && columns.some((texts, column) => isFeature(column) && (isLong(column) || texts.some(hasTime)))
   const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
-  const types = { roles, amounts, percents, currencies, flags, dates, perhapsDates, strays }
-  return { area, path, names, point, ...types, ...(isExact && { dtype: 'float64' }), assumed }
+  const found = { roles, literals, amounts, percents, currencies, flags, dates, perhapsDates, strays }
+  return { area, path, names, point, types, ...found, ...(isExact && { dtype: 'float64' }), assumed }
 }
 
 /** The columns whose type the options set. */
@@ -337,7 +341,7 @@ export function declaredTypes(
   { area, width, names }: Pick<TableSample, 'area' | 'width' | 'names'>,
   options: TableOptions,
 ): ReadonlyMap<number, DeclaredType> {
-  const declared = new Map<number, DeclaredType>()
+  const declared = new Map<number, DeclaredType>(options.keys?.map((name) => [columnIndex(area, name, width, names), 'categorical']))
   for (const type of ['categorical', 'text', 'numeric'] as const)
     for (const name of options[type] === 'auto' ? [] : (options[type] ?? [])) declared.set(columnIndex(area, name, width, names), type)
   return declared

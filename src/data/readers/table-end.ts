@@ -2,6 +2,7 @@
 import type { Assumption } from '../assumption.ts'
 import { excerpt } from '../files/file-fault.ts'
 import { isMarker } from './mixed-column.ts'
+import { queryTypes } from './source-types.ts'
 
 /** The notes and the last rows must be within this many bytes of the end. */
 const tailBytes = 8192
@@ -41,7 +42,13 @@ export async function* withoutNotes(
 ): AsyncGenerator<Uint8Array> {
   let held = Buffer.alloc(0)
   let lines: string[] = []
+  let hasOnlyRows: boolean | undefined
   for await (const piece of pieces) {
+    hasOnlyRows ??= queryTypes(piece) !== undefined
+    if (hasOnlyRows) {
+      yield piece
+      continue
+    }
     // More text follows, so the held lines were not the end.
     if (held.length > 0) yield held
     const tail = Buffer.from(piece.subarray(-tailBytes))

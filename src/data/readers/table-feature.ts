@@ -18,6 +18,8 @@ export interface Feature {
   lastText: number
   /** Whether the categories were given, so that any other text is an error. */
   readonly isClosed: boolean
+  /** The texts that mark a missing value in this column. */
+  readonly missing: ReadonlySet<string>
   /** A cache of the numbers that had to be parsed from text, such as amounts and dates. */
   readonly values: Map<string, number>
   isRounded: boolean
@@ -92,13 +94,14 @@ export class CategoryLimit {
 /** Describes a feature based on the rows read so far. */
 export function factsOf(
   { column, codes, isClosed, settled }: Feature,
-  { dates, perhapsDates, names }: TableColumns,
+  { dates, perhapsDates, literals, names }: TableColumns,
   options: SelectingOptions,
 ): FeatureFacts {
   if (settled) return settled
   const texts = codes?.texts
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
-  const areDates = perhapsDates.has(column) || (options.mixed?.includes(column) && areMostlyDates(texts))
+  const isLate = literals.get(column) === 'late text' || options.mixed?.includes(column)
+  const areDates = perhapsDates.has(column) || (isLate && areMostlyDates(texts))
   const found = areDates ? dateColumn(texts, options, names?.[column]) : undefined
   const example = found?.latest && { example: found.latest }
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}`, ...example }] : []
@@ -107,7 +110,9 @@ export function factsOf(
     notes.push({ kind: 'precision', column, text })
   }
   if (found?.days) return { numbers: found.days, words: undefined, date: found.order, notes }
-  return { ...sorted(withOneSpelling(texts)), date: undefined, notes }
+  // A model matches the spellings of its new rows itself.
+  const isExact = literals.has(column) || options.markers !== undefined
+  return { ...sorted(isExact ? texts : withOneSpelling(texts)), date: undefined, notes }
 }
 
 /** A note for each feature that has lost digits. */

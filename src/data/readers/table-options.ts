@@ -2,6 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { kinds, type Kind, type KnownOptions, oneOf, shown } from '../../base/option-checks.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { type ReadOptions, readOptions, textList } from './reader.ts'
+import type { SourceTypes } from './source-types.ts'
 
 /** Options for the columns of a table in any format. */
 export interface TableOptions extends ReadOptions {
@@ -21,6 +22,10 @@ export interface TableOptions extends ReadOptions {
   readonly categorical?: 'auto' | readonly (string | number)[]
   /** Columns of free text, by name or number. They are stored like categories, and the automatic preprocessing uses their words. */
   readonly text?: readonly (string | number)[]
+  /** Columns of names or ids, by name or number. They are categories in which only an empty field is missing, so `NA` is a name. */
+  readonly keys?: readonly (string | number)[]
+  /** Whether the text columns of Parquet, Arrow and PostgreSQL are read like fields of a CSV file (default: false, so they stay text). */
+  readonly guessTypes?: boolean
   /** Columns of numbers, by name or number. They may have extra characters: `$1,200` is read as 1200, and `30%` as 30. */
   readonly numeric?: readonly (string | number)[]
   /** For each feature column: the name of each category code, such as those of the training file. Any other category is an error. */
@@ -55,10 +60,15 @@ export interface TableOptions extends ReadOptions {
   readonly detect?: 'basic' | 'full'
 }
 
+/** Says for each column whether the caller needs its `text`, or `nothing` of it. The types of other columns are detected. */
+export type ColumnNeeds = (names: readonly string[], types: SourceTypes | undefined) => readonly ('text' | 'nothing' | undefined)[]
+
 /** The options of callers inside the package. */
 export interface SelectingOptions extends TableOptions {
   /** Chooses the columns to read as categories. All others are left out, whatever they contain. */
   readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
+  /** Applies only to a table with column names. */
+  readonly needs?: ColumnNeeds
   /** Columns in which an earlier reading found text after the first rows. */
   readonly mixed?: readonly number[]
   /** For a model's rows, whose types are all given: the texts that mark a missing value only in columns of numbers and dates. */
@@ -87,6 +97,8 @@ export const tableOptions: KnownOptions = {
   ignore: columns,
   categorical: { expected: `'auto' or ${columns.expected}`, fits: (value) => value === 'auto' || columns.fits(value) },
   text: columns,
+  keys: columns,
+  guessTypes: kinds.flag,
   numeric: columns,
   categories: {
     expected: 'an array with the names of the categories, or null, for each column',

@@ -12,6 +12,7 @@ import { fewRows, isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
 import { alikeClasses } from './alike-classes.ts'
 import { Categories } from './categories.ts'
+import { isInfinite } from './source-types.ts'
 import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
@@ -63,7 +64,7 @@ export class Table {
 
   /** @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive */
   constructor(columns: TableColumns, options: SelectingOptions, textAt: (number: number) => string, expectedRows = 1024) {
-    const { roles } = columns
+    const { roles, literals } = columns
     this.#columns = columns
     this.#path = columns.path
     this.expectedRows = expectedRows
@@ -71,11 +72,14 @@ export class Table {
     this.#options = { ...options, dtype }
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
-    this.label = new LabelColumn(this.#options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
+    const ofLabel = { ...this.#options, isLiteral: literals.has(this.labelColumn) }
+    this.label = new LabelColumn(ofLabel, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
     this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
     this.#longestMissing = [...this.#missing].reduce((most, { length }) => Math.max(most, length), 0)
-    this.#missingLabels = new Set(options.missingValues ?? missingLabels)
+    const missingIn = (column: number, usual: ReadonlySet<string>): ReadonlySet<string> =>
+      literals.get(column) === 'key' || (literals.has(column) && !options.missingValues) ? new Set(['']) : usual
+    this.#missingLabels = missingIn(this.labelColumn, new Set(options.missingValues ?? missingLabels))
     this.#missingNumbers = new Set(numbersAmong(this.#missing))
     this.#features = roles
       .flatMap((role, column) => (role === 'numeric' || role === 'categorical' ? [column] : []))
@@ -86,6 +90,7 @@ export class Table {
           codes: roles[column] === 'categorical' ? new Categories(given) : undefined,
           lastText: 0,
           isClosed: given !== undefined,
+          missing: missingIn(column, this.#missing),
           values: new Map(),
           isRounded: false,
         }
@@ -211,12 +216,13 @@ export class Table {
 
   /** The final column types, as plain data. @param dataset - The result of `finish` */
   settle(dataset: Dataset): PlainColumns {
-    const { names, point, amounts, percents, strays, dtype } = this.#columns
+    const { names, point, amounts, percents, strays, literals, dtype } = this.#columns
     const dates = new Map(this.#columns.dates)
     for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i].column, order)
     const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
     const lenient = this.#strays.texts.length > 0 && { strays: [...strays] }
-    return { ...lenient, ...(dtype && { dtype }), names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
+    const rare = { ...lenient, ...(literals.size > 0 && { literals: [...literals] }), ...(dtype && { dtype }) }
+    return { ...rare, names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
   }
 
   /** Timestamps and ids have too many distinct texts to keep. So timestamps are stored as numbers from now on, and ids are rejected. */
@@ -283,7 +289,7 @@ export class Table {
   }
 
   #meaning(feature: Feature, text: string, line: number, textNumber = 0): number {
-    if (text.length <= this.#longestMissing && this.#missing.has(text)) return Number.NaN
+    if (text.length <= this.#longestMissing && feature.missing.has(text)) return Number.NaN
     const { codes, values, column } = feature
     const isNew = codes && !feature.isClosed && codes.size >= sortedRows && textNumber > feature.lastText
     feature.lastText = Math.max(feature.lastText, textNumber)
@@ -330,7 +336,8 @@ export class Table {
     const { stripLabel, missing, unlabelled } = this.#options
     if (stripLabel && text.endsWith(stripLabel)) text = text.slice(0, -stripLabel.length)
     const hasOneForm = refusesNumbers(this.#columns, this.labelColumn)
-    const isGap = this.#missingLabels.has(text) || (hasOneForm && this.#missing.has(text))
+    const type = this.#columns.types?.[this.labelColumn]
+    const isGap = this.#missingLabels.has(text) || (hasOneForm && (this.#missing.has(text) || isInfinite(type, text)))
     if (hasOneForm && !isGap && Number.isNaN(valueIn(this.#columns, this.labelColumn, text)))
       throw unreadableField(this.#columns, this.labelColumn, text, { path: this.#path, line: lineOf(record) })
     const expected = isGap ? noLabel : this.label.add(text)

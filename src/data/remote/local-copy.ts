@@ -24,6 +24,8 @@ export interface LocalCopy extends Disposable {
 export interface CopyOptions extends ReadContext {
   /** The SQL whose result is the table, for PostgreSQL. */
   readonly query?: string | undefined
+  /** Whether the result must have the bytes that tutti 0.4.0 wrote, so that its runs resume. */
+  readonly isUntyped?: boolean | undefined
   /** Selects the files of a folder on S3 by their relative names (default: all). */
   readonly only?: RegExp
 }
@@ -47,7 +49,7 @@ export async function localCopy(source: string, options: CopyOptions): Promise<L
   if (kind === 's3') return await fromS3(source, options)
   if (kind === 'stdin' && process.stdin.isTTY)
     throw new ConfigError('data: standard input is a terminal — expected rows from a pipe, as in cat my.csv | tutti …')
-  const rows = kind === 'stdin' ? process.stdin : (await import('./postgres.ts')).queryAsCsv(source, options.query!, options.signal)
+  const rows = kind === 'stdin' ? process.stdin : (await import('./postgres.ts')).queryAsCsv(source, options.query!, options)
   return await inNewFolder(scratchFolder(), 'TUTTI_SCRATCH', async (folder) => {
     const path = join(folder.path, remoteName(source) + (kind === 'stdin' ? '' : '.csv'))
     if ((await write(rows, path, options)) > 0) return { path: await withEnding(path) }

@@ -1,5 +1,6 @@
 /** The names of tables that are not local files: `-` for standard input, and addresses. */
 import { resolve } from 'node:path'
+import { unescape as unescaped } from 'node:querystring'
 import { ConfigError } from '../../base/errors.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -14,9 +15,23 @@ export function remoteKind(source: string): RemoteKind | undefined {
   return (Object.keys(patterns) as RemoteKind[]).find((kind) => patterns[kind].test(source))
 }
 
+/** PostgreSQL allows several hosts, or a user without a host. A URL can have these only as parameters. */
+function withHostsAsParameters(address: string): string {
+  const parts = /^([^/]+)\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]*)(\/[^@?#]*)?(?:\?([^@=]*=.*))?$/.exec(address)
+  if (!parts) return address
+  const [, scheme, user = '', password = '', list, path = '/', query] = parts
+  const places = list.split(',').map((place) => /^\[?((?<=\[)[^\]]*|[^:]*)\]?(?::(\d*))?$/.exec(place))
+  if (places.includes(null) || (places.length === 1 && places[0]![1] !== '')) return address
+  const [host, port] = [1, 2].map((part) => places.map((place) => place![part]).join())
+  const given = Object.entries({ host, port, user, password }).filter(([, value]) => value !== '')
+  const parameters = new URLSearchParams(given.map(([name, value]): [string, string] => [name, unescaped(value)]))
+  return `${scheme}//${path}?${[parameters.toString(), query].filter(Boolean).join('&')}`
+}
+
 /** @throws {ConfigError} if the address is malformed */
 export function urlOf(address: string): URL {
-  const url = URL.canParse(address) ? new URL(address) : undefined
+  const text = remoteKind(address) === 'postgres' ? withHostsAsParameters(address) : address
+  const url = URL.canParse(text) ? new URL(text) : undefined
   // An unescaped "/", "?" or "#" in a password can move the rest of it behind the host.
   const isSplit = remoteKind(address) === 'postgres' && url?.username === '' && /^[^=]*@/.test(url.pathname + url.search + url.hash)
   if (url && !isSplit) return url
@@ -41,7 +56,7 @@ export function portableSource(source: string): string {
     .split('&')
     .filter((pair) => pair !== '' && !isSecret(pair, kind))
   // Records drop everything before an "@", but a resumed run needs the name of the user.
-  if (kind === 'postgres' && url.username !== '') kept.push(`user=${url.username}`)
+  if (kind === 'postgres' && url.username !== '' && !url.searchParams.has('user')) kept.push(`user=${url.username}`)
   return `${url.protocol}//${url.host}${url.pathname}${kept.length > 0 ? '?' : ''}${kept.join('&')}`
 }
 

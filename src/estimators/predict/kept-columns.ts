@@ -3,7 +3,7 @@ import { csvColumns } from '../../data/readers/csv-blocks.ts'
 import { csvRecords } from '../../data/readers/csv-records.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
-import { readFile } from '../../data/readers/read-file.ts'
+import { readFile, readNeeded } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
@@ -70,7 +70,9 @@ async function allColumns(path: string, { sheet, headerRow, header, encoding }: 
 /** The columns of a table that is not separated text. Those of lists and objects, which cannot be read, come last. */
 export async function columnNames(path: string, given: RowOptions, ignore: readonly string[] = []): Promise<readonly string[]> {
   try {
-    return [...((await readFile(path, { ...(await allColumns(path, given)), rows: 1, ignore })).featureNames ?? []), ...ignore]
+    const options = { ...(await allColumns(path, given)), rows: 1, ignore }
+    const { featureNames = [] } = await readNeeded(path, options, { needs: (names) => names.map(() => 'text') })
+    return [...featureNames, ...ignore]
   } catch (error) {
     if (!(error instanceof DataError)) throw error
     const unreadable = (error.details as Partial<FileFault>).unreadable?.map(String)
@@ -102,14 +104,13 @@ async function* keptOfFile(
   const names = await columnNames(path, given)
   const all = await allColumns(path, given)
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
-  // Every text is kept as it is, even one that usually means a missing value.
-  const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }
+  const asText = { ...all, keys: [...kept], ignore: names.filter((name) => !kept.has(name)) }
   for (let skipRows = 0; ; skipRows += windowRows) {
     const { rows, features, featureNames = [], categories = [] } = await readFile(path, { ...asText, skipRows, rows: windowRows }, context)
     const { values } = features
     const places = Array.from(kept, (name) => [name, featureNames.indexOf(name)] as const)
     for (let row = 0; row < rows; row++)
-      yield Object.fromEntries(places.map(([name, at]) => [name, categories[at]![values[row * featureNames.length + at]!]!]))
+      yield Object.fromEntries(places.map(([name, at]) => [name, categories[at]![values[row * featureNames.length + at]!] ?? '']))
     if (rows < windowRows) return
   }
 }

@@ -74,7 +74,7 @@ export async function* rowBlocks(
     const dataset = await readForModel(path, { dims: input.width, dtype, normalize: given, ...present({ indexBase }) }, context)
     return yield* blocks(dataset, { rows: blockRows })
   }
-  const known = Object.fromEntries(Object.entries({ ...options, dtype }).filter(([name]) => name in reader.options))
+  const known = Object.fromEntries(Object.entries({ ...options, dtype, guessTypes: true }).filter(([name]) => name in reader.options))
   const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
   const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : known, context)
   requireWidth(path, dataset.features, input)

@@ -7,17 +7,18 @@ import { firstBlurred } from '../../data/needs-float64.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { FileFault } from '../../data/files/file-fault.ts'
-import { sourceBytes } from '../../data/files/part-files.ts'
 import { csvBlocks, csvColumns } from '../../data/readers/csv-blocks.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
-import { readFile } from '../../data/readers/read-file.ts'
+import { readFile, readNeeded } from '../../data/readers/read-file.ts'
+import { missingWords } from '../../data/readers/table-columns.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { DataError, ShapeError } from '../../base/errors.ts'
 import { uniqueNames } from '../../data/preprocessing/column-names.ts'
 import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import type { SelectingOptions } from '../../data/readers/table-options.ts'
+import { columnNeeds } from './column-needs.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
@@ -83,13 +84,11 @@ async function readWhole(
   context: ReadContext,
 ): Promise<Dataset> {
   if (!('dates' in (await findReader(path)).options)) return readFile(path, {}, context)
-  const read = async (): Promise<Dataset> => {
-    const unused = like?.isNamed && sourceBytes(path) > 2 ** 20 ? await unusedTexts(path, like, used, options) : []
-    return await readFile(path, unused.length > 0 ? { ...options, ignore: [...(options.ignore ?? []), ...unused] } : options, context)
-  }
+  // The types of training count, so a column of numbers may now be stored as text.
+  const inner = { guessTypes: true, ...(like && { needs: columnNeeds(like, used), markers: markersOf(like) }) }
   const asText = (columns: readonly (string | number)[]): Promise<Dataset> =>
     readWhole(path, like, used, { ...options, text: [...(options.text ?? []), ...columns] }, context)
-  const dataset = await read().catch((error: unknown) => {
+  const dataset = await readNeeded(path, options, inner, context).catch((error: unknown) => {
     // A column that is read as text is converted later, as in training, or not used.
     const column = like && error instanceof DataError ? (error.details as Partial<FileFault>).column : undefined
     if (typeof column === 'number' && !options.text?.includes(column)) return asText([column])
@@ -121,18 +120,9 @@ async function readWhole(
   return dataset
 }
 
-/** Text columns that the model does not use. They may be IDs, which would take too much memory. */
-async function unusedTexts(
-  path: string,
-  like: Pick<Table, 'columns'>,
-  used: ReadonlySet<number> | undefined,
-  options: CsvOptions,
-): Promise<readonly string[]> {
-  const { featureNames: names = [], categories = [] } = await readFile(path, { ...options, rows: 1 })
-  const asked = new Set(like.columns.flatMap(({ name }, at) => (used?.has(at) === false ? [] : [name])))
-  // If a column is missing, nothing is ignored, so that the error lists all columns of the file.
-  if (new Set(names).size < names.length || [...asked].some((name) => !names.includes(name))) return []
-  return names.filter((name, at) => categories[at] && !asked.has(name))
+/** The texts that are missing among numbers and dates, even if another column has them as a category. */
+function markersOf({ columns }: Pick<Table, 'columns'>): string[] {
+  return [...new Set([...missingWords, ...columns.flatMap(({ missing = [] }) => missing)])]
 }
 
 /** The order of day and month in some columns: that of `--dates`, or else that of the first rows that decide it. */
@@ -192,7 +182,7 @@ async function columnOptions(
   const orders = await dateOrders(path, options, columnsOf(isDated), dated, notes)
   if (!options.dates) for (const [at, column] of dated.entries()) noteOrder(column!, orders[at], notes)
   return {
-    markers: [...new Set(like.columns.flatMap(({ missing = [] }) => missing))],
+    markers: markersOf(like),
     categorical: columnsOf((column) => column?.words !== undefined),
     // Without names, columns are matched by position, so none may be ignored.
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),

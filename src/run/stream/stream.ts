@@ -89,7 +89,8 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
 
   const closing = new AbortController()
   const from = saved?.place.file && { ...saved.place, file: saved.place.file }
-  await using source = await openSource({ ...spec, source: spec.source }, from, closing.signal)
+  const isUntyped = saved && !saved.table.csv?.types
+  await using source = await openSource({ ...spec, source: spec.source, isUntyped }, from, closing.signal)
   const note = (message: string): void => onEvent?.({ type: 'note', message: shownText(message) })
   if (from && !source.continues) note(`${source.name} is not the file that was read before, so it is read from its beginning`)
   // Centres and custom systems refer to the columns by position, so they get no further features.

@@ -89,7 +89,7 @@ async function openOwners(dir: string, { flags, output, signal }: Asked) {
   requireSplittable(record, system)
   if (fit) {
     const options = await optionsOf(fit.flags, present({ workers, fabric, seed: settings.seed }))
-    const table = await loadForFit(fit.flags.data, settings, options, output)
+    const table = await loadForFit(fit.flags, settings, options, output)
     if (fingerprintOf(table) !== fit.fingerprint) refuse(`${table.name} has changed since the fit — expected the same rows (fit again)`)
     const again = (await repeatFit(table, { ...options, signal })) ?? refuse('the fit has no score to split, because it held out no rows')
     return { ...again, ...ownersOfFit(record, system, again.train) }

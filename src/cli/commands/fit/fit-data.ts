@@ -18,13 +18,14 @@ import { checkEarly, type RoomCheck, noteAssumptions, readFeatures } from '../..
 import { showLoading } from '../../files/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
+import type { FitFlags } from './fit-flags.ts'
 
 /** The options of estimators that can list columns, in the spellings of `--set`. */
 const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
 
 /** Loads the dataset of `tutti fit`, and the encoder of `--embed`. It prints how the columns are used. */
 export async function loadForFit(
-  from: string,
+  { data: from, isUntyped = true }: FitFlags,
   settings: RunSettings,
   { resume, ...options }: WorkflowOptions,
   output: Output,
@@ -40,7 +41,7 @@ export async function loadForFit(
     listed ??
     (await readFeatures(
       from,
-      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, fixesColumns, isLegacy: isLegacyFit(resume) },
+      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, fixesColumns, isUntyped, isLegacy: isLegacyFit(resume) },
       output,
       check,
     ))

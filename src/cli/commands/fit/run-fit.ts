@@ -35,7 +35,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   const options = await optionsOf(flags, settings)
   const { estimator } = options
   const dir = chooseFolder(flags, estimator ?? 'best', output)
-  const data = await loadForFit(flags.data, settings, { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) }, output)
+  const data = await loadForFit(flags, settings, { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) }, output)
   // With large data, the command reports its phases, and waits for a checkpoint after Ctrl-C.
   const isLarge = estimator !== undefined && lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)

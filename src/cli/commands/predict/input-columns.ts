@@ -18,7 +18,7 @@ export async function openInputColumns(
   files: readonly string[],
   readsTexts: boolean,
   flags: Omit<TextReading, 'trainedOn' | 'blockRows' | 'note'> & { readonly keepAll?: boolean },
-  how: { readonly isTyped: boolean; readonly signal: AbortSignal },
+  how: { readonly isTyped: boolean; readonly texts: readonly string[]; readonly signal: AbortSignal },
 ): Promise<InputColumns> {
   const reading = { ...flags, trainedOn: undefined, blockRows: 4096, note: () => undefined }
   async function* read(file: string): AsyncGenerator<CellBlock> {

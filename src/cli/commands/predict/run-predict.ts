@@ -12,6 +12,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { shownLines } from '../../terminal/output.ts'
 import { createProgress } from '../../terminal/progress.ts'
 import { type Answer, answerCells, answerColumns, answersOf } from './answers.ts'
+import { needsExactText } from '../../../estimators/predict/column-needs.ts'
 import { idColumn, keptRows, nextRows } from '../../../estimators/predict/kept-columns.ts'
 import type { PredictOptions } from './predict.ts'
 import { rowOptions } from '../../../estimators/predict/file-reading.ts'
@@ -60,7 +61,8 @@ async function printAnswers(
   await using sink = options.output === undefined ? undefined : await openTableFile(options.output, output, options)
   const { keep, keepAll = false, input } = options
   const target = sink ?? (output.json ? undefined : printedTable(output, options, keepAll))
-  const how = { isTyped: sink?.isTyped === true, signal: stop.signal }
+  const texts = model.inputs.kind === 'columns' ? model.inputs.like.columns.filter(needsExactText).map(({ name }) => name) : []
+  const how = { isTyped: sink?.isTyped === true, texts, signal: stop.signal }
   const copies = kind !== 'images' && (keepAll || (keep && how.isTyped))
   await using inputs = copies
     ? await (await import('./input-columns.ts')).openInputColumns(files, kind === 'texts', options, how)

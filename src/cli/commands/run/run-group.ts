@@ -35,7 +35,7 @@ import { rememberSettings } from './saved-settings.ts'
 const atSites = [
   ...['group', 'epsilon', 'data', 'target', 'task', 'ignore', 'system', 'set', 'seed', 'model', 'adapt', 'freeze', 'maxTokens'],
   ...['epochs', 'steps', 'globalBatchSize', 'optimizer', 'learningRate', 'momentum', 'weightDecay', 'schedule', 'warmup'],
-  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy'],
+  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy', 'isUntyped'],
 ]
 
 export async function runAtSites(

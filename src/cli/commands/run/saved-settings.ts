@@ -21,7 +21,7 @@ export const hasSettings = (dir: string, settings: RunSettings): boolean => text
 function textOf(settings: RunSettings): string {
   const { system, data, model, environment, hostsFrom } = settings
   return settingsText({
-    ...(data !== undefined && { isLegacy: false }),
+    ...(data !== undefined && { isLegacy: false, isUntyped: false }),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
@@ -32,7 +32,7 @@ function textOf(settings: RunSettings): string {
 }
 
 /** The settings that the folders of older versions lack. */
-const olderDefaults = { model: plainModel, isLegacy: true }
+const olderDefaults = { model: plainModel, isLegacy: true, isUntyped: true }
 
 export function recallSettings(dir: string): RunSettings {
   const path = join(dir, settingsFile)

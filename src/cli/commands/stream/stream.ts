@@ -30,7 +30,7 @@ A row without a target is only predicted. A bad row is reported and skipped, and
 Ctrl-C saves the model and the record, and exits with code 130. Use --resume to continue, and tutti predict to use the model.`
 
 const shared = [
-  ...readingOptions.filter(({ name }) => !['dtype', 'sheet', 'encoding', 'detect', 'zones'].includes(name)),
+  ...readingOptions.filter(({ name }) => !['dtype', 'sheet', 'encoding', 'detect', 'zones', 'guessTypes'].includes(name)),
   ...runOptions.filter(({ name, group }) => name === 'seed' || (group === 'Workers and fabric:' && name !== 'memory')),
 ]
 

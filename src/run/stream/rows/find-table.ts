@@ -3,6 +3,7 @@ import { faultText } from '../../../base/text/fault-text.ts'
 import { dateColumn } from '../../../data/readers/date-column.ts'
 import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { numberOf } from '../../../data/readers/number-text.ts'
+import { infinities, isTemporal } from '../../../data/readers/source-types.ts'
 import { columnIndex, declaredTypes, findColumns, missingLabels, missingWords, nameOfColumn } from '../../../data/readers/table-columns.ts'
 import { fewRows, isRowId } from '../../../data/row-id.ts'
 import { DataError } from '../../../base/errors.ts'
@@ -43,13 +44,17 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   const lastPlain = upTo(width).findLast((field) => !nested.includes(field)) ?? 'none'
   const isLastNested = options.target === undefined && nested.includes(width - 1)
   const found = findColumns(
-    { area: 'stream', path: source, width, names, rows, point, lineOf: (row) => sample.skipLines + row + 1 },
+    { area: 'stream', path: source, width, names, rows, point, types: csv?.types, lineOf: (row) => sample.skipLines + row + 1 },
     { ...options, ...(isLastNested && { target: lastPlain }), task, ignore: [...(options.ignore ?? []), ...nested] },
   )
   const notes = [...sample.assumed, ...found.assumed].map(({ text }) => text)
   for (const field of nested) notes.push(`${nameOfColumn(names, field)} has lists or objects: it is left out`)
-  const missing = options.missingValues ?? missingWords
-  const presentIn = (field: number, gaps = missing): string[] => rows.map((row) => row[field] ?? '').filter((text) => !gaps.includes(text))
+  const marksOf = (field: number): readonly string[] | undefined => {
+    if (isTemporal(csv?.types?.[field])) return [...(options.missingValues ?? missingWords), ...infinities]
+    return options.missingValues ?? (found.literals.has(field) ? [''] : undefined)
+  }
+  const presentIn = (field: number, gaps = marksOf(field) ?? missingWords): string[] =>
+    rows.map((row) => row[field] ?? '').filter((text) => !gaps.includes(text))
   const unique = names ? uniqueNames(names) : upTo(width).map((field) => `column ${field}`)
 
   const columnOf = (field: number, isText: boolean): StreamColumn => {
@@ -58,8 +63,8 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
       : { order: found.dates.get(field), note: '' }
     if (note !== '') notes.push(`${nameOfColumn(names, field)} ${note}`)
     const type = order ? { date: order } : isText ? { words: [] } : point === ',' ? ({ decimal: point } as const) : {}
-    const marks = options.missingValues && { missing: options.missingValues }
-    return { field, name: unique[field]!, ...type, ...(found.amounts.has(field) && { isAmount: true }), ...marks }
+    const missing = marksOf(field)
+    return { field, name: unique[field]!, ...type, ...(found.amounts.has(field) && { isAmount: true }), ...(missing && { missing }) }
   }
   const isId = ({ field, name, words, date }: StreamColumn): boolean => {
     const texts = presentIn(field)
@@ -91,7 +96,8 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   const field = found.roles.indexOf('label')
   const isMeasure = found.dates.has(field) || found.amounts.has(field)
   const numbers = presentIn(field, options.missingValues ?? missingLabels).map((text) => numberOf(text, point))
-  const guess = field < 0 ? 'clustering' : isMeasure || areValues(numbers) ? 'regression' : 'classification'
+  const isLiteral = found.literals.has(field)
+  const guess = field < 0 ? 'clustering' : isMeasure || (!isLiteral && areValues(numbers)) ? 'regression' : 'classification'
   const chosen = tasks.includes(guess) ? guess : tasks[0]!
   if (chosen === 'regression' && !isMeasure && numbers.length > 0 && !numbers.some(Number.isFinite))
     throw new DataError(
@@ -102,7 +108,7 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
         'leave out task, or choose another target',
       ),
     )
-  const hasWholeClasses = chosen === 'classification' && tasks.length > 1 && numbers.every(Number.isInteger)
+  const hasWholeClasses = chosen === 'classification' && tasks.length > 1 && !isLiteral && numbers.every(Number.isInteger)
   if (hasWholeClasses && numbers.length < fewRows)
     notes.push(`${nameOfColumn(names, field)} is read as classes; task: 'values' reads numbers`)
   if (chosen === 'classification' && guess === 'regression')

@@ -69,9 +69,9 @@ export class FirstRows {
       throw new DataError('stream: the text is in the LIBSVM format — expected CSV or JSON Lines (convert it, or use tutti fit)')
     const layout = findLayout(new TextHead(text, isWhole, new MixedLetters()), options)
     if (layout === undefined) return undefined
-    const { delimiter, quote = '"', point, header, names, width, skipLines, assumed } = layout
+    const { delimiter, quote = '"', point, header, names, width, skipLines, types, assumed } = layout
     const rows = layout.sample.map(({ fields }) => fields).filter((fields) => fields.length >= width && !fields.slice(width).some(Boolean))
-    const csv = { delimiter, newline: layout.newline, quote, point, header }
+    const csv = { delimiter, newline: layout.newline, quote, point, header, ...(types && { types }) }
     return rows.length === 0 ? undefined : { names, width, rows, nested: [], csv, skipLines, assumed }
   }
 }

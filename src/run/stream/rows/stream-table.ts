@@ -2,6 +2,7 @@
 import type { CellSyntax } from '../../../base/kernels/cells.ts'
 import type { StreamTask } from '../../../systems/streams/parts/block.ts'
 import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
+import type { SourceTypes } from '../../../data/readers/source-types.ts'
 import { type DerivedFeature, derivedValues } from './derived-features.ts'
 
 /** A column that the model uses. The `words` of a text column grow while the stream is read. */
@@ -15,6 +16,8 @@ export interface StreamColumn extends ColumnInfo {
 export interface CsvFormat extends CellSyntax {
   /** The fields of the header, as they are written. */
   readonly header: readonly string[] | undefined
+  /** Present for the result of a query, unless tutti 0.4.0 began the stream. */
+  readonly types?: SourceTypes
 }
 
 export interface StreamTable {

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { openFault } from '../../../data/files/file-fault.ts'
-import type { LocalCopy } from '../../../data/remote/local-copy.ts'
+import type { CopyOptions, LocalCopy } from '../../../data/remote/local-copy.ts'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
 import { shownAddress } from '../../../base/text/address.ts'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
@@ -12,11 +12,13 @@ import { iterableSource } from './iterable-source.ts'
 import { queueSource } from './queue-source.ts'
 import type { Source } from './source.ts'
 
-type SourceOptions = Required<Pick<StreamSpec, 'source'>> & Pick<StreamSpec, 'follow' | 'rows' | 'queue' | 'query'>
+type SourceOptions = Required<Pick<StreamSpec, 'source'>> &
+  Pick<StreamSpec, 'follow' | 'rows' | 'queue' | 'query'> &
+  Pick<CopyOptions, 'isUntyped'>
 
 /** Opens the kind of source that the options name. @throws {ConfigError} if an option does not suit it */
 export async function openSource(
-  { source, follow = false, queue, query, rows }: SourceOptions,
+  { source, follow = false, queue, query, rows, isUntyped }: SourceOptions,
   from: FilePosition | undefined,
   signal: AbortSignal,
 ): Promise<Source> {
@@ -30,7 +32,7 @@ export async function openSource(
     const { localCopy, requireQuery } = await import('../../../data/remote/local-copy.ts')
     requireQuery(isRemote ? [source] : [], query, 'query')
     if (follow) throw new ConfigError('stream: an address cannot be followed — expected a local file, or no follow')
-    const copy = await localCopy(source as string, { query, signal })
+    const copy = await localCopy(source as string, { query, isUntyped, signal })
     return await copySource(copy, shownAddress(source as string), from, signal)
   }
   const isPath = typeof source === 'string' && !isQueue && source !== '-'

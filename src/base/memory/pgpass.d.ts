@@ -1,0 +1,4 @@
+declare module 'pgpass/lib/helper.js' {
+  const helpers: unknown
+  export default helpers
+}
