@@ -79,7 +79,10 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
   let exitCode: number = exitCodes.done
   const context: CommandContext = {
     output,
-    interrupts: () => watchInterrupts(output, environment.endNow),
+    interrupts() {
+      const own = watchInterrupts(output, environment.endNow)
+      return remote ? { ...own, signal: AbortSignal.any([own.signal, remote.lost]) } : own
+    },
     endWith: (code) => {
       exitCode = code
     },

@@ -1,14 +1,17 @@
 /** Tables and run folders on SeaweedFS. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { data } from '../../dist/index.js'
+import { RemoteFolder } from '../../src/engine/records/remote-folder.ts'
 import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
+import { type Files, parquet, partitionedDelta, testPaths } from '../contracts/path-contract.ts'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { startRelay } from '../sites/relay.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed, startS3, tuttiTrusting } from './programs.ts'
@@ -19,6 +22,7 @@ process.env['XDG_CACHE_HOME'] = join(home, 'cache')
 const file = 'examples/customers.csv'
 const [header, ...lines] = readFileSync(file, 'utf8').trim().split('\n')
 const part = (start: number, end: number) => `${[header, ...lines.slice(start, end)].join('\n')}\n`
+const refusal = (code: string) => `<Error><Code>${code}</Code><Message>refused</Message></Error>`
 
 describe.skipIf(!weed)('S3', () => {
   let s3: Awaited<ReturnType<typeof startS3>>
@@ -43,7 +47,8 @@ describe.skipIf(!weed)('S3', () => {
   async function throughProxy(intercept: (request: IncomingMessage) => Promise<string | number | undefined>): Promise<void> {
     const proxy = createServer(async (request, response) => {
       const own = await intercept(request)
-      if (own !== undefined) return void response.writeHead(typeof own === 'number' ? own : 200).end(typeof own === 'string' ? own : '')
+      if (typeof own === 'number') return void response.writeHead(own).end()
+      if (own !== undefined) return void response.writeHead(own.startsWith('<Error>') ? 403 : 200).end(own)
       const { method, headers, url: path } = request
       request.pipe(
         send({ host: '127.0.0.1', port: s3.port, method, headers, path }, (answer) =>
@@ -66,7 +71,7 @@ describe.skipIf(!weed)('S3', () => {
     // SeaweedFS cannot store such a key, but Amazon's store can.
     const listing = '<ListBucketResult><Contents><Key>odd/../my.csv</Key><Size>4</Size></Contents></ListBucketResult>'
     await throughProxy(async ({ url }) => (url!.includes('list-type') ? listing : undefined))
-    await expect(data.readFile('s3://lake/odd/')).rejects.toThrow('the key ../my.csv leaves its folder')
+    await expect(data.readFile('s3://lake/odd/')).rejects.toThrow('the key odd/../my.csv leaves its folder')
   })
 
   it('warns of a failed upload, and trains on', async () => {
@@ -120,18 +125,54 @@ describe.skipIf(!weed)('S3', () => {
     expect(stderr).toMatch(reason)
   })
 
-  it('repeats a cut download, and never reads a part of it', async () => {
-    await s3.put('large.csv', `a,b\n${'1,2\n'.repeat(1_000_000)}`)
+  it('continues a download that is cut again and again, and never reads a part of it', async () => {
+    await s3.put('large.csv', `a,b\n${'1,2\n'.repeat(500_000)}`)
     using relay = await throughRelay()
-    let [cuts, next] = [3, 1e6]
+    let next = 4e5
     relay.onBytes = () => {
-      if (relay.bytes < next || cuts-- <= 0) return
-      next = relay.bytes + 1e6
+      if (relay.bytes < next) return
+      next = relay.bytes + 4e5
       relay.cut()
     }
-    await expect(data.readFile('s3://lake/large.csv')).rejects.toThrow(/^s3: s3:\/\/lake\/large.csv cannot be read — ECONNRESET/)
-    ;[cuts, next] = [1, relay.bytes + 1e6]
-    expect((await data.readFile('s3://lake/large.csv')).rows).toBe(1_000_000)
+    vi.stubEnv('AWS_MAX_ATTEMPTS', '1')
+    await expect(data.readFile('s3://lake/large.csv')).rejects.toThrow(/^s3: s3:\/\/lake\/large.csv cannot be read — the connection ended/)
+    vi.stubEnv('AWS_MAX_ATTEMPTS', '')
+    expect((await data.readFile('s3://lake/large.csv')).rows).toBe(500_000)
+  })
+
+  let folders = 0
+  async function folderOf(files: Files): Promise<string> {
+    const folder = `tables/${folders++}`
+    for (const [name, content] of Object.entries(files)) await s3.put(`${folder}/${name}`, Buffer.from(content))
+    return `s3://lake/${folder}`
+  }
+
+  describe('paths', () => testPaths(folderOf, data.readFile))
+
+  it('downloads only the files that it reads', async () => {
+    const folder = await folderOf({ ...partitionedDelta, '_temporary/0/c.parquet': 'half', 'README.md': 'text' })
+    const names: string[] = []
+    await throughProxy(async ({ url }) => void names.push(...(/[^/0]*.\.\w+(?=\?x-id=GetObject)/.exec(url!) ?? [])))
+    expect((await data.readFile(folder)).rows).toBe(2)
+    expect(names.sort()).toEqual(['0.json', '1.json', 'a.parquet', 'b.parquet'])
+  })
+
+  it('warns if it may not look for the log above a partition', async () => {
+    const folder = await folderOf({ 'year=1/a.parquet': parquet(1) })
+    await throughProxy(async ({ url }) => (url!.includes('year') ? undefined : 403))
+    expect((await withWarnings(() => data.readFile(`${folder}/year=1`))).warnings).toEqual([
+      expect.stringContaining(`${folder}/ cannot be listed`),
+    ])
+  })
+
+  it.each([
+    ['HEAD', 403, /HTTP 403 Forbidden .* s3:GetObject/],
+    ['HEAD', 503, /HTTP 503 .* try again later/],
+    ['GET', refusal('InvalidObjectState'), /InvalidObjectState.* restore it/],
+  ])('gives the reason if %s gets %s', async (refused, answer, reason) => {
+    vi.stubEnv('AWS_MAX_ATTEMPTS', '1')
+    await throughProxy(async ({ method }) => (method === refused ? answer : undefined))
+    await expect(data.readFile('s3://lake/sales/part-1.csv')).rejects.toThrow(reason)
   })
 
   it('resumes a run whose machine is lost, to the model of an unbroken run', async () => {
@@ -184,9 +225,85 @@ describe.skipIf(!weed)('S3', () => {
     expect((await fitInto('s3://lake/denied')).stderr).toMatch(/^tutti: s3: s3:\/\/lake\/denied cannot be written — AccessDenied.*\n$/)
   })
 
+  it('stops a run after another one has taken over its folder', async () => {
+    const running = tutti('run', '--data', file, '--steps', '10000000', '--checkpoint-every-seconds', '0.05', '--out', 's3://lake/taken')
+    await vi.waitUntil(async () => (await s3.keys('taken/')).includes('config.json'), { timeout: 60_000 })
+    await (await open('taken')).finish()
+    expect(await running).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('another run has taken over s3://lake/taken') })
+    expect(await s3.keys('taken/')).not.toContain('summary.json')
+  })
+
+  const open = (name: string, onWarning = (_: string) => {}) => RemoteFolder.open(`s3://lake/${name}`, { mayExist: true, onWarning })
+  const stored = async (name: string) =>
+    (await s3.client.getObject({ Bucket: 'lake', Key: `${name}/config.json` })).Body!.transformToString()
+
+  function finishWith(folder: RemoteFolder, content: string): Promise<void> {
+    mkdirSync(folder.dir, { recursive: true })
+    writeFileSync(join(folder.dir, 'config.json'), content)
+    return folder.finish()
+  }
+
+  /** Holds back the first upload of a file until `meanwhile` has ended. */
+  function pauseAt(name: string, meanwhile: () => Promise<unknown>): Promise<void> {
+    const waiting = [meanwhile]
+    return throughProxy(async ({ method, url }) => void (method === 'PUT' && url!.includes(name) && (await waiting.pop()?.())))
+  }
+
+  it('lets only one of two runs start together', async () => {
+    let other: RemoteFolder | undefined
+    await pauseAt('writer.json', async () => {
+      other = await open('together')
+    })
+    await expect(open('together')).rejects.toThrow('another run writes to s3://lake/together')
+    await finishWith(other!, 'other')
+    expect(await s3.keys('together/')).toEqual(['config.json'])
+  })
+
+  it.each(['a new', 'an existing'])('keeps the work of the next run, if a run is paused while it writes %s file', async (name) => {
+    if (name === 'an existing') await s3.put(`${name}/config.json`, 'first')
+    await pauseAt('config.json', async () => finishWith(await open(name), 'new'))
+    await expect(finishWith(await open(name), 'old')).rejects.toThrow('another run has taken over')
+    expect(await stored(name)).toBe('new')
+  })
+
+  it('replaces a late write of the previous run', async () => {
+    await pauseAt('config.json', () => s3.put('late/config.json', 'old'))
+    await finishWith(await open('late'), 'new')
+    expect(await stored('late')).toBe('new')
+  })
+
+  it('warns of a store without conditional writes, and uses it', async () => {
+    await throughProxy(async ({ headers }) => ('if-none-match' in headers ? 501 : undefined))
+    const onWarning = vi.fn()
+    await finishWith(await open('plain', onWarning), 'new')
+    expect([await stored('plain'), onWarning.mock.calls]).toEqual(['new', [[expect.stringContaining('no conditional writes')]]])
+  })
+
+  it('waits for the end of an outage', async () => {
+    let failures = 3
+    await throughProxy(async ({ url }) => (url!.includes('config.json') && failures-- > 0 ? 503 : undefined))
+    await finishWith(await open('outage'), 'new')
+    expect(await stored('outage')).toBe('new')
+  })
+
+  it('gives the reason why parts are refused, and removes the parts of a killed run', async () => {
+    const [large, refusals] = ['x'.repeat(6e6), [refusal('QuotaExceeded')]]
+    for (const Key of ['parts/model.onnx', 'parts-2/model.onnx']) await s3.client.createMultipartUpload({ Bucket: 'lake', Key })
+    await throughProxy(async ({ url }) => (url!.includes('partNumber') ? refusals.pop() : undefined))
+    await expect(finishWith(await open('parts'), large)).rejects.toThrow('cannot be written — QuotaExceeded')
+    await finishWith(await open('parts'), large)
+    expect((await stored('parts')) === large).toBe(true)
+    expect((await s3.client.listMultipartUploads({ Bucket: 'lake' })).Uploads).toMatchObject([{ Key: 'parts-2/model.onnx' }])
+  })
+
+  it('names a missing right to delete', async () => {
+    await throughProxy(async ({ method }) => (method === 'DELETE' ? refusal('AccessDenied') : undefined))
+    await expect(open('kept')).rejects.toThrow(/does not allow deleting — AccessDenied.* s3:DeleteObject/)
+  })
+
   it('names the local folder if the last upload fails', async () => {
-    using relay = await throughRelay()
-    relay.onBytes = () => relay.bytes > 8000 && relay.cut()
+    vi.stubEnv('AWS_MAX_ATTEMPTS', '1')
+    await throughProxy(async ({ url }) => (url!.includes('model.safetensors') ? 503 : undefined))
     const { exitCode, stdout, stderr } = await fitInto('s3://lake/cut', '--json')
     expect(JSON.parse(stdout).error.code).toBe('STORAGE')
     expect([exitCode, existsSync(join(/the run is in (.*)\n$/.exec(stderr)![1]!, 'model.safetensors'))]).toEqual([1, true])

@@ -115,6 +115,30 @@ describe('a web server', () => {
     await expect(data.readFile(at('my.csv').replace('http', 'https'))).rejects.toThrow('so try http://')
   })
 
+  it.each([
+    ['one of several pages', { link: '</p?page=9>; rel="last", </p?page=2>; rel="next"' }, csv],
+    ['one of several pages', { 'content-range': '0-1199/5000' }, csv],
+    ['a pointer of Git LFS', {}, 'version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n'],
+  ])('is refused if it sends %s: %j', async (got, headers, body) => {
+    listener = (_, response) => response.writeHead(200, headers).end(body)
+    await expect(data.readFile(at('some.csv'))).rejects.toThrow(`got ${got}`)
+  })
+
+  it('may forbid the cache', async () => {
+    listener = (_, response) => response.writeHead(200, { etag: '"1"', 'cache-control': 'private, no-store' }).end(csv)
+    await data.readFile(at('private.csv'))
+    expect(readdirSync(join(home, 'cache'), { recursive: true }).join()).not.toContain('private.csv')
+  })
+
+  it('names the charset, unless the user or the bytes know better', async () => {
+    let body = Buffer.from('x,y\n1,\xE4\xE0\n', 'latin1')
+    listener = (_, response) => response.writeHead(200, { 'content-type': 'text/csv; charset="Windows-1251"' }).end(body)
+    expect((await data.readFile(at('words.csv'))).classes).toEqual(['да'])
+    expect((await data.readFile(at('words.csv'), { encoding: 'windows-1252' })).classes).toEqual(['äà'])
+    for (body of [Buffer.from('x,y\n1,да\n'), gzipSync('x,y\n1,да\n')])
+      expect((await data.readFile(at('words.csv'))).classes).toEqual(['да'])
+  })
+
   it('is refused if it sends a page', async () => {
     listener = (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('\n<!DOCTYPE html><p>Sign in, please')
     await expect(data.readFile(at('blob/my.csv'))).rejects.toThrow(/got a web page \(use the link to the raw file/)

@@ -70,11 +70,11 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
 /** The local path of the user's table, which is fetched if it is remote. */
 export async function pathOfTable(
   source: string,
-  { query, isUntyped }: Pick<FileSettings, 'query' | 'isUntyped'>,
+  { query, isUntyped, encoding }: Pick<FileSettings, 'query' | 'isUntyped' | 'encoding'>,
   output: Output,
 ): Promise<string> {
   if (remoteKind(source) || query !== undefined) (await import('../../data/remote/local-copy.ts')).requireQuery([source], query, '--query')
-  return await localPath(source, { query, isUntyped }, output)
+  return await localPath(source, { query, isUntyped, encoding }, output)
 }
 
 /** Reads the user's table. */

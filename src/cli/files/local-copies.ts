@@ -1,7 +1,7 @@
 /** The local copies of the remote tables and models that a command reads. They last until the command ends. */
 import { shownAddress } from '../../base/text/address.ts'
 import { counted } from '../../base/text/format.ts'
-import type { CopyOptions, LocalCopy } from '../../data/remote/local-copy.ts'
+import type { CopyOptions, LocalCopy } from '../../data/remote/copy-folder.ts'
 import { portableSource, remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import type { Output } from '../terminal/output.ts'
 import { showLoading } from './show-loading.ts'
@@ -31,7 +31,7 @@ export function withSecretsAside(source: string, output: Output): string {
 /** The path of a local file, or of the copy of a remote one. Standard input can be read only once, so a second call gets the same copy. */
 export async function localPath(
   source: string,
-  options: Pick<CopyOptions, 'query' | 'isUntyped' | 'only'>,
+  options: Pick<CopyOptions, 'query' | 'isUntyped' | 'encoding' | 'only'>,
   output: Output,
 ): Promise<string> {
   if (remoteKind(source) === undefined) return source
@@ -42,6 +42,7 @@ export async function localPath(
     (await showLoading(output, remoteName(source), (onProgress) => localCopy(addresses.get(source) ?? source, { ...options, onProgress })))
   copies.set(source, copy)
   output.aliases.set(copy.path, source === '-' ? 'stdin' : shownAddress(source).replace(/\/+$/, ''))
+  if (copy.bucket !== undefined) output.aliases.set(copy.bucket, source.split('/', 3).join('/'))
   return copy.path
 }
 

@@ -10,6 +10,7 @@ import { showLoading } from './show-loading.ts'
 /** The files that are needed of a remote folder. */
 const neededFiles = {
   model: /^(?!checkpoint\/|earlier\/|refit-checkpoint\/|trace\.json)/,
+  resumed: /./,
   records: /(^|\/)((config|summary|command|fit|leaderboard|profile)\.json|metrics\.jsonl)$/,
 }
 
@@ -45,18 +46,19 @@ export async function fetchInputs(command: Command, output: Output): Promise<voi
     await replacePaths(ofKind(declared, kind), (path) =>
       /^(s3|http)$/.test(remoteKind(path) ?? '') ? localPath(path, { only: neededFiles[kind] }, output) : path,
     )
-  await replacePaths(tables, (path) => localPath(path, { query }, output))
+  const { encoding } = command.opts<{ encoding?: string }>()
+  await replacePaths(tables, (path) => localPath(path, { query, encoding }, output))
 }
 
 /** If a run folder is on S3, gives the command a local folder instead. Call `finish` when the command has ended. */
-export async function openRemoteFolder(command: Command, output: Output): Promise<Pick<RemoteFolder, 'finish'> | undefined> {
+export async function openRemoteFolder(command: Command, output: Output): Promise<Pick<RemoteFolder, 'finish' | 'lost'> | undefined> {
   const declared = declaredPaths(command)
   const [written] = ofKind(declared, 'run')
   const [resumed] = ofKind(declared, 'resumed')
   const [out, resume] = [written, resumed].map((folder) => textsOf(folder?.get())[0]?.replace(/\/+$/, ''))
   const address = out ?? resume
   const isOnS3 = (path: string | undefined): path is string => remoteKind(path ?? '') === 's3'
-  if (isOnS3(resume) && resume !== address) resumed?.set(await localPath(resume, {}, output))
+  if (isOnS3(resume) && resume !== address) resumed?.set(await localPath(resume, { only: neededFiles.resumed }, output))
   if (!isOnS3(address)) return undefined
   const { RemoteFolder } = await import('../../engine/records/remote-folder.ts')
   const options = command.opts<{ force?: boolean; resumeOrStart?: boolean }>()
@@ -68,6 +70,7 @@ export async function openRemoteFolder(command: Command, output: Output): Promis
   output.aliases.set(folder.dir, address)
   const print = output.holdDocument()
   return {
+    lost: folder.lost,
     async finish() {
       output.aliases.delete(folder.dir)
       await folder.finish().catch((error: unknown) => {

@@ -50,7 +50,7 @@ export async function deltaFiles(root: string): Promise<readonly string[]> {
 }
 
 /** All commits if the log still has them, and otherwise the last complete checkpoint and the commits after it. */
-async function logFiles(folder: string): Promise<readonly string[]> {
+export async function logFiles(folder: string): Promise<readonly string[]> {
   const names = (await readdir(folder)).filter((name) => /^\d+\..*(json|parquet)$/.test(name)).sort()
   const versionOf = (name: string): number => Number.parseInt(name, 10)
   const commits = names.filter((name) => /^\d+\.json$/.test(name))

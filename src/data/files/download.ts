@@ -1,24 +1,15 @@
-import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, DataError, messageOf } from '../../base/errors.ts'
 import type { ReadContext } from '../read-context.ts'
 import { withFileLock } from './file-lock.ts'
-import { proxyVariable, request, retryAfterMs } from './request.ts'
+import { fetchFile } from './fetch-file.ts'
+import { bytesIn, isDiskError } from './receive-file.ts'
+import { type Patience, TransferFault } from './request.ts'
 import { isFile } from '../../base/files/search-path.ts'
 import { hashContent } from './verify-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-
-/** How long a download waits, and how often it tries again. */
-export interface Patience {
-  /** Number of retries per URL after a broken connection; the received bytes are kept (default: 4). */
-  readonly retries?: number
-  /** Delay before the first retry, which doubles with each retry, in ms (default: 500). */
-  readonly retryDelayMs?: number
-  /** Maximum time to wait for data from the server, in ms (default: 30000). */
-  readonly timeoutMs?: number
-}
 
 /** Options of {@link download}. */
 export interface DownloadOptions extends ReadContext, Patience {
@@ -32,10 +23,8 @@ export interface Transfer extends ReadContext, Patience {
   readonly name: string
   /** The environment variables that move the file to another disk. Errors suggest them. */
   readonly movedBy: string
-  /** `fetch` removes `authorization` from them if it is redirected to another origin. */
+  /** A redirect to another origin does not get `authorization`. */
   readonly headers?: Readonly<Record<string, string>>
-  /** Sees the head of each response, and may change `headers` for the next request. */
-  readonly onResponse?: (response: Response) => void
   /** The size of the file, if it is known. A server that sends more is cut off. */
   readonly sizeBytes?: number
   /** Returns what is wrong with the received file, or undefined if it is correct. */
@@ -70,7 +59,7 @@ export async function download(urls: readonly string[], path: string, options: D
 }
 
 /**
- * Downloads a file from the first URL that has it, unless `path` already exists. The data goes to `<path>.part`, which is renamed once it
+ * Downloads a fixed file from the first URL that has it, unless `path` already exists. The data goes to `<path>.part`, which is renamed once it
  * is correct. A later call resumes a partial file with HTTP Range. Processes wait for each other.
  * @returns undefined on success, otherwise the reason for the failure of each URL
  * @throws {DataError} if the file cannot be written
@@ -92,7 +81,7 @@ export async function tryDownload(urls: readonly string[], path: string, transfe
     return reasons
   }
   // A process that waits shows the progress of the one that downloads.
-  return withFileLock(`${path}.lock`, transfer.signal, work, async () => report(transfer, await sizeOf(`${path}.part`), transfer.sizeBytes))
+  return withFileLock(`${path}.lock`, transfer.signal, work, () => report(transfer, bytesIn(`${path}.part`), transfer.sizeBytes))
 }
 
 /** The error for a file or folder of a download that the disk refuses. */
@@ -108,142 +97,24 @@ function report({ onProgress, name }: Transfer, done: number, total: number | un
 
 /** Tries one URL. Returns the reason for a failure, or undefined on success. */
 async function fromAddress(url: string, path: string, options: Transfer): Promise<string | undefined> {
-  const { retries = 4, retryDelayMs = 500, signal } = options
+  if (!URL.canParse(url)) return 'a malformed URL'
   const part = `${path}.part`
-  let answer = ''
-  let startedAfresh = false
-  let askedMs = 0
-  let mostBytes = await sizeOf(part)
-  for (let attempt = 0; attempt <= retries; attempt++) {
-    if (attempt > 0)
-      await pause(Math.max(askedMs, retryDelayMs * 2 ** (attempt - 1)), undefined, signal && { signal }).catch(() => undefined)
-    throwIfAborted(signal, `download: ${options.name}`)
-    const had = await sizeOf(part)
-    const result = await fetchRest(url, part, had, options)
-    if (result.state === 'refused') return result.answer
-    if (result.state === 'unreachable' || result.state === 'broken') {
-      answer = result.answer
-      askedMs = result.waitMs ?? 0
-      // Without a network, more retries would fail in the same way. The caller can fall back to generated data.
-      if (result.state === 'unreachable' && attempt >= 1) return answer
-      // Progress resets the retry count, so that a download over an unreliable connection still finishes.
-      const bytes = await sizeOf(part)
-      if (bytes > mostBytes) attempt = 0
-      mostBytes = Math.max(mostBytes, bytes)
-      continue
-    }
-    const fault = await options.faultOf(part)
-    if (fault === undefined) {
-      await rename(part, path).catch((error: NodeJS.ErrnoException) => {
-        throw unwritable(path, 'written', error, options.movedBy)
-      })
-      return undefined
-    }
-    await rm(part, { force: true })
-    answer = fault
-    // The partial file may have come from an older version of the file, so the URL gets one more try from the beginning.
-    if (had === 0 || startedAfresh) return answer
-    startedAfresh = true
-    mostBytes = 0
-  }
-  return answer
-}
-
-type Outcome =
-  | { readonly state: 'complete' }
-  | { readonly state: 'broken' | 'refused' | 'unreachable'; readonly answer: string; readonly waitMs?: number }
-
-async function fetchRest(url: string, part: string, had: number, options: Transfer): Promise<Outcome> {
-  const { timeoutMs = 30_000, signal } = options
-  const silence = new AbortController()
-  let timer = setTimeout(() => silence.abort(), timeoutMs)
-  const signals = signal ? AbortSignal.any([signal, silence.signal]) : silence.signal
-  let file: FileHandle | undefined
-  let position = 0
-  let total: number | undefined
-  const cut = (): string => `the connection ended after ${position}${total === undefined ? '' : ` of ${total}`} bytes`
+  const isResumed = bytesIn(part) > 0
   try {
-    const headers: Record<string, string> = { ...options.headers, 'accept-encoding': 'identity' }
-    if (had > 0) headers['range'] = `bytes=${had}-`
-    const response = await request(url, { headers, signal: signals, redirect: 'follow' })
-    options.onResponse?.(response)
-    const goesOn = response.status === 206 && response.headers.get('content-range')?.startsWith(`bytes ${had}-`) === true
-    if (response.status === 416) {
-      await response.body?.cancel()
-      return await afterUnsatisfiable(response, part, had)
-    }
-    if (!response.ok || !response.body) {
-      await response.body?.cancel()
-      const answer = `HTTP ${response.status} ${response.statusText}`.trim()
-      const isPassing = response.status >= 500 || response.status === 408 || response.status === 429
-      const waitMs = isPassing ? retryAfterMs(response) : Infinity
-      return { state: waitMs < Infinity ? 'broken' : 'refused', answer, waitMs }
-    }
-    position = goesOn ? had : 0
-    const rest = Number(response.headers.get('content-length') ?? Number.NaN)
-    total = Number.isFinite(rest) ? position + rest : options.sizeBytes
-    // A server that ignores Range sends the whole file, so the partial file is overwritten.
-    file = await open(part, goesOn ? 'r+' : 'w')
-    for await (const piece of response.body) {
-      clearTimeout(timer)
-      timer = setTimeout(() => silence.abort(), timeoutMs)
-      // A disk that is almost full takes only a part of the bytes, and reports the error on the next write.
-      for (let at = 0; at < piece.length; ) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten
-      position += piece.length
-      // The check of the content rejects the file.
-      if (position > (options.sizeBytes ?? Infinity)) return { state: 'complete' }
-      report(options, position, total)
-    }
-    return total !== undefined && position < total ? { state: 'broken', answer: cut() } : { state: 'complete' }
+    await fetchFile(new URL(url), part, { ...options, isFixed: true, onBytes: (done, total) => report(options, done, total) })
   } catch (error) {
-    throwIfAborted(signal, `download: ${options.name}`)
-    if (isDiskError(error)) throw unwritable(part, 'written', error, options.movedBy)
-    const code = causeCode(error)
-    if (isCertificateFault(code) || code === 'ERR_SSL_WRONG_VERSION_NUMBER') return { state: 'refused', answer: reasonOf(error, url) }
-    if (silence.signal.aborted) return { state: 'broken', answer: `no response for ${timeoutMs} ms` }
-    if (file && /^(UND_ERR_|ECONNRESET)/.test(code)) return { state: 'broken', answer: cut() }
-    return { state: !file && unreachable.has(code) ? 'unreachable' : 'broken', answer: reasonOf(error, url) }
-  } finally {
-    clearTimeout(timer)
-    await file?.close()
+    throwIfAborted(options.signal, `download: ${options.name}`)
+    if (error instanceof TransferFault) return error.message
+    throw isDiskError(error) ? unwritable(part, 'written', error, options.movedBy) : error
   }
-}
-
-// Handles HTTP 416. The partial file is either complete but not yet verified, or it belongs to a longer version of the file.
-async function afterUnsatisfiable(response: Response, part: string, had: number): Promise<Outcome> {
-  if (response.headers.get('content-range') === `bytes */${had}`) return { state: 'complete' }
+  const fault = await options.faultOf(part)
+  if (fault === undefined) {
+    await rename(part, path).catch((error: NodeJS.ErrnoException) => {
+      throw unwritable(path, 'written', error, options.movedBy)
+    })
+    return undefined
+  }
   await rm(part, { force: true })
-  return { state: 'broken', answer: 'a partial download that belongs to a different file' }
-}
-
-async function sizeOf(path: string): Promise<number> {
-  return (await stat(path).catch(() => undefined))?.size ?? 0
-}
-
-function isDiskError(error: unknown): error is NodeJS.ErrnoException {
-  return error instanceof Error && ['write', 'open', 'ftruncate'].includes((error as NodeJS.ErrnoException).syscall ?? '')
-}
-
-/** Describes why the request for a URL failed. */
-export function reasonOf(error: unknown, url: string): string {
-  if (!(error instanceof Error)) return String(error)
-  const proxy = URL.canParse(url) && proxyVariable(new URL(url))
-  const details = [causeCode(error), proxy && `with ${proxy}`].filter(Boolean).join(', ')
-  return details ? `${error.message} (${details})` : error.message
-}
-
-/** Whether a text has one of Node's error codes for a certificate that it does not accept. */
-export const isCertificateFault = (text: string): boolean => /_CERT|CERT_|LEAF_SIGNATURE/.test(text)
-
-export const certificateFix = 'check the name of the host, or set NODE_EXTRA_CA_CERTS to the certificate of its authority'
-
-/** Error codes for a host that cannot be resolved or reached. */
-const unreachable: ReadonlySet<string> = new Set(['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED', 'ENETUNREACH', 'EHOSTUNREACH'])
-
-function causeCode(error: unknown): string {
-  const cause = error instanceof Error ? error.cause : undefined
-  if (!(cause instanceof Error)) return ''
-  const { code } = cause as NodeJS.ErrnoException
-  // If a proxy refuses a tunnel, only the innermost message has its status.
-  return causeCode(cause) || (code && code !== 'UND_ERR_ABORTED' ? code : cause.message)
+  // The partial file may have come from an older version of the file, so the URL gets one more try from the beginning.
+  return isResumed ? await fromAddress(url, path, options) : fault
 }

@@ -1,7 +1,11 @@
 import { excerpt, fileFault } from './file-fault.ts'
 
+/** The start of the text that Git LFS leaves instead of a large file. */
+export const lfsPointer = 'version https://git-lfs'
+
 /** Binary formats: their magic bytes, their name and advice for the user. */
 const kinds: readonly (readonly [magic: string, name: string, mend: string])[] = [
+  [lfsPointer, 'a pointer of Git LFS', 'fetch the file itself with git lfs pull'],
   ['BZh', 'a file compressed with bzip2', 'unpack it with bunzip2, or save it as gzip'],
   ['\xFD7zXZ', 'a file compressed with xz', 'unpack it with unxz, or save it as gzip'],
   ['7z\xBC\xAF', 'a 7z archive', 'unpack it first'],
@@ -37,12 +41,13 @@ export function requireText(area: string, path: string, head: Uint8Array): void 
   if (!known && !isPage && !start.includes('\0')) return
   const [, name, mend] =
     known ?? (isPage ? ['', 'a web page', 'download the file itself'] : ['', `binary content ${excerpt(start)}`, 'check the path'])
-  throw fileFault({ area, path, byte: 0, what: 'the file is not text', expected: 'text', got: name, mend })
+  const [what, expected] = start.startsWith(lfsPointer) ? ['the content is missing', 'rows'] : ['the file is not text', 'text']
+  throw fileFault({ area, path, byte: 0, what, expected, got: name, mend })
 }
 
 /** Finds the binary format that starts with these bytes. */
 function knownKind(head: Uint8Array): (typeof kinds)[number] | undefined {
-  const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
+  const start = Buffer.from(head.subarray(0, 32)).toString('latin1')
   return kinds.find(([magic]) => start.startsWith(magic))
 }
 

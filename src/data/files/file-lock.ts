@@ -17,7 +17,7 @@ export async function withFileLock<R>(
   path: string,
   signal: AbortSignal | undefined,
   work: () => Promise<R>,
-  onWait?: () => Promise<void>,
+  onWait?: () => void,
 ): Promise<R> {
   for (;;) {
     throwIfAborted(signal, `data: waiting for ${path}`)
@@ -30,7 +30,7 @@ export async function withFileLock<R>(
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') return work()
     }
     if (await isLeftBehind(path)) await rm(path, { force: true })
-    else await Promise.all([pause(pollMs), onWait?.()])
+    else await pause(pollMs).then(onWait)
   }
   const renewing = setInterval(() => {
     const seconds = (performance.timeOrigin + performance.now()) / 1000

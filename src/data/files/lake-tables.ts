@@ -7,16 +7,29 @@ import { fileFault } from './file-fault.ts'
 interface LakeFormat {
   readonly name: string
   readonly isRoot: (folder: string) => boolean
+  /** In a store without folders, a file with such a name in this folder marks a table. */
+  readonly logFolder: string
+  readonly logName: RegExp
+  /** Whether `currentFiles` looks at the names of all files of the table. */
+  readonly needsAllNames: boolean
+  /** The files whose content `currentFiles` reads. */
+  readonly logFiles: (root: string) => Promise<readonly string[]> | readonly string[]
   /** The files of the current version. @throws {Error} whose message says why they are not known */
   readonly currentFiles: (root: string) => Promise<readonly string[]> | readonly string[]
   /** Python code that writes the current version as plain Parquet. */
   readonly exportCode: string
 }
 
-const formats: readonly LakeFormat[] = [
+const icebergVersion = /^(v\d+|\d+-.*)(\.gz)?\.metadata\.json(\.gz)?$/
+
+export const lakeFormats: readonly LakeFormat[] = [
   {
     name: 'Delta',
     isRoot: (folder) => existsSync(join(folder, '_delta_log')),
+    logFolder: '_delta_log',
+    logName: /./,
+    needsAllNames: false,
+    logFiles: async (root) => (await import('./delta-log.ts')).logFiles(join(root, '_delta_log')).catch(() => []),
     // The command line loads this module at its start, and the log needs the file readers.
     currentFiles: async (root) => (await import('./delta-log.ts')).deltaFiles(root),
     exportCode: "spark.read.format('delta').load(path).write.parquet('rows')",
@@ -24,18 +37,31 @@ const formats: readonly LakeFormat[] = [
   {
     name: 'Hudi',
     isRoot: (folder) => existsSync(join(folder, '.hoodie')),
+    logFolder: '.hoodie',
+    logName: /./,
+    needsAllNames: true,
+    logFiles: () => [],
     currentFiles: hudiFiles,
     exportCode: "spark.read.format('hudi').load(path).write.parquet('rows')",
   },
   {
     name: 'Iceberg',
     isRoot: (folder) => icebergVersions(folder).length > 0,
+    logFolder: 'metadata',
+    logName: icebergVersion,
+    needsAllNames: true,
+    logFiles: (root) => icebergVersions(root).slice(-1),
     currentFiles: icebergFiles,
     exportCode: "table.scan().to_pandas().to_parquet('rows.parquet')",
   },
 ]
 
-const isParquet = (file: string): boolean => file.endsWith('.parquet')
+export const isParquet = (file: string): boolean => file.endsWith('.parquet')
+
+/** The files of a table that {@link withoutOldParts} reads. That function also reports a damaged log. */
+export async function lakeLogs(root: string): Promise<readonly string[]> {
+  return (await lakeFormats.find(({ isRoot }) => isRoot(root))?.logFiles(root)) ?? []
+}
 
 /**
  * Leaves out the files that belong to such a table, but not to its current version.
@@ -55,12 +81,12 @@ export async function withoutOldParts(path: string, files: readonly string[]): P
 
 /** Folders such as `_change_data` are not part of the table above them. */
 function rootAbove(folder: string): string | undefined {
-  if (formats.some(({ isRoot }) => isRoot(folder))) return folder
+  if (lakeFormats.some(({ isRoot }) => isRoot(folder))) return folder
   return dirname(folder) === folder || /^_[^=]*$/.test(basename(folder)) ? undefined : rootAbove(dirname(folder))
 }
 
 async function filesOfTable(root: string, path: string): Promise<readonly string[]> {
-  const { name, currentFiles, exportCode } = formats.find(({ isRoot }) => isRoot(root))!
+  const { name, currentFiles, exportCode } = lakeFormats.find(({ isRoot }) => isRoot(root))!
   try {
     const files = await currentFiles(root)
     const wantsAll = existsSync(path) && `${root}${sep}`.startsWith(`${realpathSync(path)}${sep}`)
@@ -104,7 +130,7 @@ export function icebergVersions(root: string): readonly string[] {
   const folder = join(root, 'metadata')
   const versionOf = (name: string): number => Number(/\d+/.exec(name))
   try {
-    const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^(v\d+|\d+-.*)(\.gz)?\.metadata\.json(\.gz)?$/.test(name)) : []
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => icebergVersion.test(name)) : []
     return names.sort((a, b) => versionOf(a) - versionOf(b)).map((name) => join(folder, name))
   } catch {
     // Any folder above the data may have a file of this name, or a folder that the user cannot read.

@@ -2,6 +2,7 @@ import { type Dirent, existsSync, lstatSync, readdirSync, realpathSync, statSync
 import { basename, dirname, extname, join, relative, resolve, sep } from 'node:path'
 import { faultAt, fileFault, openFault } from './file-fault.ts'
 import { icebergVersions, withoutOldParts } from './lake-tables.ts'
+import { alternatives, nameTest, wildcard } from './path-pattern.ts'
 
 /** Matches the names of image files. */
 export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
@@ -10,7 +11,6 @@ export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
 const marker = /^\.|^_[^=]*$|\.crc$|_\$folder\$$|^deletion_vector_.*\.bin$/
 /** Files that describe a dataset. */
 const description = /^(readme|licen[cs]e)(\.txt)?$|\.md$/i
-const wildcard = /[*?]|\[.+\]|\{.*,.*\}/
 
 /** Whether a path has wildcards, and is not the name of an existing file. */
 function isPattern(path: string): boolean {
@@ -75,10 +75,15 @@ const otherKey = /(?<![^/\\])(?![^/\\=]*(split|set|fold|part|stage|phase))[^/\\=
 
 const has = (word: RegExp, name: string): boolean => name.split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/).some((each) => word.test(each))
 
-/** Names a file of training rows and one of test or validation rows, if there are both. */
-export function trainAndTest(files: readonly string[]): string | undefined {
+function commonFolder(files: readonly string[]): string {
   let common = dirname(files[0] ?? '')
   while (common !== dirname(common) && !files.every((file) => file.startsWith(`${common}${sep}`))) common = dirname(common)
+  return common
+}
+
+/** Names a file of training rows and one of test or validation rows, if there are both. */
+export function trainAndTest(files: readonly string[]): string | undefined {
+  const common = commonFolder(files)
   const names = files.map((file) => relative(common, file))
   const train = names.find((name) => has(trainWord, name))
   const test = train && names.find((name) => has(testWord, name) && !has(trainWord, name))
@@ -131,7 +136,11 @@ function sameFormat(path: string, files: readonly string[]): readonly string[] {
   const endingOf = (file: string): string => /\.[a-z]{3,}$/i.exec(file.replace(/\.(gz|zst|zip)$/i, ''))?.[0].toLowerCase() ?? ''
   const other = files.find((file) => endingOf(file) !== endingOf(files[0]))
   if (other === undefined) return files
-  const mend = `choose the files with a pattern such as '${join(dirname(files[0]), `*${endingOf(files[0]) || endingOf(other)}*`)}'`
+  const chosen = files.filter((file) => endingOf(file) === (endingOf(files[0]) || endingOf(other)))
+  const endings = [...new Set(chosen.map((file) => /\.[a-z]+(\.(gz|zst|zip))?$/i.exec(file)![0]))]
+  const folder = commonFolder(chosen)
+  const below = chosen.every((file) => dirname(file) === folder) ? '' : '**'
+  const mend = `choose the files with a pattern such as '${join(folder, below, endings.length > 1 ? `*{${endings.join()}}` : `*${endings[0]}`)}'`
   throw fileFault({ area: 'data', path, what: 'the parts have different formats', expected: `files like ${files[0]}`, got: other, mend })
 }
 
@@ -155,28 +164,13 @@ function* filesBelow(folder: string): Generator<string> {
   }
 }
 
-/** Expands `{a,b}.csv` to `a.csv` and `b.csv`. */
-function alternatives(pattern: string): string[] {
-  const [, before, list, after] = /^(.*?)\{([^{}]*,[^{}]*)\}(.*)$/.exec(pattern) ?? []
-  return list === undefined ? [pattern] : list.split(',').flatMap((each) => alternatives(`${before}${each}${after}`))
-}
-
 function matches(pattern: string): string[] {
   if (existsSync(pattern)) return [pattern]
   if (!wildcard.test(pattern)) return []
   const [folders, name] = [matches(dirname(pattern)), basename(pattern)]
   if (name === '**') return folders.flatMap((folder) => [...foldersFrom(folder)])
-  const fitting = namePattern(name)
-  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fitting.test(entry.name) ? [join(folder, entry.name)] : [])))
-}
-
-/** Matches the names that fit a name with wildcards. */
-export function namePattern(name: string): RegExp {
-  const source = name.replaceAll(/\[([!^]?)((?:\w-\w|\w)+)\]|[^\w\u0080-\uFFFF]/g, (all, not: string, set?: string) => {
-    if (set !== undefined) return `[${not && '^'}${set.replaceAll(/\w-\w/g, (range) => (range[0] <= range[2] ? range : ''))}]`
-    return all === '*' ? '.*' : all === '?' ? '.' : `\\${all}`
-  })
-  return new RegExp(`^${source}$`)
+  const fits = nameTest(name)
+  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fits(entry.name) ? [join(folder, entry.name)] : [])))
 }
 
 /** The order does not depend on the locale, so it is the same on all hosts. */

@@ -1,9 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { reasonOf } from './download.ts'
-import { proxyFor, request } from './request.ts'
+import { proxyFor } from './proxy.ts'
+import { request } from './request.ts'
 
 /** The server is both the proxy and the target. A proxy is asked for a whole URL, and a target only for a path. */
 const server = createServer(({ url, headers }, response) => response.end(`${url} ${headers['proxy-authorization']}`))
@@ -11,7 +12,7 @@ let tunnelResponse = ''
 server.on('connect', (_, socket) => socket.on('error', () => undefined).end(tunnelResponse))
 await once(server.listen(0, '127.0.0.1'), 'listening')
 const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
-const get = async (url: string): Promise<string> => (await request(url, { headers: {}, signal: AbortSignal.timeout(10_000) })).text()
+const get = async (url: string): Promise<string> => text((await request(new URL(url), { retries: 0 })).body)
 
 beforeEach(() => {
   for (const name of ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY']) vi.stubEnv(name, '').stubEnv(name.toLowerCase(), '')
@@ -33,7 +34,7 @@ it.each([
 ])('names a proxy that answers a tunnel with %j', async (response, expected) => {
   tunnelResponse = response
   vi.stubEnv('HTTPS_PROXY', `http://ann:made-up@${host}`)
-  const reason = await get(`https://${host}/a`).catch((error: unknown) => reasonOf(error, `https://${host}/a`))
+  const reason = await get(`https://${host}/a`).catch((error: Error) => error.message)
   expect(reason).toMatch(expected)
   expect(reason).not.toContain('made-up')
 })

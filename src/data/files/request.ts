@@ -1,62 +1,113 @@
-/** HTTP requests that respect the user's proxy and the server's rate limit. */
-import type { Dispatcher } from 'undici'
+/** HTTP requests that undici repeats until the server answers. The `fetch` of Node is not used, because it can take a cut body as whole. */
+import { addAbortListener } from 'node:events'
+import type { Readable } from 'node:stream'
+import { setTimeout as pause, setImmediate } from 'node:timers/promises'
+import type { Dispatcher, RetryHandler } from 'undici'
+import type { Stoppable } from '../../base/abort.ts'
+import { proxyAgent, proxyVariable } from './proxy.ts'
 
-type Options = Pick<RequestInit, 'method' | 'redirect' | 'signal'> & { readonly headers: Record<string, string> }
+/** How long a download waits, and how often it tries again. */
+export interface Patience {
+  /** Number of retries per URL after a broken connection; the received bytes are kept (default: 4). */
+  readonly retries?: number
+  /** Delay before the first retry, which doubles with each retry, in ms (default: 500). */
+  readonly retryDelayMs?: number
+  /** Maximum time to wait for data from the server, in ms (default: 30000). */
+  readonly timeoutMs?: number
+}
 
-const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || '').trim()
+export const usualPatience: Required<Patience> = { retries: 4, retryDelayMs: 500, timeoutMs: 30_000 }
 
-/** The open connections, for each setting of the proxy variables. */
-const agents = new Map<string, Dispatcher>()
+interface RequestOptions extends Patience, Stoppable {
+  /** Only GET follows redirects. It does not pass `authorization` on to another origin (default: GET). */
+  readonly method?: 'GET' | 'HEAD'
+  readonly headers?: Readonly<Record<string, string>>
+}
 
-/** An abort does not end the wait for a tunnel, so a silent proxy would keep the process alive. */
-const tunnelTimeoutMs = 30_000
+export interface Answer {
+  readonly status: number
+  readonly headers: Headers
+  /** The bytes as they were sent, even with a `Content-Encoding`. Read or destroy it. */
+  readonly body: Readable
+}
 
-/** Like `fetch`, but follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. It does not affect the other requests of the process. */
-export async function request(url: string | URL, options: Options): Promise<Response> {
-  if (!variable('HTTPS_PROXY') && !variable('HTTP_PROXY')) return fetch(url, options)
-  const undici = await import('undici')
-  const clientFactory = (proxy: URL, own: object): Dispatcher =>
-    withoutReconnects(new undici.Pool(proxy, { ...own, headersTimeout: tunnelTimeoutMs }))
-  // `EnvHttpProxyAgent` prints a warning, and its NO_PROXY does not cover subdomains.
-  const factory = (origin: string | URL): Dispatcher => {
-    const uri = proxyFor(new URL(origin))
-    // Many proxies allow tunnels only for https.
-    return uri === undefined ? new undici.Pool(origin) : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory })
+/** The message is only the reason, such as `HTTP 404 Not Found`. The caller adds what has failed, and the fix. */
+export class TransferFault extends Error {}
+
+/** An error of undici. It has a status and headers if the server has answered. */
+type Failure = NodeJS.ErrnoException & Partial<Pick<Dispatcher.ResponseData, 'statusCode' | 'headers'>>
+
+const passingStatuses = [408, 429, ...Array.from({ length: 100 }, (_, at) => 500 + at)]
+
+/** @throws {TransferFault} if there is no answer, if the server stays busy, or if the signal is aborted */
+export async function request(url: URL, options: RequestOptions = {}): Promise<Answer> {
+  const { method = 'GET', timeoutMs = usualPatience.timeoutMs, signal } = options
+  const { interceptors, DecoratorHandler } = await import('undici')
+  let hasAnswer = false
+  let failures = 0
+  async function mayRetry(error: Failure): Promise<boolean> {
+    // An answer that arrived together with the error must be seen first.
+    await setImmediate()
+    // undici would continue a body even without an ETag, and so join two versions. `receiveFile` continues it instead.
+    const delayMs = hasAnswer ? Infinity : delayAfter(error, ++failures, url, options)
+    return delayMs < Infinity && (await pause(delayMs, true, { signal }).catch(() => false))
   }
-  const setting = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map(variable).join(' ')
-  const dispatcher = agents.get(setting) ?? new undici.Agent({ factory })
-  agents.set(setting, dispatcher)
-  return (await undici.fetch(url, { ...options, dispatcher })) as unknown as Response
+  const retry: RetryHandler.RetryCallback = (error, _, done) => void mayRetry(error).then((may) => done(may ? null : error))
+  // The retries of undici would take `103 Early Hints` for the answer.
+  const withoutHints: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (sent, handler) => {
+    const onHeaders: typeof handler.onHeaders = (status, ...rest) => status < 200 || handler.onHeaders!(status, ...rest)
+    return dispatch(sent, Object.assign(new DecoratorHandler(handler), { onHeaders }))
+  }
+  const dispatcher = (await proxyAgent(timeoutMs)).compose(
+    withoutHints,
+    interceptors.retry({ statusCodes: passingStatuses, retry }),
+    interceptors.redirect({ maxRedirections: method === 'GET' ? 20 : 0 }),
+  )
+  const sent = dispatcher.request({
+    origin: url.origin,
+    path: url.pathname + url.search,
+    method,
+    headers: { 'user-agent': 'tutti', accept: '*/*', 'accept-encoding': 'identity', ...options.headers },
+    headersTimeout: timeoutMs,
+    bodyTimeout: timeoutMs,
+    signal,
+  })
+  try {
+    const { statusCode, headers, body } = await unlessAborted(sent, signal)
+    hasAnswer = true
+    // Destroying the body emits an error, which only a reader needs.
+    return { status: statusCode, headers: headersOf(headers), body: body.on('error', () => {}) }
+  } catch (cause) {
+    throw new TransferFault(cause instanceof Error ? reasonOf(cause, url, timeoutMs) : String(cause))
+  }
 }
 
-/** If a proxy closes a tunnel without a response, undici reconnects for ever. An error without its code prevents that. */
-function withoutReconnects(proxy: Dispatcher): Dispatcher {
-  const open = proxy.connect.bind(proxy)
-  const connect = (options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> =>
-    open(options).catch((cause: unknown) => {
-      throw new Error('the proxy opened no tunnel', { cause })
-    })
-  return Object.assign(proxy, { connect })
+/** undici notices an abort only after it has connected. */
+function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const listener = signal && addAbortListener(signal, () => reject(new Error('the request was stopped')))
+    void work.then(resolve, reject).finally(() => listener?.[Symbol.dispose]())
+  })
 }
 
-/** The address of the proxy for a URL, or undefined for a direct connection. */
-export function proxyFor(url: URL): string | undefined {
-  const name = proxyVariable(url)
-  if (name === undefined) return undefined
-  const address = variable(name).includes('://') ? variable(name) : `http://${variable(name)}`
-  if (/^https?:/i.test(address) && URL.canParse(address)) return address
-  // The value is not shown, because it may contain a password.
-  process.emitWarning(`download: ${name} is not used, because it is not an http or https address`, 'TuttiWarning')
-  return undefined
+/** undici decodes values as UTF-8, but `Headers` takes only bytes. */
+function headersOf(plain: Failure['headers'] = {}): Headers {
+  return new Headers(Object.entries(plain).map(([name, value]): [string, string] => [name, Buffer.from(String(value)).toString('latin1')]))
 }
 
-/** The name of the variable that sets a proxy for a URL, if there is one. */
-export function proxyVariable({ protocol, hostname, port }: URL): string | undefined {
-  const [name, usualPort] = protocol === 'https:' ? ['HTTPS_PROXY', 443] : ['HTTP_PROXY', 80]
-  const forms = [hostname, `${hostname}:${port || usualPort}`, hostname.replaceAll(/[[\]]/g, '')]
-  const covers = (entry: string): boolean => entry === '*' || forms.some((form) => `.${form}`.endsWith(entry.replace(/^\*?\.?/, '.')))
-  const exceptions = variable('NO_PROXY').toLowerCase()
-  return variable(name) && !exceptions.split(/[\s,]+/).some(covers) ? name : undefined
+const silent = /^UND_ERR_\w+_TIMEOUT$/
+const unreachable = /^(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ENETUNREACH|EHOSTUNREACH)$/
+const lasting = /^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_INVALID_URL|UND_ERR_INVALID_ARG)$/
+
+/** The wait before the next attempt, in ms, or Infinity if there is none. */
+function delayAfter(error: Failure, failures: number, url: URL, options: RequestOptions): number {
+  const { retries = usualPatience.retries, retryDelayMs = usualPatience.retryDelayMs } = options
+  const code = causeCode(error)
+  if (isCertificateFault(code) || lasting.test(code) || (options.method === 'HEAD' && silent.test(code))) return Infinity
+  const askedMs = failures > usualPatience.retries ? 0 : retryAfterMs(headersOf(error.headers), url)
+  if (askedMs > 0) return askedMs
+  // Without a network, more retries would fail in the same way. The caller can fall back to its cache, or to generated data.
+  return failures > (unreachable.test(code) ? Math.min(1, retries) : retries) ? Infinity : retryDelayMs * 2 ** (failures - 1)
 }
 
 /** The rate limits of the Hugging Face hub last five minutes. */
@@ -65,12 +116,33 @@ const longestWaitSeconds = 300
 const silentWaitSeconds = 5
 
 /** Reads `Retry-After`, in ms. Returns 0 without that header, and Infinity if the wait is too long. A long wait is announced. */
-export function retryAfterMs({ headers, url }: Response): number {
+function retryAfterMs(headers: Headers, url: URL): number {
   const text = headers.get('retry-after') ?? ''
   // The clock of the server may differ from ours.
   const now = Date.parse(headers.get('date') ?? '') || performance.timeOrigin + performance.now()
   const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - now) / 1000)
-  if (seconds > silentWaitSeconds) process.emitWarning(`download: ${new URL(url).host} asks to wait for ${seconds} s`, 'TuttiWarning')
+  if (seconds > silentWaitSeconds) process.emitWarning(`download: ${url.host} asks to wait for ${seconds} s`, 'TuttiWarning')
   if (seconds > longestWaitSeconds) return Infinity
   return seconds > 0 ? 1000 * seconds : 0
 }
+
+export const statusText = (status: number): string =>
+  `HTTP ${status} ${process.getBuiltinModule('node:http').STATUS_CODES[status] ?? ''}`.trim()
+
+function reasonOf(error: Failure, url: URL, timeoutMs: number): string {
+  if (error.statusCode) return error.statusCode >= 300 ? statusText(error.statusCode) : error.message
+  const [code, proxy] = [causeCode(error), proxyVariable(url)]
+  if (code === 'UND_ERR_HEADERS_TIMEOUT') return `no response for ${timeoutMs} ms`
+  return `fetch failed (${code}${proxy ? `, with ${proxy}` : ''})`
+}
+
+/** If a proxy refuses a tunnel, only the innermost message has its status. */
+function causeCode({ cause, code, message }: Failure): string {
+  if (cause instanceof Error) return causeCode(cause)
+  return code && !/^(UND_ERR_ABORTED|ERR_ASSERTION)$/.test(code) ? code : message
+}
+
+/** Whether a text has one of Node's error codes for a certificate that it does not accept. */
+export const isCertificateFault = (text: string): boolean => /_CERT|CERT_|LEAF_SIGNATURE/.test(text)
+
+export const certificateFix = 'check the name of the host, or set NODE_EXTRA_CA_CERTS to the certificate of its authority'

@@ -7,6 +7,7 @@ import type { DateOrder } from '../dates/date-text.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
 import { type ColumnBlock, firstValues, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { extrapolate } from './estimate-lines.ts'
+import { withFolderColumns } from './folder-columns.ts'
 import { columnOrder, partFault, type Parts } from './parts.ts'
 import type { SourceType, SourceTypes } from './source-types.ts'
 import { type DayColumns, nameOfColumn } from './table-columns.ts'
@@ -27,10 +28,11 @@ export interface ColumnFile extends AsyncDisposable {
 /** Reads one or several files as one table, and matches columns by name. @throws {DataError} if a file has different columns */
 export async function readColumnFiles(
   { area, path, parts }: { readonly area: string; readonly path: string; readonly parts: Parts },
-  open: (file: string) => Promise<ColumnFile>,
+  openFile: (file: string) => Promise<ColumnFile>,
   options: TableOptions,
 ): Promise<Dataset> {
   const { files, settled } = parts
+  const open = async (file: string): Promise<ColumnFile> => withFolderColumns(await openFile(file), file, options)
   let first: Pick<ColumnFile, 'rows' | 'width' | 'names' | 'days' | 'types' | 'assumed'> | undefined
   let areTypesMixed = false
   let late: LateColumns = new Map()

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename } from 'node:path'
 import { grouped } from '../../base/text/format.ts'
 import { bytesPerElement, type DType, type U8 } from '../../base/memory/dtype.ts'
 import { kinds } from '../../base/option-checks.ts'
@@ -96,9 +96,14 @@ async function readLabels(
 function labelFile(path: string, labels: string): string | undefined {
   if (labels === 'none') return undefined
   if (labels !== 'auto') return labels
+  const sibling = labelsBeside(path)
+  return sibling !== undefined && existsSync(sibling) ? sibling : undefined
+}
+
+/** The usual path of the labels for a file of images. */
+export function labelsBeside(path: string): string | undefined {
   const name = basename(path)
-  const sibling = join(dirname(path), name.replace('images', 'labels').replace('idx3', 'idx1'))
-  return sibling !== path && name.includes('images') && existsSync(sibling) ? sibling : undefined
+  return name.includes('images') ? path.slice(0, -name.length) + name.replace('images', 'labels').replace('idx3', 'idx1') : undefined
 }
 
 /**

@@ -3,12 +3,13 @@ import { dirname, join, relative } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
 import { tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { days, noDays, testPaths } from '../../../tests/contracts/path-contract.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { blocks } from '../rows/blocks.ts'
 import type { Dataset } from '../dataset.ts'
 import { copiedRows } from '../disk/blocks.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
-import { currentParts, partFiles } from '../files/part-files.ts'
+import { partFiles } from '../files/part-files.ts'
 import { fromAsyncIterable } from '../convert/from-async-iterable.ts'
 import { readAround } from '../registry/read-rows.ts'
 import { isSparse, widthOf } from '../sparse.ts'
@@ -114,7 +115,7 @@ describe('parts', () => {
     const text = lines(3003, (row) => (row < 3 ? '0,,no' : `${Math.floor(row / 500)},c${Math.floor(row / 1000)},yes`))
     const whole = await readFile(folder)
     expect(factsOf(whole)).toEqual(factsOf(await readCsv(fileOf('all.csv', `x,city,y\n${text}`))))
-    expect(whole.assumed!.at(-1)!.text).toBe('year is only in the names of folders, so it is not a column')
+    expect(whole.assumed!.at(-1)!.text).toContain('year is only in the names of folders, so it is not a column')
     expect(await estimateRows(folder, { skipRows: 1 })).toBe(3002)
     rmSync(join(folder, 'year=1'), { recursive: true })
     await expectRange(whole, 2400, 3003)
@@ -138,36 +139,12 @@ describe('parts', () => {
 })
 
 describe('untidy parts', () => {
-  const noDays = unpack(
-    'eNpFjz0LwkAMhtP2ODoWIYeBDl16KLRFRXHpUEc3cXY5akHBj1qr4h9z8seZK4qEBPLmeUOyWqzHKFGg2NjCATZ7IQAI4EmAwearyv/Ecbl6DgrKZ9CX13JXHQ2y' +
-      'wY3dvrc1z8ObAQTunCcoQSElGkJ0KZZAHYEsq6maan8Z8nq2Qj6UpAUbwbJAKIntHVioQucdKH8gWFK1SmhftTCIatNcblWblnWdmqY5P6J71Vz351M0mWejbEQJ' +
-      'n26vf3Gu+O8P5coitQ==',
-  )
-  const days = unpack(
-    'eNoLcAwyFGUTFREViRFlEWWAYSEZBgYGFkZGIMkExEAVKqIq2FQwQAGMIcoiaWPKIMFWnJyRmpsoysIgyqTKJMGcklipyuOTA1YA5DNWMoixSMpI6qgxyIgySaqy' +
-      'MUiC1YgChcVcxFzUODxlgNYANTPYaLJJqjGwAHWC1LJA1DJCVIaIhaj5YFEpNoNRjEWNA0gxaCgUJBYVlqaW6CYXFOgmFhXllyuUpRYVZ+bnKRiZ6xnoGUjqAH0C' +
-      '8sxuIA4ABgcAvIMjbA==',
-  )
-
   it('count once, whatever links lead to them', async () => {
     const folder = folderOf({ 'v1/a.csv': 'x,y\n1,a\n', 'v2/a.csv': 'x,y\n2,b\n' })
     symlinkSync('v2', join(folder, 'latest'))
     linkSync(join(folder, 'v2/a.csv'), join(folder, 'latest.csv'))
     symlinkSync('v2/a.csv', join(folder, 'current'))
     for (const path of [folder, join(folder, '*/*.csv')]) expect([...(await readFile(path)).features.values]).toEqual([1, 2])
-  })
-
-  it.each(['val-0', 'dev', 'split=eval/0', 'TestSet'])('of training rows are joined with %s only by a pattern', async (name) => {
-    const folder = folderOf({ 'train-0.csv': 'x,y\n1,a\n', [`${name}.csv`]: 'x,y\n2,b\n' })
-    await expect(readFile(folder)).rejects.toThrow(`got train-0.csv and ${name}.csv`)
-    expect((await readFile(join(folder, '*'))).assumed!.at(-1)!.text).toContain('may learn from test rows')
-    expect((await readFile(join(folder, 'train*'), { target: 'y' })).assumed).toBeUndefined()
-  })
-
-  it.each(['dept=dev dept=training', 'dev training sales'])('in the folders %s are joined', async (text) => {
-    const names = text.split(' ')
-    const folder = folderOf(Object.fromEntries(names.map((name) => [`${name}/0.csv`, 'x,y\n1,a\n'])))
-    expect((await readFile(folder)).rows).toBe(names.length)
   })
 
   it('get a note if the target has yes and no beside 0 and 1', async () => {
@@ -208,54 +185,16 @@ describe('untidy parts', () => {
     const whole = await readFile(folderOf({ '0.arrow': part(Array(1200).fill(null)), '1.arrow': part(['Rome', 'Bonn']) }))
     expect([whole.categories, ...whole.features.values.slice(1199)]).toEqual([[['Bonn', 'Rome']], NaN, 1, 0])
   })
+})
 
-  const commit = (version: number, ...actions: object[]) => ({
-    [`_delta_log/${String(version).padStart(20, '0')}.json`]: lines(actions.length, (at) => JSON.stringify(actions[at])),
-  })
-  const both = { 'old.parquet': noDays, 'new 1.parquet': days }
-  const [old, fresh] = [{ path: 'old.parquet' }, { path: 'new%201.parquet' }]
-  const checkpoint = {
-    '_delta_log/00000000000000000007.checkpoint.parquet': unpack(
-      'eNo1T00LgkAQHWwRISEIZnFhD15WvCgWWRcv3Qo6SOcuiwoGpaaW/pP+bmPU4Q3z9ea9SffnFZp4wMMFGcIfSwkAzJhTrG952Oj28Sz6BZVVMah1tPq3kIkkBsfs' +
-        'srK4azQgNpyZznPK0FaGwxrdlwpO0z3OhBTSA4m2UCYIf1r8LiDN+MhHzzpKMgDETvhGmGJLLibmyJln8RF896cbZE0T6LatB/dVtN21rtz1LozCSMhJ6k1I6bUP' +
-        'kw0qdQ==',
-    ),
-  }
-  const iceberg = (summary: object) => ({
-    'metadata/v9.metadata.json': '{}',
-    'metadata/v10.metadata.json': JSON.stringify({ 'current-snapshot-id': 1, snapshots: [{ 'snapshot-id': 1, summary }] }),
-  })
-  const hudi = { '.hoodie/001.commit': '{}', '.hoodie/002.commit': '{}', 'a-0_1-2-3_001.parquet': days }
-
-  it.each([
-    ['an overwritten Delta table', { ...both, ...commit(0, { add: old }), ...commit(1, { remove: old }, { add: fresh }) }],
-    ['a Delta table with an uncommitted file', { ...both, ...commit(0, { add: fresh }) }],
-    ['a Delta table whose log starts with a checkpoint', { ...both, ...checkpoint, ...commit(8, { remove: old }) }],
-    ['an unchanged Hudi table', hudi],
-    ['an unchanged Iceberg table', { 'data/a.parquet': days, ...iceberg({ 'total-data-files': '1' }) }],
-  ])('of %s give its current rows', async (_, files) => {
-    const folder = folderOf(files)
-    for (const path of [folder, join(folder, '**/*.parquet')]) {
-      expect([...(await readFile(path)).features.values]).toEqual([1, 2])
-      expect(await estimateRows(path)).toBe(2)
+describe('paths on a disk', () => {
+  testPaths(folderOf, async (path, options) => {
+    const dataset = await readFile(path, options)
+    if (partFiles(path)?.[0].endsWith('.parquet')) {
+      expect(await estimateRows(path)).toBe(dataset.rows)
+      await expectRange(dataset, dataset.rows - 1, dataset.rows)
     }
-  })
-
-  it.each([
-    [/Delta .* deletion vectors \(export it/, { ...both, ...commit(0, { add: { ...old, deletionVector: { storageType: 'u' } } }) }],
-    [/Delta .* column mapping/, { ...both, ...commit(0, { metaData: { configuration: { 'delta.columnMapping.mode': 'id' } } }) }],
-    [/Delta .* the feature future/, { ...both, ...commit(0, { protocol: { readerFeatures: ['future'] } }) }],
-    [/Delta .* missing commits/, { ...both, ...commit(1, { add: old }) }],
-    [/Delta .* damaged log file/, { ...both, ...commit(0) }],
-    [/there are no rows/, { ...both, ...commit(0, { add: old }), ...commit(1, { remove: old }) }],
-    [/Hudi .* earlier versions/, { ...hudi, 'a-0_4-5-6_002.parquet': days }],
-    [/Hudi .* has no commit/, { ...hudi, 'b-0_4-5-6_003.parquet': days }],
-    [/Hudi .* log files/, { ...hudi, '.a-0_001.log.1_0-1-2': 'changes' }],
-    [/Iceberg .* 2 files, but 1/, { ...both, ...iceberg({ 'total-data-files': '1' }) }],
-    [/Iceberg .* deleted rows/, { ...both, ...iceberg({ 'total-data-files': '2', 'total-delete-files': '1' }) }],
-  ])('are refused with %s', async (message, files) => {
-    const folder = folderOf(files)
-    for (const path of [folder, join(folder, '*.parquet')]) await expect(currentParts(path)).rejects.toThrow(message)
+    return dataset
   })
 })
 

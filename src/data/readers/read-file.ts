@@ -1,4 +1,4 @@
-import { basename, dirname, resolve } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import type { Assumption } from '../assumption.ts'
@@ -11,6 +11,7 @@ import { type ReadContext, splitContext } from '../read-context.ts'
 import { remoteKind } from '../remote/remote-source.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { findReader } from './find-reader.ts'
+import { folderFault, folderNotes } from './folder-columns.ts'
 import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
 import type { LibsvmOptions } from './libsvm.ts'
@@ -45,7 +46,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
     const { localCopy, requireQuery } = await import('../remote/local-copy.ts')
     if (query !== undefined) requireKind('readFile', 'query', kinds.text, query)
     requireQuery([path], query, 'query')
-    using copy = await localCopy(path, { ...context, query })
+    using copy = await localCopy(path, { ...context, query, encoding: (ofFile as CsvOptions).encoding })
     // Workers get their rows from this process, because the copy may be gone by then.
     return changeDataset(await readFile(copy.path, ofFile, context), { source: undefined })
   }
@@ -120,7 +121,7 @@ async function readWith<O extends ReadOptions>(
   // If no row was dropped, workers can find their rows by counting lines.
   const { unlabelled, ...strict } = source.options as TableOptions
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
-  const assumed = [...(dataset.assumed ?? []), ...testRowsNote(files ?? []), ...partitionNote(files ?? [], dataset)]
+  const assumed = [...(dataset.assumed ?? []), ...testRowsNote(files ?? []), ...folderNotes(reader.id, files ?? [], dataset, options)]
   const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
   return withOrigin(noted, needsOption ? source : { ...source, options: strict })
 }
@@ -139,7 +140,7 @@ export async function readParts<O extends ReadOptions>(
     throw fileFault({ area: reader.id, path, what, expected: 'one file', got: `${files.length}`, mend })
   }
   return await reader.read(files.length === 1 ? files[0] : path, options, context, parts).catch((error: unknown) => {
-    throw openFault(path, error)
+    throw openFault(path, folderFault(reader.id, files[0], error))
   })
 }
 
@@ -148,14 +149,6 @@ function testRowsNote(files: readonly string[]): Assumption[] {
   const both = trainAndTest(files)
   if (both === undefined) return []
   return [{ kind: 'rows', text: shownText(`${both} are joined, so a model may learn from test rows (use a narrower pattern)`) }]
-}
-
-/** Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. */
-function partitionNote(files: readonly string[], { featureNames = [], targetName }: Dataset): Assumption[] {
-  const folders = new Set(files.flatMap((file) => dirname(file).match(/[^/\\=]+=[^/\\]*/g) ?? []))
-  const keys = Array.from(folders, (folder) => folder.split('=')[0])
-  const varying = new Set(keys.filter((key, at) => keys.indexOf(key) < at && key !== targetName && !featureNames.includes(key)))
-  return Array.from(varying, (key) => ({ kind: 'header', text: `${key} is only in the names of folders, so it is not a column` }))
 }
 
 /** @throws {ConfigError} if `rows` or `skipRows` is not a valid number of rows */

@@ -69,6 +69,8 @@ export interface SelectingOptions extends TableOptions {
   readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
   /** Applies only to a table with column names. */
   readonly needs?: ColumnNeeds
+  /** Columns that are taken from folders such as `year=2024`, if the files lack them. */
+  readonly folderColumns?: readonly string[]
   /** Columns in which an earlier reading found text after the first rows. */
   readonly mixed?: readonly number[]
   /** For a model's rows, whose types are all given: the texts that mark a missing value only in columns of numbers and dates. */

@@ -6,6 +6,27 @@ import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { cacheFolder } from '../../base/files/search-path.ts'
 import { unwritable } from '../files/download.ts'
+import type { ReadContext } from '../read-context.ts'
+import { findReader } from '../readers/find-reader.ts'
+
+/** Dispose it after use. A copy with an ETag stays in the cache, and any other is removed. */
+export interface LocalCopy extends Disposable {
+  /** A file, a folder or a pattern. */
+  readonly path: string
+  /** For S3: the local folder that stands for the bucket. */
+  readonly bucket?: string
+}
+
+export interface CopyOptions extends ReadContext {
+  /** The SQL whose result is the table, for PostgreSQL. */
+  readonly query?: string | undefined
+  /** Whether the result must have the bytes that tutti 0.4.0 wrote, so that its runs resume. */
+  readonly isUntyped?: boolean | undefined
+  /** Selects the files of a folder on S3 by their relative names (default: the parts of a table). */
+  readonly only?: RegExp
+  /** The encoding that the user has named. It overrides the charset of a web server. */
+  readonly encoding?: string | undefined
+}
 
 export const cacheVariable = 'XDG_CACHE_HOME'
 
@@ -14,11 +35,18 @@ export const shortHash = (text: string): string => createHash('sha256').update(t
 /** The folder with the cached versions of an address. */
 export const versionsOf = (address: string): string => join(cacheFolder(), 'remote', shortHash(address))
 
-/** The names of the complete versions in such a folder. */
-export const listVersions = (dir: string): string[] => (existsSync(dir) ? readdirSync(dir).filter((name) => name.startsWith('v-')) : [])
+/** Releases up to 0.4.0 used `v-`. Their copies may lack rows, so they are replaced. */
+const versionMark = 'v2-'
+
+export const versionFolder = (dir: string, version: string): string => join(dir, versionMark + version)
+
+/** The complete versions in such a folder. */
+export function listVersions(dir: string): string[] {
+  return (existsSync(dir) ? readdirSync(dir) : []).flatMap((name) => (name.startsWith(versionMark) ? name.slice(versionMark.length) : []))
+}
 
 /** A folder that only its owner can read. It is removed when it is disposed or when the process ends, even after `kill -9`. */
-export class CopyFolder implements Disposable {
+class CopyFolder implements Disposable {
   readonly path: string
   readonly #remover: ReturnType<typeof spawn>
 
@@ -40,16 +68,44 @@ export class CopyFolder implements Disposable {
   keepAs(version: string): void {
     const parent = dirname(this.path)
     try {
-      renameSync(this.path, join(parent, version))
+      renameSync(this.path, versionFolder(parent, version))
     } catch (error) {
       // Another process may have fetched the same version.
-      if (!existsSync(join(parent, version))) throw error
+      if (!existsSync(versionFolder(parent, version))) throw error
     }
-    for (const name of listVersions(parent)) if (name !== version) rmSync(join(parent, name), { recursive: true, force: true })
+    for (const name of readdirSync(parent))
+      if (/^v\d*-/.test(name) && name !== versionMark + version) rmSync(join(parent, name), { recursive: true, force: true })
   }
 
   [Symbol.dispose](): void {
     rmSync(this.path, { recursive: true, force: true })
     this.#remover.stdin?.destroy()
   }
+}
+
+/** `fill` returns the copy, and its version if it may be cached. */
+export async function inNewFolder(
+  parent: string,
+  movedBy: string,
+  fill: (folder: CopyFolder) => Promise<{ readonly path: string; readonly version?: string | undefined }>,
+): Promise<LocalCopy> {
+  const folder = new CopyFolder(parent, movedBy)
+  try {
+    const { path, version } = await fill(folder)
+    if (version !== undefined) folder.keepAs(version)
+    const kept = version === undefined ? path : path.replace(folder.path, () => versionFolder(parent, version))
+    return { path: kept, [Symbol.dispose]: () => folder[Symbol.dispose]() }
+  } catch (error) {
+    folder[Symbol.dispose]()
+    throw error
+  }
+}
+
+/** Some commands choose the reader by the name, so a file without a known ending gets that of its content. */
+export async function withEnding(path: string): Promise<string> {
+  if (/\.[a-z]\w*$/i.test(path) && !/\.(php|aspx?|jsp|cgi)$/i.test(path)) return path
+  const reader = await findReader(path).catch(() => undefined)
+  const named = path + (reader?.extensions[0] ?? '')
+  renameSync(path, named)
+  return named
 }

@@ -4,6 +4,7 @@ import { unescape as unescaped } from 'node:querystring'
 import { ConfigError } from '../../base/errors.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { wildcard } from '../files/path-pattern.ts'
 
 /** SQLAlchemy adds the name of its driver to the scheme. */
 const patterns = { stdin: /^-$/, http: /^https?:\/\//i, s3: /^s3a?:\/\//i, postgres: /^postgres(ql)?(\+\w+)?:\/\//i }
@@ -63,9 +64,8 @@ export function portableSource(source: string): string {
 /** A short name that is safe for a local file, such as `churn.parquet`. For a pattern, it is the last name without wildcards. */
 export function remoteName(source: string): string {
   if (source === '-') return 'stdin'
-  const names = shownAddress(source)
-    .replace(/^[^/]*\/\/|[*#].*/g, '')
-    .split('/')
-  const name = (source.includes('*') ? names.slice(0, -1) : names).findLast((each) => each !== '') ?? ''
+  const [plain, ...rest] = shownAddress(source).split(remoteKind(source) === 's3' ? wildcard : '*')
+  const names = plain.replace(/^[^/]*\/\/|#.*/g, '').split('/')
+  const name = (rest.length > 0 ? names.slice(0, -1) : names).findLast((each) => each !== '') ?? ''
   return name.replaceAll(/%[\da-f]{2}|[^\p{L}\p{N}_.-]|^\./giu, '_').slice(-100) || 'table'
 }

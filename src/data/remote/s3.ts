@@ -1,113 +1,104 @@
-/** Lists, reads and writes the objects at an `s3://` address. The usual `AWS_…` variables and files supply the keys and the endpoint. */
-import { createWriteStream, mkdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+/** Lists, reads and writes the objects of the bucket of an `s3://` address. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join, posix } from 'node:path'
 import type { Readable } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
 import type { S3 } from '@aws-sdk/client-s3'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadS3 } from '../../base/memory/optional-packages.ts'
 import { shownText } from '../../base/text/fault-text.ts'
-import { certificateFix, isCertificateFault, unwritable } from '../files/download.ts'
-import { namePattern } from '../files/part-files.ts'
+import { unwritable } from '../files/download.ts'
+import { type FilePiece, isDiskError, receiveFile, spanOf } from '../files/receive-file.ts'
+import { certificateFix, isCertificateFault, statusText, TransferFault } from '../files/request.ts'
 import type { ReadContext } from '../read-context.ts'
 import { cacheVariable } from './copy-folder.ts'
+import { mostAttempts, s3Client, statusOf } from './s3-client.ts'
 
 export interface StoredObject {
-  /** The rest of its key after the folder. It is empty if the address names the object itself. */
-  readonly name: string
+  readonly key: string
   readonly etag: string | undefined
   readonly sizeBytes: number
 }
 
-const timeouts = { connectionTimeout: 30_000, socketTimeout: 30_000 }
-/** The SDK repeats a request, but not a download that breaks after its start. */
-const downloadAttempts = 3
+/** The store refuses a write unless the object has this ETag, or unless there is none yet. */
+export type WriteCondition = { readonly IfMatch?: string; readonly IfNoneMatch?: '*' }
+
 const parallelDownloads = 8
 /** S3 takes at most 10,000 parts, and each but the last must have 5 MiB. */
 const partBytesFor = (sizeBytes: number): number => Math.max(5 * 2 ** 20, Math.ceil(sizeBytes / 9000))
 
+/** The start of all keys in a folder. A listing of `sales` alone would include `sales-old/`. */
+export const prefixOf = (folder: string): string => folder && `${folder}/`
+
+/** The prefixes of all folders above a key, from the bucket on. */
+export const prefixesAbove = (key: string): string[] => ['', ...Array.from(key.matchAll(/\//g), ({ index }) => key.slice(0, index + 1))]
+
+/** Whether a method of {@link S3Place} has failed with one of these statuses. */
+export const hasStatus = (error: unknown, ...statuses: number[]): boolean =>
+  error instanceof DataError && statuses.includes(error.details['status'] as number)
+
+/** Its methods take whole keys. They throw a {@link DataError} with the reason of the store. */
 export class S3Place implements Disposable {
-  readonly #address: string
+  readonly address: string
+  readonly bucket: string
+  /** The key of the address, without its final slash. */
+  readonly key: string
   readonly #client: S3
-  readonly #bucket: string
-  /** The key without its final slash, and without the names from the first wildcard on. */
-  readonly #key: string
-  readonly #pattern: string | undefined
   readonly #sending: { readonly abortSignal?: AbortSignal }
 
   static async open(address: string, signal?: AbortSignal): Promise<S3Place> {
-    const [, bucket, key = ''] = /^\w+:\/\/([\w.-]+)(?:\/(.*))?$/s.exec(address) ?? []
+    const [, bucket, key = ''] = /^\w+:\/\/(\w[\w.-]*)(?:\/(.*))?$/s.exec(address) ?? []
     if (bucket === undefined)
       throw new ConfigError('s3: the address cannot be read — expected s3://BUCKET/KEY (put keys and the endpoint into AWS_… variables)')
-    const { S3 } = await loadS3()
-    const hasEndpoint = Boolean(process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'])
-    const probe = new S3({})
-    const [region, credentials] = await Promise.allSettled([probe.config.region(), probe.config.credentials()])
-    const isAnonymous = credentials.status === 'rejected' && /from any providers/.test(String(credentials.reason))
-    const client = new S3({
-      region: region.status === 'fulfilled' ? region.value : process.env['AWS_DEFAULT_REGION'] || 'us-east-1',
-      followRegionRedirects: true,
-      requestHandler: timeouts,
-      // Many other stores reject the checksums that the SDK adds by default.
-      ...(hasEndpoint && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
-      // A public bucket can be read without keys.
-      ...(isAnonymous && { credentials: { accessKeyId: '', secretAccessKey: '' }, signer: { sign: (plain) => Promise.resolve(plain) } }),
-    })
-    return new S3Place(address, client, bucket, key, signal)
+    return new S3Place(address, await s3Client(signal), bucket, key, signal)
   }
 
   private constructor(address: string, client: S3, bucket: string, key: string, signal: AbortSignal | undefined) {
-    const [, plain, pattern] = /^(?:([^*]*)\/)?([^/]*\*.*)$/s.exec(key) ?? [key, key]
-    this.#address = address
+    this.address = address
+    this.bucket = bucket
+    this.key = key.replace(/\/+$/, '')
     this.#client = client
-    this.#bucket = bucket
-    this.#key = (plain ?? '').replace(/\/+$/, '')
-    this.#pattern = pattern
     this.#sending = signal ? { abortSignal: signal } : {}
   }
 
-  /** The object of this key, or else those in its folder. A listing of `sales` alone would include `sales-old/`. */
-  async find(): Promise<StoredObject[]> {
-    const mayBeFile = this.#key !== '' && this.#pattern === undefined && !this.#address.endsWith('/')
-    // The listing gives the reason for a failure, which a response to HEAD lacks.
-    const head = () => this.#client.headObject(this.#at(''), this.#sending).catch(unlessRefused)
-    const found = mayBeFile ? await this.#try('read', head) : undefined
-    if (found?.ContentLength) return [{ name: '', etag: found.ETag, sizeBytes: found.ContentLength }]
-    const all = await this.list()
-    return this.#pattern === undefined ? all : all.filter(({ name }) => matches(this.#pattern!.split('/'), name.split('/')))
+  async head(key: string): Promise<StoredObject> {
+    const { ETag, ContentLength = 0 } = await this.#try('GetObject', () => this.#client.headObject(this.#at(key), this.#sending))
+    return { key, etag: ETag, sizeBytes: ContentLength }
   }
 
-  /** All objects in the folder of this key, without the empty ones that stand for folders. */
-  async list(): Promise<StoredObject[]> {
+  /** The objects whose keys start with a text, without those that stand for folders. */
+  async list(Prefix: string, { hasSubfolders = true } = {}): Promise<StoredObject[]> {
     const objects: StoredObject[] = []
-    const Prefix = this.#key && `${this.#key}/`
     let ContinuationToken: string | undefined
     do {
-      const request = { Bucket: this.#bucket, Prefix, ContinuationToken }
-      const page = await this.#try('read', () => this.#client.listObjectsV2(request, this.#sending))
-      for (const { Key = '', ETag, Size = 0 } of page.Contents ?? [])
-        if (!Key.endsWith('/')) objects.push({ name: Key.slice(Prefix.length), etag: ETag, sizeBytes: Size })
+      const request = { Bucket: this.bucket, Prefix, ContinuationToken, Delimiter: hasSubfolders ? undefined : '/' }
+      const page = await this.#try('ListBucket', () => this.#client.listObjectsV2(request, this.#sending))
+      for (const { Key = '', ETag, Size = 0 } of page.Contents ?? []) objects.push({ key: Key, etag: ETag, sizeBytes: Size })
       ContinuationToken = page.NextContinuationToken
     } while (ContinuationToken)
-    const folders = new Set(objects.map(({ name }) => dirname(name)))
-    return objects.filter(({ name }) => !folders.has(name))
+    const folders = new Set(objects.flatMap(({ key }) => prefixesAbove(key)))
+    return objects.filter(({ key }) => !key.endsWith('/') && !folders.has(`${key}/`))
   }
 
-  /** Writes each object to its name below `path`. @throws {DataError} also if an object has changed since it was listed */
-  async download(objects: readonly StoredObject[], path: string, onProgress?: ReadContext['onProgress']): Promise<void> {
-    const outside = objects.find(({ name }) => name.split(/[/\\]/).includes('..'))
-    if (outside)
-      throw new DataError(shownText(`s3: ${this.#address} cannot be read — the key ${outside.name} leaves its folder (rename it)`))
+  /** The path for a key or for its end, below a local folder. */
+  pathIn(dir: string, key: string): string {
+    if (!key.split(/[/\\]/).includes('..')) return join(dir, key)
+    throw new DataError(shownText(`s3: ${this.address} cannot be read — the key ${key} leaves its folder (rename it)`))
+  }
+
+  /** It fails if an object has changed since it was listed. */
+  async download(objects: readonly StoredObject[], pathOf: (key: string) => string, onProgress?: ReadContext['onProgress']): Promise<void> {
     const total = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     const waiting = objects.toReversed()
     let done = 0
     const work = async (): Promise<void> => {
       for (let object = waiting.pop(); object; object = waiting.pop()) {
-        const { name } = object
-        await this.#fetch(object, join(path, name), (bytes) => {
-          done += bytes
-          onProgress?.({ phase: 'download', name, done: Math.min(done, total), total, unit: 'bytes' })
+        const name = posix.basename(object.key)
+        let counted = 0
+        await this.#fetch(object, pathOf(object.key), (bytes) => {
+          done += bytes - counted
+          counted = bytes
+          onProgress?.({ phase: 'download', name, done, total, unit: 'bytes' })
         })
       }
     }
@@ -116,72 +107,83 @@ export class S3Place implements Disposable {
     for (const each of ended) if (each.status === 'rejected') throw each.reason
   }
 
-  async upload(name: string, body: Readable | Uint8Array, sizeBytes: number): Promise<void> {
+  /** @returns the new ETag */
+  async upload(key: string, body: Readable | Uint8Array, sizeBytes: number, condition?: WriteCondition): Promise<string | undefined> {
     const { Upload } = await loadS3()
-    const upload = { client: this.#client, params: { ...this.#at(name), Body: body }, partSize: partBytesFor(sizeBytes) }
-    await this.#try('written', () => new Upload(upload).done())
+    const upload = { client: this.#client, params: { ...this.#at(key), ...condition, Body: body }, partSize: partBytesFor(sizeBytes) }
+    return (await this.#try('PutObject', () => new Upload(upload).done())).ETag
   }
 
-  async remove(name: string): Promise<void> {
-    await this.#try('written', () => this.#client.deleteObject(this.#at(name), this.#sending))
+  async remove(key: string): Promise<void> {
+    await this.#try('DeleteObject', () => this.#client.deleteObject(this.#at(key), this.#sending))
+  }
+
+  /** Removes the parts of unfinished uploads, which no listing of objects shows. */
+  async abortUploads(Prefix: string): Promise<void> {
+    await this.#try('AbortMultipartUpload', async () => {
+      const { Uploads = [] } = await this.#client.listMultipartUploads({ Bucket: this.bucket, Prefix }, this.#sending)
+      for (const { Key = '', UploadId } of Uploads)
+        if (Key.startsWith(Prefix)) await this.#client.abortMultipartUpload({ ...this.#at(Key), UploadId }, this.#sending)
+    })
   }
 
   [Symbol.dispose](): void {
     this.#client.destroy()
   }
 
-  #at(name: string): { readonly Bucket: string; readonly Key: string } {
-    return { Bucket: this.#bucket, Key: [this.#key, name].filter((part) => part !== '').join('/') }
+  #at(Key: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.bucket, Key }
   }
 
-  async #fetch({ name, etag }: StoredObject, file: string, onBytes: (bytes: number) => void): Promise<void> {
-    await this.#try('read', async () => {
+  /** The SDK repeats a request, but not a download that breaks after its start. */
+  async #fetch({ key, etag, sizeBytes }: StoredObject, file: string, onBytes: (done: number) => void): Promise<void> {
+    const { abortSignal: signal } = this.#sending
+    const ask = async (from: number): Promise<FilePiece> => {
+      const request = { ...this.#at(key), IfMatch: etag, Range: from > 0 && from < sizeBytes ? `bytes=${from}-` : undefined }
+      const { Body, ETag, ContentRange, ContentLength = sizeBytes } = await this.#client.getObject(request, this.#sending)
+      return { ...spanOf(ContentRange, ContentLength), body: Body as Readable, version: ETag }
+    }
+    await this.#try('GetObject', async () => {
       mkdirSync(dirname(file), { recursive: true })
-      for (let attempt = 1; ; attempt++) {
-        const body = (await this.#client.getObject({ ...this.#at(name), IfMatch: etag }, this.#sending)).Body as Readable
-        try {
-          const written = pipeline(body, createWriteStream(file))
-          body.on('data', (piece: Buffer) => onBytes(piece.length))
-          return await written
-        } catch (error) {
-          const { syscall = '' } = error as NodeJS.ErrnoException
-          if (['open', 'write'].includes(syscall)) throw unwritable(file, 'written', error as NodeJS.ErrnoException, cacheVariable)
-          if (attempt === downloadAttempts) throw error
-        }
-      }
+      writeFileSync(file, '')
+      const patience = { retries: mostAttempts() - 1, retryDelayMs: 250, ...(signal && { signal }) }
+      if (sizeBytes > 0) await receiveFile(file, ask, { ...patience, isFixed: false, onBytes })
     })
   }
 
-  async #try<Result>(verb: 'read' | 'written', work: () => Promise<Result>): Promise<Result> {
+  /** @param right - The name of the right that the work needs */
+  async #try<Result>(right: string, work: () => Promise<Result>): Promise<Result> {
     try {
       return await work()
     } catch (error) {
-      throwIfAborted(this.#sending.abortSignal, `s3: ${this.#address}`)
+      throwIfAborted(this.#sending.abortSignal, `s3: ${this.address}`)
       if (error instanceof TuttiError) throw error
-      const { name, message, code } = error as NodeJS.ErrnoException
-      const reason = [code ?? name, message.split('\n')[0]].join(': ')
-      const fix = isCertificateFault(code ?? '') ? certificateFix : (fixes[statusOf(error)] ?? fixes[0])
-      throw new DataError(shownText(`s3: ${this.#address} cannot be ${verb} — ${reason} (${fix})`))
+      if (isDiskError(error)) throw unwritable(error.path ?? `the copy of ${this.address}`, 'written', error, cacheVariable)
+      const what = /^(Get|List)/.test(right) ? 'cannot be read' : right === 'PutObject' ? 'cannot be written' : 'does not allow deleting'
+      const text = `s3: ${this.address} ${what} — ${reasonOf(error as Error)} (${fixFor(error as Error, right)})`
+      throw new DataError(shownText(text), { status: statusOf(error) })
     }
   }
 }
 
-const fixes: Readonly<Record<number, string>> = {
-  0: 'check the network and AWS_ENDPOINT_URL',
-  403: 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, and their rights',
-  404: 'check the name of the bucket',
-  412: 'a file has changed during the download; try again',
+function reasonOf(error: NodeJS.ErrnoException): string {
+  if (error instanceof TransferFault) return error.message
+  // The answer to HEAD has no text, and that of a proxy has none that the SDK understands.
+  if (statusOf(error) >= 300 && !(error as { Code?: string }).Code) return statusText(statusOf(error))
+  return `${error.code ?? error.name}: ${error.message.split('\n')[0]}`
 }
 
-const statusOf = (error: unknown): number => (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0
-
-function unlessRefused(error: unknown): undefined {
-  if (statusOf(error) < 400) throw error
-}
-
-/** Whether the names of a key fit those of a pattern. As on a disk, a folder that fits includes all files below it. */
-function matches([first, ...rest]: readonly string[], names: readonly string[]): boolean {
-  if (first === undefined) return true
-  if (first === '**') return names.some((_, at) => matches(rest, names.slice(at)))
-  return names.length > 0 && namePattern(first).test(names[0]) && matches(rest, names.slice(1))
+function fixFor(error: NodeJS.ErrnoException, right: string): string {
+  const [{ name, code = '' }, status] = [error, statusOf(error)]
+  const keys = 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE'
+  if (isCertificateFault(code)) return certificateFix
+  if (name === 'InvalidObjectState') return 'the object is archived, so restore it first'
+  if (name === 'RequestTimeTooSkewed') return 'set the clock of this machine'
+  if (/Token|Signature|AccessKey|Credentials/.test(name)) return keys
+  if (/Quota|StorageFull/.test(name)) return 'free some space in the store'
+  if (name === 'NoSuchKey' || status === 412) return 'a file has changed meanwhile; try again'
+  if (status === 401 || status === 403) return `${keys}, and their right s3:${right}`
+  if (status === 404) return 'check the name of the bucket'
+  if (status >= 500 || status === 429) return 'the store is busy or down; try again later'
+  return status >= 300 ? 'check the settings of the bucket, AWS_REGION and AWS_ENDPOINT_URL' : 'check the network and AWS_ENDPOINT_URL'
 }

@@ -2,27 +2,18 @@
  * Keeps a run folder on S3. The run writes to a local folder, whose changes are uploaded in the background. At any moment, the uploaded
  * files can be resumed: `latest.json` follows the files that it lists, and older files are removed only after it.
  */
-import {
-  closeSync,
-  createReadStream,
-  fstatSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  rmSync,
-  type Stats,
-  statSync,
-} from 'node:fs'
+import { closeSync, fstatSync, mkdirSync, mkdtempSync, openSync, readdirSync, readSync, rmSync, type Stats, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import { ConfigError, errorToJSON, StorageError } from '../../base/errors.ts'
 import { isTemporary } from '../../base/files/replace-file.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { remoteName } from '../../data/remote/remote-source.ts'
-import { S3Place } from '../../data/remote/s3.ts'
+import { hasStatus, prefixOf, S3Place } from '../../data/remote/s3.ts'
 import { lockFile } from './folder-lock.ts'
+import { claimFile, RemoteWriter } from './remote-writer.ts'
 import { runFileNames } from './run-folder.ts'
 
 const lookEveryMs = 500
@@ -44,7 +35,10 @@ export interface RemoteFolderOptions extends ReadContext {
 export class RemoteFolder {
   /** The local folder. */
   readonly dir: string
+  /** Aborted when another run has taken over the folder. */
+  readonly lost: AbortSignal
   readonly #place: S3Place
+  readonly #writer: RemoteWriter
   readonly #warn: (text: string) => void
   /** The stamp of each file at the time of its upload. */
   readonly #uploaded: Map<string, string>
@@ -55,26 +49,34 @@ export class RemoteFolder {
   static async open(address: string, { mayExist, onWarning, onProgress }: RemoteFolderOptions): Promise<RemoteFolder> {
     if (address.includes('*')) throw new ConfigError(`out: ${address} is a pattern — expected the name of one folder`)
     const place = await S3Place.open(address)
-    const objects = (await place.list()).filter(({ name }) => !isTemporary(name))
-    if (objects.length > 0 && !objects.some(({ name }) => marks.includes(name.split('/')[0]!)))
-      throw new ConfigError(`out: ${address} has files that are not those of a run — expected a new folder (choose another --out)`)
-    if (objects.length > 0 && !mayExist)
-      throw new ConfigError(`out: ${address} contains a run — expected a new folder (use --resume, another --out, or --force)`)
-    await place.upload(probeName, new Uint8Array(0), 0)
-    await place.remove(probeName)
+    const writer = new RemoteWriter(place, onWarning)
+    requireUsable(address, [...(await writer.list()).keys()], mayExist)
     mkdirSync(join(cacheFolder(), 'runs'), { recursive: true })
+    await writer.claim()
     const parent = mkdtempSync(join(cacheFolder(), 'runs', 's3-'))
     const dir = join(parent, remoteName(address))
-    await place.download(objects, dir, onProgress).catch((error: unknown) => {
+    async function download(): Promise<void> {
+      const objects = new Map([...(await writer.list())].filter(([name]) => name !== claimFile && !isTemporary(name)))
+      requireUsable(address, [...objects.keys()], mayExist)
+      rmSync(dir, { recursive: true, force: true })
+      await place.download([...objects.values()], (key) => place.pathIn(dir, key.slice(prefixOf(place.key).length)), onProgress)
+    }
+    try {
+      // The previous writer may complete one more change.
+      await download().catch((error: Error) => (hasStatus(error, 404, 412) ? download() : Promise.reject(error)))
+    } catch (error) {
       rmSync(parent, { recursive: true, force: true })
+      await writer.remove(claimFile).catch(() => {})
       throw error
-    })
-    return new RemoteFolder(dir, place, onWarning)
+    }
+    return new RemoteFolder(dir, place, writer, onWarning)
   }
 
-  private constructor(dir: string, place: S3Place, warn: (text: string) => void) {
+  private constructor(dir: string, place: S3Place, writer: RemoteWriter, warn: (text: string) => void) {
     this.dir = dir
+    this.lost = writer.lost
     this.#place = place
+    this.#writer = writer
     this.#warn = warn
     this.#uploaded = stampsIn(dir)
     this.#watching = this.#watch()
@@ -85,9 +87,12 @@ export class RemoteFolder {
     using _ = this.#place
     this.#end.abort()
     await this.#watching
-    await this.#upload().catch((error: unknown) => {
+    try {
+      await this.#upload()
+      await this.#writer.remove(claimFile)
+    } catch (error) {
       throw new StorageError(`${errorToJSON(error).message}; the run is in ${this.dir}`, { dir: this.dir, midRun: true })
-    })
+    }
     rmSync(join(this.dir, '..'), { recursive: true, force: true })
   }
 
@@ -100,6 +105,7 @@ export class RemoteFolder {
         await this.#upload()
         ;[uploadedAt, hasFailed] = [performance.now(), false]
       } catch (error) {
+        if (this.lost.aborted) return
         if (!hasFailed) this.#warn(`${errorToJSON(error).message}; the run continues, and the upload is tried again`)
         hasFailed = true
       }
@@ -110,8 +116,7 @@ export class RemoteFolder {
     const { names, opened } = await this.#openChanged()
     try {
       for (const { name, fd, stats } of opened.sort((a, b) => seals.indexOf(basename(a.name)) - seals.indexOf(basename(b.name)))) {
-        const { size } = stats
-        await this.#place.upload(name, size === 0 ? new Uint8Array(0) : createReadStream('', { fd, end: size - 1, autoClose: false }), size)
+        await this.#writer.write(name, () => (stats.size === 0 ? new Uint8Array(0) : Readable.from(piecesOf(fd, stats.size))), stats.size)
         this.#uploaded.set(name, stampOf(stats))
       }
     } finally {
@@ -119,7 +124,7 @@ export class RemoteFolder {
     }
     for (const name of this.#uploaded.keys()) {
       if (names.has(name)) continue
-      await this.#place.remove(name)
+      await this.#writer.remove(name)
       this.#uploaded.delete(name)
     }
   }
@@ -141,8 +146,25 @@ export class RemoteFolder {
   }
 }
 
-/** Writing it proves the right to write, before the run starts. */
-const probeName = 'probe.0.0.tmp'
+function requireUsable(address: string, all: readonly string[], mayExist: boolean): void {
+  const names = all.filter((name) => !isTemporary(name))
+  const files = names.filter((name) => name !== claimFile)
+  if (files.length > 0 && !files.some((name) => marks.includes(name.split('/')[0]!)))
+    throw new ConfigError(`out: ${address} has files that are not those of a run — expected a new folder (choose another --out)`)
+  if (names.length > 0 && !mayExist)
+    throw new ConfigError(`out: ${address} contains a run — expected a new folder (use --resume, another --out, or --force)`)
+}
+
+/** A stream of `node:fs` would close the file when its upload fails. */
+function* piecesOf(fd: number, sizeBytes: number): Generator<Buffer> {
+  for (let position = 0; position < sizeBytes; ) {
+    const piece = Buffer.allocUnsafe(Math.min(2 ** 18, sizeBytes - position))
+    const bytes = readSync(fd, piece, 0, piece.length, position)
+    if (bytes === 0) return
+    position += bytes
+    yield piece.subarray(0, bytes)
+  }
+}
 
 const stampOf = ({ ino, size, mtimeMs }: Stats): string => `${ino} ${size} ${mtimeMs}`
 

@@ -3,6 +3,7 @@ import { csvColumns } from '../../data/readers/csv-blocks.ts'
 import { csvRecords } from '../../data/readers/csv-records.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
+import { onlyInFolders } from '../../data/readers/folder-columns.ts'
 import { readFile, readNeeded } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
@@ -101,7 +102,8 @@ async function* keptOfFile(
 ): AsyncGenerator<KeptRow> {
   const { options } = await findReader(path)
   if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
-  const names = await columnNames(path, given)
+  const stored = await columnNames(path, given)
+  const names = [...stored, ...onlyInFolders(path, stored, keep)]
   const all = await allColumns(path, given)
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
   const asText = { ...all, keys: [...kept], ignore: names.filter((name) => !kept.has(name)) }

@@ -85,7 +85,10 @@ async function readWhole(
 ): Promise<Dataset> {
   if (!('dates' in (await findReader(path)).options)) return readFile(path, {}, context)
   // The types of training count, so a column of numbers may now be stored as text.
-  const inner = { guessTypes: true, ...(like && { needs: columnNeeds(like, used), markers: markersOf(like) }) }
+  const inner = {
+    guessTypes: true,
+    ...(like && { needs: columnNeeds(like, used), folderColumns: like.columns.map(({ name }) => name), markers: markersOf(like) }),
+  }
   const asText = (columns: readonly (string | number)[]): Promise<Dataset> =>
     readWhole(path, like, used, { ...options, text: [...(options.text ?? []), ...columns] }, context)
   const dataset = await readNeeded(path, options, inner, context).catch((error: unknown) => {

@@ -10,7 +10,7 @@ import { type IClientOptions, MqttClient } from 'mqtt'
 import { WebSocket } from 'ws'
 import { TransportError } from '../../base/errors.ts'
 import { brief } from '../../base/text/fault-text.ts'
-import { proxyFor } from '../../data/files/request.ts'
+import { proxyFor } from '../../data/files/proxy.ts'
 import { asText, type Contact } from './identity.ts'
 import { pieceBytes, resetPacket } from './session.ts'
 

@@ -17,9 +17,9 @@ export interface TableSource {
 
 /** Reads all columns of a file as features. @throws {DataError} if they have no names, by which sites could match them */
 export async function readTable({ file, read, ...source }: TableSource, signal?: AbortSignal): Promise<Table> {
-  const { query = source.query, ...options }: Pick<TableSource, 'query'> = read ?? {}
+  const { query = source.query, ...options }: { query?: string | undefined; encoding?: string } = read ?? {}
   requireQuery([file], query, 'query')
-  using copy = remoteKind(file) && (await localCopy(file, { query, ...(signal && { signal }) }))
+  using copy = remoteKind(file) && (await localCopy(file, { query, encoding: options.encoding, ...(signal && { signal }) }))
   const path = copy?.path ?? file
   const reader = await findReader(path)
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full' }

@@ -6,6 +6,7 @@ import { ignoresCase, missingTexts } from '../../../data/preprocessing/table.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { amountOf, findPoint, isAmount, numberOf } from '../../../data/readers/number-text.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
+import { onlyInFolders } from '../../../data/readers/folder-columns.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex, missingLabels } from '../../../data/readers/table-columns.ts'
 import { anyCaseFinder, findCategory, truthOf } from '../../../data/spellings.ts'
@@ -33,7 +34,7 @@ export async function readTruth(file: string, model: Answerer, flags: EvaluateFl
     new DataError(faultText(`evaluate: ${basename(file)} has ${what}`, expected, got, fix))
   const features = model.inputs.kind === 'columns' ? model.inputs.like.columns : []
   const classNames = model.classes?.map(String) ?? []
-  const { name, columns, texts } = await readTexts(file, flags, (names) => {
+  const { name, columns, texts } = await readTexts(file, flags, model.target, (names) => {
     const isCalled = (wanted?: string) => (each: string) => each.toLowerCase() === wanted?.toLowerCase()
     const targetName = model.target
     const spare = names.filter((each) => each !== flags.weight && !features.some((column) => isCalled(column.name)(each)))
@@ -90,7 +91,7 @@ function findClass(text: string, classes: readonly string[]): number | undefined
 }
 
 /** The texts of the targets, and then those of the weights. @param choose - Chooses the target from a header if no flag names it */
-async function readTexts(file: string, flags: EvaluateFlags, choose: (names: readonly string[]) => string) {
+async function readTexts(file: string, flags: EvaluateFlags, trained: string | undefined, choose: (names: readonly string[]) => string) {
   const isText = await isSeparatedText(file)
   if (!isText && !('dates' in (await findReader(file)).options)) {
     if ((flags.target ?? flags.weight) !== undefined)
@@ -102,12 +103,16 @@ async function readTexts(file: string, flags: EvaluateFlags, choose: (names: rea
   const found = isText ? await csvColumns(file, options) : (await columnNames(file, options)).map((name, column) => ({ name, column }))
   const names: string[] = []
   for (const { column, name } of found) names[column] = name ?? `column ${column}`
+  const inFolders = isText ? [] : onlyInFolders(file, names, [flags.target ?? trained])
+  names.push(...inFolders)
   const target = flags.target ?? (found[0]?.name === undefined ? 'last' : choose(names))
   const at = columnIndex('--target', target === 'first' ? 0 : target === 'last' ? -1 : target, names.length, Array.from(names, String))
   const places = flags.weight === undefined ? [at] : [at, columnIndex('--weight', flags.weight, names.length, Array.from(names, String))]
   const texts = places.map((): string[] => [])
   // A header may consist of numbers, so a name is safer than a position.
-  const columns = places.map((place) => (names.includes(String(place)) ? names[place]! : String(place)))
+  const columns = places.map((place) =>
+    names.includes(String(place)) || inFolders.includes(names[place]!) ? names[place]! : String(place),
+  )
   for (const [i, column] of columns.entries())
     for await (const row of keptRows(file, [column], options, {})) texts[i]!.push(Object.values(row)[0]!.trim())
   return { name: names[at]!, columns, texts }

@@ -1,13 +1,12 @@
 import { createHash } from 'node:crypto'
 import { createReadStream, readFileSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { setTimeout as pause } from 'node:timers/promises'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { reasonOf, tryDownload } from '../../../data/files/download.ts'
-import { request, retryAfterMs } from '../../../data/files/request.ts'
+import { tryDownload } from '../../../data/files/download.ts'
+import { type Answer, request } from '../../../data/files/request.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
-import { ConfigError, DataError } from '../../../base/errors.ts'
+import { ConfigError, DataError, messageOf } from '../../../base/errors.ts'
 import { isSwitchedOn, tokenFile } from './hub-cache.ts'
 import { isCommit } from './names.ts'
 
@@ -31,9 +30,6 @@ export interface FileFacts extends Content {
 export class HubUnavailable extends Error {}
 
 const maxRedirects = 5
-const retryDelayMs = 500
-/** The number of retries if the hub says when to try again. */
-const invitedRetries = 4
 
 /** Requests the files of one model from the hub at `HF_ENDPOINT`. */
 export class HubClient {
@@ -117,37 +113,28 @@ export class HubClient {
     return new URL(`${this.endpoint.href}${this.repository}/resolve/${encodeURIComponent(revision)}/${path}`)
   }
 
-  /** Sends a HEAD request, and repeats it if the failure may be temporary. */
-  private async head(url: URL, retries = 0): Promise<Response> {
-    const { signal } = this.context
-    const limitMs = timeoutMs('HF_HUB_ETAG_TIMEOUT')
-    const silence = new AbortController()
-    const timer = setTimeout(() => silence.abort(), limitMs)
-    let reason: string
-    let askedMs = 0
+  private async head(url: URL): Promise<Answer> {
     try {
-      const response = await this.follow(url, signal ? AbortSignal.any([signal, silence.signal]) : silence.signal)
-      if (response.status < 500 && response.status !== 408 && response.status !== 429) return response
-      reason = `HTTP ${response.status}`
-      askedMs = retryAfterMs(response)
+      return await this.follow(url)
     } catch (error) {
-      reason = silence.signal.aborted ? `no response for ${limitMs} ms` : reasonOf(error, url.href)
-    } finally {
-      clearTimeout(timer)
+      throwIfAborted(this.context.signal, `data: the download of hf:${this.repository}`)
+      throw new HubUnavailable(`${messageOf(error)} from ${this.endpoint.host}`)
     }
-    throwIfAborted(signal, `data: the download of hf:${this.repository}`)
-    const isLast = askedMs === Infinity || retries >= (askedMs > 0 ? invitedRetries : 1)
-    if (isLast || silence.signal.aborted) throw new HubUnavailable(`${reason} from ${this.endpoint.host}`)
-    await pause(askedMs || retryDelayMs, undefined, signal && { signal }).catch(() => undefined)
-    return this.head(url, retries + 1)
   }
 
   /** Follows redirects up to the response that describes the file. Renamed models and small files are redirected within the hub. */
-  private async follow(start: URL, signal: AbortSignal): Promise<Response> {
+  private async follow(start: URL): Promise<Answer> {
     let url = start
     for (let redirects = 0; redirects <= maxRedirects; redirects++) {
-      const headers = { ...(url.origin === start.origin && this.#headers), 'accept-encoding': 'identity' }
-      const response = await request(url, { method: 'HEAD', headers, redirect: 'manual', signal })
+      const headers = url.origin === start.origin ? this.#headers : {}
+      const response = await request(url, {
+        ...this.context,
+        method: 'HEAD',
+        headers,
+        retries: 1,
+        timeoutMs: timeoutMs('HF_HUB_ETAG_TIMEOUT'),
+      })
+      response.body.resume()
       const location = response.status >= 300 && response.status < 400 ? response.headers.get('location') : null
       if (location === null) return response
       const next = new URL(location, url)
@@ -171,7 +158,6 @@ function endpoint(): URL {
 function authorization(): Record<string, string> {
   const token = process.env['HF_TOKEN']?.trim() || storedToken()
   if (!token) return {}
-  // `fetch` would quote an invalid header in its error.
   if (/^[!-~]+$/.test(token)) return { authorization: `Bearer ${token}` }
   throw new ConfigError(
     faultText('model: HF_TOKEN is malformed', 'one word in ASCII', 'other characters', 'copy the token again, or unset it'),
@@ -188,7 +174,7 @@ function storedToken(): string | undefined {
   }
 }
 
-/** Reads a timeout of huggingface_hub, which is in seconds. `fetch` itself waits five minutes at most. */
+/** Reads a timeout of huggingface_hub, which is in seconds. It is five minutes at most. */
 function timeoutMs(variable: string): number {
   const seconds = Number(process.env[variable])
   return Math.ceil(1000 * (seconds > 0 ? Math.min(seconds, 300) : 30))

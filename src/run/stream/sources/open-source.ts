@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { openFault } from '../../../data/files/file-fault.ts'
-import type { CopyOptions, LocalCopy } from '../../../data/remote/local-copy.ts'
+import { isFile } from '../../../base/files/search-path.ts'
+import type { CopyOptions, LocalCopy } from '../../../data/remote/copy-folder.ts'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
 import { shownAddress } from '../../../base/text/address.ts'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
@@ -48,7 +49,7 @@ export async function openSource(
 
 async function copySource(copy: LocalCopy, name: string, from: FilePosition | undefined, signal: AbortSignal): Promise<Source> {
   try {
-    if ((await stat(copy.path)).isDirectory()) throw new DataError(`stream: cannot read ${name} — expected a file, got a folder`)
+    if (!(await isFile(copy.path))) throw new DataError(`stream: cannot read ${name} — expected a file, got a folder or a pattern`)
     const source = await fileSource(copy.path, from, { follow: false, signal })
     async function close(): Promise<void> {
       using _ = copy

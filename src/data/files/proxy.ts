@@ -1,0 +1,56 @@
+/** Connections that respect the user's proxy. */
+import type { Dispatcher } from 'undici'
+
+const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || '').trim()
+
+/** The open connections, for each setting of the proxy variables. */
+const agents = new Map<string, Dispatcher>()
+
+/** Follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. It does not affect the other requests of the process. */
+export async function proxyAgent(timeoutMs: number): Promise<Dispatcher> {
+  const undici = await import('undici')
+  const connect = { timeout: Math.min(timeoutMs, 10_000) }
+  // An abort does not end the wait for a tunnel, so a silent proxy would keep the process alive.
+  const clientFactory = (proxy: URL, own: object): Dispatcher =>
+    withoutReconnects(new undici.Pool(proxy, { ...own, headersTimeout: timeoutMs }))
+  // `EnvHttpProxyAgent` prints a warning, and its NO_PROXY does not cover subdomains.
+  const factory = (origin: string | URL): Dispatcher => {
+    const uri = proxyFor(new URL(origin))
+    // Many proxies allow tunnels only for https.
+    return uri === undefined ? new undici.Pool(origin, { connect }) : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory })
+  }
+  const setting = [timeoutMs, ...['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map(variable)].join(' ')
+  const dispatcher = agents.get(setting) ?? new undici.Agent({ factory })
+  agents.set(setting, dispatcher)
+  return dispatcher
+}
+
+/** If a proxy closes a tunnel without a response, undici reconnects for ever. An error without its code prevents that. */
+function withoutReconnects(proxy: Dispatcher): Dispatcher {
+  const open = proxy.connect.bind(proxy)
+  const connect = (options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> =>
+    open(options).catch((cause: unknown) => {
+      throw new Error('the proxy opened no tunnel', { cause })
+    })
+  return Object.assign(proxy, { connect })
+}
+
+/** The address of the proxy for a URL, or undefined for a direct connection. */
+export function proxyFor(url: URL): string | undefined {
+  const name = proxyVariable(url)
+  if (name === undefined) return undefined
+  const address = variable(name).includes('://') ? variable(name) : `http://${variable(name)}`
+  if (/^https?:/i.test(address) && URL.canParse(address)) return address
+  // The value is not shown, because it may contain a password.
+  process.emitWarning(`download: ${name} is not used, because it is not an http or https address`, 'TuttiWarning')
+  return undefined
+}
+
+/** The name of the variable that sets a proxy for a URL, if there is one. */
+export function proxyVariable({ protocol, hostname, port }: URL): string | undefined {
+  const [name, usualPort] = protocol === 'https:' ? ['HTTPS_PROXY', 443] : ['HTTP_PROXY', 80]
+  const forms = [hostname, `${hostname}:${port || usualPort}`, hostname.replaceAll(/[[\]]/g, '')]
+  const covers = (entry: string): boolean => entry === '*' || forms.some((form) => `.${form}`.endsWith(entry.replace(/^\*?\.?/, '.')))
+  const exceptions = variable('NO_PROXY').toLowerCase()
+  return variable(name) && !exceptions.split(/[\s,]+/).some(covers) ? name : undefined
+}

@@ -1,0 +1,22 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { parquet } from '../contracts/path-contract.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { tutti } from './run-command.ts'
+
+const home = tempFolder('folder-columns')
+
+it('fits, predicts and evaluates with columns that are only in the names of folders', async () => {
+  const [table, out] = [join(home, 'table'), join(home, 'run')]
+  for (const name of ['land=DE/year=2023', 'land=NA/year=2024']) {
+    mkdirSync(join(table, name), { recursive: true })
+    writeFileSync(join(table, name, 'a.parquet'), parquet(...Array.from({ length: 20 }, (_, row) => row % 3)))
+  }
+  const fitted = await tutti('fit', table, '--target', 'year', '--categorical', 'land', '--estimator', 'logistic-regression', '--out', out)
+  expect(fitted.exitCode, fitted.stderr).toBe(0)
+  const { stdout, stderr } = await tutti('predict', out, table, '--keep', 'land')
+  expect([stdout.match(/DE\W+2023/g)?.length, stdout.match(/NA\W+2024/g)?.length], stdout + stderr).toEqual([20, 20])
+  const judged = await tutti('evaluate', out, table, '--out', join(home, 'scores.html'))
+  expect(judged.stdout, judged.stderr).toMatch(/accuracy\s+1/)
+})
