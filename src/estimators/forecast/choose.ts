@@ -3,18 +3,44 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { DataError } from '../../base/errors.ts'
 import { joinWords } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import type { SpreadOptions } from '../../run/options/spec.ts'
 import { chooseEstimator } from '../workflow/choose-estimator.ts'
+import type { AutofitOptions } from '../workflow/workflow.ts'
+import { wholeOf } from './adjust.ts'
 import { trainingRows } from './features.ts'
-import type { ForecastOptions } from './fit-forecast.ts'
-import { averaged, forecastWith, type Learner, type Member, methods } from './members.ts'
-import type { Frame, Series } from './past.ts'
+import { averaged, forecastWith, type Learner, type Member } from './members.ts'
+import { methods } from './outlook.ts'
+import { type Frame, type Past, pastUntil, type Series } from './past.ts'
 import { type Errors, errorsOf } from './scores.ts'
+import { studyFolds } from './study-folds.ts'
 import type { Fold } from './windows.ts'
 
 /** A row of the leaderboard. */
 export interface Ranked extends Errors {
   readonly name: string
   readonly isChosen: boolean
+}
+
+/** The models to try. All other options go to each fit of a regressor. */
+export interface ContestOptions
+  extends Omit<SpreadOptions, 'out' | 'overwrite' | 'resume'>,
+    Pick<AutofitOptions, 'estimators' | 'set' | 'ensemble' | 'minutes' | 'trials' | 'signal' | 'onEvent'> {
+  readonly estimator?: string | undefined
+}
+
+/** Connects a contest to its run. */
+export interface ContestHooks {
+  /** Called before each fit of a regressor. */
+  onFit(name: string): void
+  /** Returns the result of `work`, or the one that an interrupted run has stored as JSON. */
+  remember<T>(key: string, work: () => Promise<T>): Promise<T>
+}
+
+/** One model or an average, with its forecasts for the windows of the choice. */
+interface Entry {
+  readonly names: string[]
+  readonly paths: number[][]
+  readonly errors: Errors
 }
 
 /** The estimators that are tried by default, with their options. */
@@ -28,28 +54,31 @@ const learners: Readonly<Record<string, object>> = {
 const clearLead = 1.05
 const fewestRows = 20
 
+const isMethod = (name: string): boolean => methods.some((method) => method === name)
+
 /** Fits and compares the models for the series of one table. */
 export class Contest {
   readonly skipped: { readonly name: string; readonly reason: string }[] = []
   readonly #series: readonly Series[]
   readonly #frame: Frame
-  readonly #options: ForecastOptions
-  readonly #onFit: (name: string) => void
+  readonly #options: ContestOptions
+  readonly #hooks: ContestHooks
+  /** The adjusted series up to each cutoff. */
+  readonly #pasts = new Map<number, Past[]>()
   readonly #rows = new Map<number, ReturnType<typeof trainingRows>>()
 
-  constructor(series: readonly Series[], frame: Frame, options: ForecastOptions, onFit: (name: string) => void) {
+  constructor(series: readonly Series[], frame: Frame, options: ContestOptions, hooks: ContestHooks) {
     this.#series = series
     this.#frame = frame
     this.#options = options
-    this.#onFit = onFit
+    this.#hooks = hooks
   }
 
-  /** Fits a model on the values up to the position `cutoff`. */
+  /** Fits a model on the values up to the time `cutoff`, which is Infinity or that of a tested fold. */
   async fit(name: string, cutoff: number): Promise<Member> {
-    if (Object.hasOwn(methods, name)) return { name }
-    this.#onFit(name)
-    const { time, horizon, by, duplicates, estimator, estimators, set, metric, ensemble, minutes, trials, out, overwrite, ...how } =
-      this.#options
+    if (isMethod(name)) return { name }
+    this.#hooks.onFit(name)
+    const { estimator, estimators, set, ensemble, minutes, trials, ...how } = this.#options
     const { x, y } = this.#rowsUpTo(cutoff)
     const chosen = chooseEstimator(name, { rows: y.length } as Dataset, { ...learners[name], ...set }, how.seed)
     if (chosen.task !== 'values') throw new DataError(`forecast: ${name} predicts no values — expected a regressor, such as ridge`)
@@ -64,9 +93,14 @@ export class Contest {
 
   /** Forecasts the windows of each fold with a model that was fitted before them. */
   async backtest(name: string, folds: readonly Fold[]): Promise<number[][]> {
+    const unseen = folds.filter(({ cutoff }) => !this.#pasts.has(cutoff))
+    const studied = await studyFolds(this.#series, unseen, this.#frame, this.#options)
+    for (const [at, pasts] of studied.entries()) this.#pasts.set(unseen[at].cutoff, pasts)
     const paths: number[][][] = []
-    for (const { cutoff, windows } of folds)
-      paths.push(await forecastWith(await this.fit(name, cutoff), windows, this.#frame, this.#options.signal))
+    for (const { cutoff, windows } of folds) {
+      const work = async () => forecastWith(await this.fit(name, cutoff), windows, this.#frame, this.#options.signal)
+      paths.push(await (isMethod(name) ? work() : this.#hooks.remember(`${name} ${cutoff}`, work)))
+    }
     return paths.flat()
   }
 
@@ -77,10 +111,9 @@ export class Contest {
     const deadline = performance.now() + (minutes * 60_000) / 2
     const windows = folds.flatMap((fold) => fold.windows)
     const entry = (names: string[], paths: number[][]) => ({ names, paths, errors: errorsOf(windows, paths, this.#frame) })
-    type Entry = ReturnType<typeof entry>
     const byError = (a: Entry, b: Entry): number => a.errors[metric] - b.errors[metric]
     const singles: Entry[] = []
-    for (const name of Object.keys(methods))
+    for (const name of methods)
       if (name !== 'last value' || this.#frame.seasons.length > 0) singles.push(entry([name], await this.backtest(name, folds)))
     for (const [at, name] of [...new Set(estimators ?? Object.keys(learners))].entries()) {
       if (this.#rowsUpTo(folds[0].cutoff).y.length < fewestRows) this.skipped.push({ name, reason: 'the series are too short or constant' })
@@ -109,7 +142,9 @@ export class Contest {
   }
 
   #rowsUpTo(cutoff: number): ReturnType<typeof trainingRows> {
-    if (!this.#rows.has(cutoff)) this.#rows.set(cutoff, trainingRows(this.#series, cutoff, this.#frame))
+    const whole = (series: Series): Past => ({ ...pastUntil(series, Infinity), values: wholeOf(series, this.#frame).values })
+    if (!this.#rows.has(cutoff))
+      this.#rows.set(cutoff, trainingRows(cutoff === Infinity ? this.#series.map(whole) : this.#pasts.get(cutoff)!, this.#frame))
     return this.#rows.get(cutoff)!
   }
 }

@@ -1,12 +1,15 @@
 /** Prediction intervals from the errors on rolling windows, as in split conformal prediction. */
+import { groupBy } from '../../base/group-by.ts'
+import { sumOf } from '../../base/sums.ts'
 import { normalQuantile } from '../../data/preprocessing/distributions.ts'
-import { floorOf } from './members.ts'
-import { type Frame, hasSeason, meanOver, type Past, usualChange } from './past.ts'
+import { truthOf } from './adjust.ts'
+import { outlookOf, withinBounds } from './outlook.ts'
+import { type Frame, meanOver, type Past, quantileOver } from './past.ts'
 import type { Window } from './windows.ts'
 
-/** Half an interval is the unit of its series × step ^ `growth` × the percentile of its level. */
+/** Half an interval is the unit of its series and step × step ^ `growth` × the percentile of its level. */
 export interface Calibration {
-  /** The unit is the usual change over this many steps. It must be the same for the windows and for later forecasts. */
+  /** In forecasters of version 0.4, the unit is the usual change over this many steps. */
   readonly lag: number
   readonly growth: number
   readonly percentiles: readonly number[]
@@ -15,37 +18,52 @@ export interface Calibration {
 /** The share of the true values that an interval should contain, unless the user chooses another. */
 export const usualLevel = 0.8
 
-/** The size of recent changes. A few values say little about it, so a very short series also gets a share of its last value. */
-function unitOf({ values }: Past, lag: number): number {
-  const change = usualChange(values, lag, Math.max(3 * lag, 56)) || usualChange(values, lag)
-  return change + (values.length < 4 ? Math.abs(values.at(-1)!) / (2 * values.length) : 0)
-}
+/** The width in units if the errors are normal, and as large as those of exponential smoothing in the past. */
+const normalWidth = (percent: number): number => Math.sqrt(Math.PI / 2) * normalQuantile(0.5 + percent / 200)
+/** That width counts like this many errors on windows. */
+const priorCount = 4
 
 /** A width from `count` samples is uncertain itself. This is the ratio of Student's quantile to the normal one, to first order. */
 const widening = (percent: number, count: number): number => 1 + (1 + normalQuantile(0.5 + percent / 200) ** 2) / (4 * count)
 
 /** Learns the widths from the forecasts `paths` for windows that their models had not seen. */
 export function calibrate(windows: readonly Window[], paths: readonly number[][], frame: Frame): Calibration {
-  const [season = 1] = frame.seasons
-  const lag = meanOver(windows.length, (at) => Number(hasSeason(windows[at].values, season))) > 0.9 ? season : 1
   const errors = windows.map((window, at) => {
-    const unit = unitOf(window, lag)
-    return Array.from(window.truth, (value, step) => Math.abs(value - paths[at][step]) / unit)
+    const { units } = outlookOf(window, frame)
+    return Array.from(truthOf(window, frame), (value, step) => Math.abs(value - paths[at][step]) / units[step])
   })
-  // The growth is the slope of the mean error over the step, on logarithmic scales.
-  const logErrors = Array.from({ length: frame.horizon }, (_, step) => Math.log(meanOver(errors.length, (at) => errors[at][step])))
-  const points = logErrors.map((y, step) => ({ x: Math.log(step + 1), y })).filter(({ y }) => Number.isFinite(y))
+  const growth = growthOf(errors, frame.horizon)
+  const scaled = errors.map((own) => own.map((error, step) => error / (step + 1) ** growth))
+  const sorted = Float64Array.from(scaled.flat().filter(Number.isFinite)).sort()
+  const count = independentErrors(windows, paths, frame)
+  const width = (percent: number): number => {
+    const seen = sorted[Math.min(sorted.length, Math.ceil(((sorted.length + 1) * percent) / 100)) - 1] ?? normalWidth(percent)
+    return ((count * seen + priorCount * normalWidth(percent)) / (count + priorCount)) * widening(percent, count + priorCount)
+  }
+  return { lag: 1, growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
+}
+
+/** The slope of the typical error over the step, on logarithmic scales. */
+function growthOf(errors: readonly number[][], horizon: number): number {
+  const typical = Array.from({ length: horizon }, (_, step) => quantileOver(errors.length, usualLevel, (at) => errors[at][step]))
+  const points = typical.map((error, step) => ({ x: Math.log(step + 1), y: Math.log(error) })).filter(({ y }) => Number.isFinite(y))
   const mean = (term: (point: (typeof points)[number]) => number): number => meanOver(points.length, (at) => term(points[at]))
   const centre = mean(({ x }) => x)
-  const growth = Math.max(0, Math.min(1, mean(({ x, y }) => (x - centre) * y) / mean(({ x }) => (x - centre) ** 2))) || 0
-  const scaled = errors.flatMap((own) => own.map((error, step) => error / (step + 1) ** growth))
-  const sorted = Float64Array.from(scaled.filter(Number.isFinite)).sort()
-  const rank = (percent: number): number => Math.min(sorted.length, Math.ceil(((sorted.length + 1) * percent) / 100))
-  // One surprise moves all steps of a window, and often all series. So only periods that do not overlap count as independent.
-  const times = new Set(windows.flatMap(({ origin, truth }) => Array.from(truth, (_, step) => origin + step)))
-  const periods = times.size / windows.reduce((most, { truth }) => Math.max(most, truth.length), 1)
-  const width = (percent: number): number => (sorted[rank(percent) - 1] ?? 0) * widening(percent, periods)
-  return { lag, growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
+  const slope = mean(({ x, y }) => (x - centre) * y) / mean(({ x }) => (x - centre) ** 2)
+  // The units already grow with the step, and a few windows are no reason to correct them.
+  return Math.max(-0.25, Math.min(1, (slope * errors.length) / (errors.length + priorCount))) || 0
+}
+
+/** The number of independent errors that the windows are worth. One surprise may move all steps of a window, and many series. */
+function independentErrors(windows: readonly Window[], paths: readonly number[][], frame: Frame): number {
+  const bySeries = groupBy(windows, ({ series }) => series)
+  const positions = bySeries.map((own) => new Set(own.flatMap(({ origin, truth }) => Array.from(truth, (_, step) => origin + step))))
+  // This is 1 if the signs of the errors are independent, and the number of steps if they are equal.
+  const stepsAlike = meanOver(windows.length, (at) => {
+    const signs = truthOf(windows[at], frame).map((value, step) => Math.sign(value - paths[at][step]) || 0)
+    return sumOf(signs) ** 2 / signs.length
+  })
+  return sumOf(positions.map(({ size }) => size)) / Math.sqrt(bySeries.length) / Math.max(1, stepsAlike)
 }
 
 /** A forecast with its interval. */
@@ -57,9 +75,9 @@ export interface Band {
 
 /** Adds intervals to the forecast after one past. @param level - Rounded up to a whole percentage */
 export function bandsOf(past: Past, path: readonly number[], frame: Frame & Calibration, level = usualLevel): Band[] {
-  const [width, floor] = [unitOf(past, frame.lag) * frame.percentiles[Math.ceil(100 * level - 1e-9)], floorOf(past)]
+  const [outlook, width] = [outlookOf(past, frame), frame.percentiles[Math.ceil(100 * level - 1e-9)]]
   return path.map((forecast, step) => {
-    const half = width * (step + 1) ** frame.growth
-    return { forecast, lower: Math.max(floor, forecast - half), upper: forecast + half }
+    const half = outlook.units[step] * width * (step + 1) ** frame.growth
+    return { forecast, lower: withinBounds(forecast - half, outlook), upper: withinBounds(forecast + half, outlook) }
   })
 }

@@ -2,8 +2,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import { featuresOf } from './features.ts'
+import { type Method, type Outlook, outlookOf, withinBounds } from './outlook.ts'
 import { type Frame, meanOver, type Past } from './past.ts'
-import { smoothing } from './smoothing.ts'
 
 /** A fitted regressor. */
 export interface Learner {
@@ -11,32 +11,19 @@ export interface Learner {
   toBytes(): Uint8Array
 }
 
-/** One of {@link methods}, or the id of an estimator with its fitted model. */
+/** The name of a {@link Method}, or the id of an estimator with its fitted model. */
 export interface Member {
   readonly name: string
   readonly learner?: Learner | undefined
 }
 
-/** Repeats the last known value at the same point of the season. Without one, it repeats the last value. */
-export function seasonalNaive({ values }: Past, { seasons: [season = 1], horizon }: Frame): number[] {
-  return Array.from({ length: horizon }, (_, step) => {
-    let at = values.length - season + (step % season)
-    while (Number.isNaN(values[at])) at -= season
-    return values[at] ?? values.at(-1)
-  })
-}
-
 /** The name of the method that every forecast is compared with. */
 export const baseline = 'seasonal naive'
 
-/** The methods that need only the past of one series. */
-export const methods: Readonly<Record<string, typeof seasonalNaive>> = {
-  [baseline]: seasonalNaive,
-  'last value': (past, frame) => seasonalNaive(past, { ...frame, seasons: [] }),
-  'exponential smoothing': smoothing,
-}
+/** A regressor predicts about this many rows in one call. */
+const batchRows = 2000
 
-/** Forecasts all steps after each past. A series without negative values gets no negative forecast. */
+/** Forecasts all steps after each past, with the effects of known columns and special days, and within the bounds. */
 export async function forecastWith(
   { name, learner }: Member,
   pasts: readonly Past[],
@@ -44,26 +31,39 @@ export async function forecastWith(
   signal?: AbortSignal,
 ): Promise<number[][]> {
   const paths: number[][] = []
-  for (const past of pasts) {
+  const size = Math.ceil(batchRows / frame.horizon)
+  for (let first = 0; first < pasts.length; first += size) {
     // Signals arrive only between turns of the event loop.
     if (signal) await setImmediate()
     throwIfAborted(signal)
-    const path = learner ? await learnedPath(learner, past, frame) : methods[name](past, frame)
-    const floor = floorOf(past)
-    paths.push(path.map((value) => Math.max(floor, value)))
+    const batch = pasts.slice(first, first + size)
+    const outlooks = batch.map((past) => outlookOf(past, frame))
+    const plain = learner ? await learnedPaths(learner, batch, frame) : outlooks.map((outlook) => outlook.paths[name as Method])
+    paths.push(...plain.map((path, at) => withEffects(path, outlooks[at])))
   }
   return paths
 }
 
-async function learnedPath(learner: Learner, past: Past, frame: Frame): Promise<number[]> {
-  const features = featuresOf(past, frame)
-  if (!features) return smoothing(past, frame)
-  const predicted = await learner.predict(Array.from({ length: frame.horizon }, (_, at) => features.row(at + 1)))
-  return Array.from(predicted, (value) => features.level + value * features.scale)
+async function learnedPaths(learner: Learner, pasts: readonly Past[], frame: Frame): Promise<number[][]> {
+  const all = pasts.map((past) => featuresOf({ ...past, values: outlookOf(past, frame).values }, frame))
+  const rows = all.flatMap((features) => (features ? Array.from({ length: frame.horizon }, (_, at) => features.row(at + 1)) : []))
+  const predicted = rows.length > 0 ? await learner.predict(rows) : []
+  let row = 0
+  return all.map((features, at) => {
+    const { paths, trust } = outlookOf(pasts[at], frame)
+    const smoothed = paths['exponential smoothing']
+    if (!features) return smoothed
+    return trust.map((share, step) => share * (features.level + predicted[row++] * features.scale) + (1 - share) * smoothed[step])
+  })
 }
 
-/** The lowest value that a forecast or its interval may have. */
-export const floorOf = ({ values }: Past): number => (values.some((value) => value < 0) ? Number.NEGATIVE_INFINITY : 0)
+/** The last value replaces a forecast that has overflowed. */
+function withEffects(path: readonly number[], outlook: Outlook): number[] {
+  return path.map((value, step) => {
+    const forecast = value * outlook.factors[step] + outlook.shifts[step]
+    return withinBounds(Number.isFinite(forecast) ? forecast : outlook.flat[step], outlook)
+  })
+}
 
 /** Averages the results of {@link forecastWith} for several members. */
 export function averaged(members: readonly number[][][]): number[][] {

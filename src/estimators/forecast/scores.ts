@@ -1,8 +1,9 @@
 import { counted, formatNumber, formatShare } from '../../base/text/format.ts'
-import { textAt } from '../../data/series/timeline.ts'
+import { lastPositionAt, textAt, timeAt } from '../../data/series/timeline.ts'
+import { truthOf } from './adjust.ts'
 import { bandsOf, type Calibration, usualLevel } from './intervals.ts'
-import { methods, seasonalNaive } from './members.ts'
-import { type Frame, meanOver, usualChange } from './past.ts'
+import { outlookOf } from './outlook.ts'
+import { type Frame, meanOver } from './past.ts'
 import type { Window } from './windows.ts'
 
 export const metrics = ['mase', 'mae', 'rmse'] as const
@@ -21,20 +22,34 @@ export interface ForecastScores {
   readonly verdict: { readonly code: 'better' | 'similar' | 'worse'; readonly headline: string; readonly text: string }
 }
 
-/** The mean of a term over all known values of all windows. */
-function meanOfAll(windows: readonly Window[], term: (truth: number, window: number, step: number) => number): number {
-  const terms = windows.flatMap(({ truth }, at) =>
-    Array.from(truth, (value, step) => (Number.isNaN(value) ? value : term(value, at, step))),
-  )
+/** The mean of a term over all values of all windows, except gaps and wild values. */
+function meanOfAll(windows: readonly Window[], frame: Frame, term: (truth: number, window: number, step: number) => number): number {
+  const terms: number[] = []
+  for (const [at, window] of windows.entries()) {
+    const truth = truthOf(window, frame)
+    for (let step = 0; step < truth.length; step++) if (!Number.isNaN(truth[step])) terms.push(term(truth[step], at, step))
+  }
   return meanOver(terms.length, (at) => terms[at])
 }
 
+/** The highest MASE of the baseline in one window, for each season that it looks ahead. */
+const highestMase = 5
+
+/** The divisor of MASE. It has a lower limit, because a series that hardly changed before the window would make up the whole score. */
+function unitOf(window: Window, frame: Frame): number {
+  const [{ change, naive }, truth] = [outlookOf(window, frame), truthOf(window, frame)]
+  const later = meanOver(truth.length, (step) => Math.abs(truth[step] - naive[step]) / Math.ceil((step + 1) / (window.seasons[0] ?? 1)))
+  return change && Math.max(change, later / highestMase)
+}
+
 /** Scores one forecast for each window. Constant pasts have no MASE. If there are no others, it is the MAE. */
-export function errorsOf(windows: readonly Window[], paths: readonly number[][], { seasons }: Frame): Errors {
-  const units = windows.map(({ values }) => usualChange(values, seasons[0], 5000))
-  const mae = meanOfAll(windows, (truth, at, step) => Math.abs(truth - paths[at][step]))
-  const mase = meanOfAll(windows, (truth, at, step) => Math.abs(truth - paths[at][step]) / units[at])
-  const rmse = Math.sqrt(meanOfAll(windows, (truth, at, step) => (truth - paths[at][step]) ** 2))
+export function errorsOf(windows: readonly Window[], paths: readonly number[][], frame: Frame): Errors {
+  const units = windows.map((window) => unitOf(window, frame))
+  const mae = meanOfAll(windows, frame, (truth, at, step) => Math.abs(truth - paths[at][step]))
+  const mase = meanOfAll(windows, frame, (truth, at, step) => Math.abs(truth - paths[at][step]) / units[at])
+  // The squares of very large errors would overflow.
+  const size = 2 ** Math.floor(Math.log2(mae || 1))
+  const rmse = size * Math.sqrt(meanOfAll(windows, frame, (truth, at, step) => ((truth - paths[at][step]) / size) ** 2))
   return { mase: Number.isNaN(mase) ? mae : mase, mae, rmse }
 }
 
@@ -47,6 +62,16 @@ function compared(own: number, other: number): { code: keyof typeof headlines; g
   return { code: Math.abs(gain) < 0.03 ? 'similar' : gain > 0 ? 'better' : 'worse', gain }
 }
 
+/** The first and the last time in the windows, and the number of steps from one to the other. */
+function periodOf(windows: readonly Window[]): { from: string; to: string; steps: number } {
+  const startTime = ({ timeline, origin }: Window): number => timeAt(timeline, origin + 1)
+  const endTime = ({ timeline, origin, truth }: Window): number => timeAt(timeline, origin + truth.length)
+  const first = windows.reduce((a, b) => (startTime(b) < startTime(a) ? b : a))
+  const last = windows.reduce((a, b) => (endTime(b) > endTime(a) ? b : a))
+  const steps = lastPositionAt(first.timeline, endTime(last)) - first.origin
+  return { from: textAt(first.timeline, first.origin + 1), to: textAt(last.timeline, last.origin + last.truth.length), steps }
+}
+
 /** Compares forecasts with the seasonal naive ones and with the last value, and checks their intervals. */
 export function judge(
   windows: readonly Window[],
@@ -54,15 +79,14 @@ export function judge(
   frame: Frame & Calibration,
   metric: keyof Errors,
 ): ForecastScores {
-  const naive = windows.map((window) => seasonalNaive(window, frame))
+  const naive = windows.map((window) => outlookOf(window, frame).naive)
   const [own, baselineScores] = [errorsOf(windows, paths, frame), errorsOf(windows, naive, frame)]
   const bands = windows.map((window, at) => bandsOf(window, paths[at], frame))
-  const coverage = meanOfAll(windows, (truth, at, step) => Number(truth >= bands[at][step].lower && truth <= bands[at][step].upper))
-  const first = windows.reduce((least, { origin }) => Math.min(least, origin + 1), Number.POSITIVE_INFINITY)
-  const last = windows.reduce((most, { origin, truth }) => Math.max(most, origin + truth.length), first)
-  const tested = { windows: windows.length, from: textAt(frame.timeline, first), to: textAt(frame.timeline, last) }
+  const coverage = meanOfAll(windows, frame, (truth, at, step) => Number(truth >= bands[at][step].lower && truth <= bands[at][step].upper))
+  const { from, to, steps } = periodOf(windows)
+  const tested = { windows: windows.length, from, to }
   // For a series without a real season, such as a price, the last value is harder to beat.
-  const flat = windows.map((window) => methods['last value'](window, frame))
+  const flat = windows.map((window) => outlookOf(window, frame).flat)
   const flatScores = errorsOf(windows, flat, frame)
   const isFlatBetter = flatScores[metric] < baselineScores[metric]
   const seasonal = compared(own[metric], baselineScores[metric])
@@ -78,7 +102,7 @@ export function judge(
       Number.isFinite(gain) &&
       `The model's ${metric.toUpperCase()} is ${formatShare(Math.abs(gain))} ${gain > 0 ? 'lower' : 'higher'}${isFlatBetter ? ' than that of the last value' : ''}.`,
     `The ${formatShare(usualLevel)} intervals contained ${formatShare(coverage)} of the true values${coverage < usualLevel - 0.1 ? ', so they were too narrow' : ''}.`,
-    last - first < 2 * frame.horizon && 'The test covers at most two horizons, so these scores are uncertain.',
+    steps <= 2 * frame.horizon && 'The test covers at most two horizons, so these scores are uncertain.',
   ]
   const verdict = { code, headline, text: sentences.filter(Boolean).join(' ') } as const
   return { testScores: { ...own, coverage }, baselineScores, tested, verdict }

@@ -1,5 +1,5 @@
-/** Exponential smoothing of Holt and Winters, with a damped trend. Each series gets the form and the rates with the best corrected AIC. */
-import { type Frame, meanOver, type Past } from './past.ts'
+/** The exponential smoothing of forecasters from version 0.4. Their answers must stay the same, so do not improve it. */
+import { type Frame, meanOver, type Past } from '../past.ts'
 
 /** The first seasonal terms, and whether they are factors instead of summands. */
 interface Season {

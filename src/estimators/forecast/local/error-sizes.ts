@@ -1,0 +1,61 @@
+/** Learns from the errors of exponential smoothing how the noise of a series depends on its level and on the point of its season. */
+import { meanOver, usualChange } from '../past.ts'
+import type { Smoothed } from './smoothing.ts'
+
+/** The expected errors of each future step. */
+export interface ErrorSizes {
+  /** The mean absolute error. */
+  readonly units: number[]
+  /** The noise, as a multiple of the mean noise in the last season. */
+  readonly loudness: number[]
+}
+
+/** @param values - Near 1 in size @param terms - The number of seasonal terms that were fitted to these values */
+export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smoothed, period: number, terms: number): ErrorSizes {
+  const { length } = values
+  const errors = values.map((value, at) => Math.abs(value - predicted[at]))
+  // A forecast that falls towards 0 does not become certain.
+  const least = (at: number): number => (at < length ? 0 : predicted[length - period + ((at - length) % period)] / 2 || 0)
+  const levels = predicted.map((value, at) => Math.max(value, least(at), 0.02))
+  const byLevel = values.some((value) => value < 0) ? levels.fill(1) : likeliestSizes(errors, levels)
+  const factors = seasonFactors(
+    errors.map((error, at) => error / byLevel[at]),
+    period,
+  )
+  const sizes = byLevel.map((size, at) => size * factors[at % period])
+  const recent = (count: number): number => meanOver(Math.min(length, count), (ago) => errors[length - 1 - ago] / sizes[length - 1 - ago])
+  const memories = [Math.max(period, 14), Math.max(3 * period, 56), length]
+  // Errors on the fitted values are too small, most of all in short series.
+  const noise = meanOver(memories.length, (at) => recent(memories[at])) * Math.sqrt(length / Math.max(1, length - terms - 2))
+  const doubt = usualChange(values, terms) / length
+  const usual = meanOver(Math.min(length, period), (ago) => sizes[length - 1 - ago])
+  const future = Array.from(sizes.subarray(length))
+  let variance = 0
+  const units = future.map((size, step) => {
+    variance += step === 0 ? 1 : (alpha * (1 + beta * Math.min(step, 6))) ** 2
+    return size * Math.hypot(noise, doubt / usual) * Math.sqrt(variance)
+  })
+  return { units, loudness: future.map((size) => size / usual) }
+}
+
+/** Errors may be constant, grow with the root of the level as those of counts do, or grow with the level. */
+function likeliestSizes(errors: Float64Array, levels: Float64Array): Float64Array {
+  const logLevel = meanOver(errors.length, (at) => (Number.isNaN(errors[at]) ? Number.NaN : Math.log(levels[at])))
+  const kinds = [levels.map(() => 1), levels.map(Math.sqrt), levels].map((sizes, halves) => {
+    return { sizes, cost: Math.log(meanOver(errors.length, (at) => errors[at] / sizes[at])) + (halves / 2) * logLevel }
+  })
+  return kinds.reduce((a, b) => (b.cost < a.cost ? b : a)).sizes
+}
+
+/** The relative error at each point of the season. Differences that chance explains are shrunk away. */
+function seasonFactors(errors: Float64Array, period: number): number[] {
+  const mean = meanOver(errors.length, (at) => errors[at])
+  const points = Array.from({ length: period }, (_, phase) => {
+    const own: number[] = []
+    for (let at = phase; at < errors.length; at += period) if (!Number.isNaN(errors[at])) own.push(errors[at])
+    const ratio = own.length < 3 ? Number.NaN : meanOver(own.length, (at) => own[at]) / mean
+    return { logarithm: Math.log(Math.max(0.01, ratio)), chance: 1 / (own.length - 1) }
+  })
+  const real = meanOver(period, (phase) => points[phase].logarithm ** 2 - points[phase].chance)
+  return points.map(({ logarithm, chance }) => (real > 0 && Math.exp((logarithm * real) / (real + chance))) || 1)
+}
