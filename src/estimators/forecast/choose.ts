@@ -24,7 +24,7 @@ export interface Ranked extends Errors {
 /** The models to try. All other options go to each fit of a regressor. */
 export interface ContestOptions
   extends Omit<SpreadOptions, 'out' | 'overwrite' | 'resume'>,
-    Pick<AutofitOptions, 'estimators' | 'set' | 'ensemble' | 'minutes' | 'trials' | 'signal' | 'onEvent'> {
+    Pick<AutofitOptions, 'estimators' | 'set' | 'ensemble' | 'minutes' | 'trials' | 'seed' | 'signal' | 'onEvent'> {
   readonly estimator?: string | undefined
 }
 

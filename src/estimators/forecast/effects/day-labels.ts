@@ -7,7 +7,7 @@ export type OpenDay = readonly [previous: number, day: number, next: number]
 
 const labelsByDay = new Map<string, string[]>()
 
-/** The places of a day in its year, its month and its pay period. */
+/** The places of a day in its month and its year. */
 export function dateLabels(openDay: OpenDay): string[] {
   const key = openDay.join()
   if (labelsByDay.size > 50_000) labelsByDay.clear()
@@ -26,7 +26,7 @@ function labelsOf([previous, day, next]: OpenDay): string[] {
     ...(isOutside(previous) ? ['first open day'] : []),
     ...(isOutside(next) ? ['last open day'] : []),
   ]
-  return [...monthly, ...monthly.map((label) => `${label} in month ${month}`), `${day % 14} of 14`, `${day % 28} of 28`]
+  return [...monthly, ...monthly.map((label) => `${label} in month ${month}`)]
 }
 
 /** The label that all holidays share. It serves those that a series has not seen yet. */

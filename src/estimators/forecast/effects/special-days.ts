@@ -61,7 +61,7 @@ function daysOf(past: Past, { factors, shifts }: ColumnEffects, length: number, 
   const stride = isDaily || stepDays(timeline) > 27 ? weekOf(past) : 1
   const plain = values.map((value, at) => (value - shifts[at]) / factors[at])
   // A median that includes the value itself follows a new level at once.
-  const usualAt = (at: number): number => quantileOver(7, 0.5, (week) => plain[at + (week - 3) * stride]) * factors[at] + shifts[at]
+  const usualAt = (at: number): number => quantileOver(9, 0.5, (week) => plain[at + (week - 4) * stride]) * factors[at] + shifts[at]
   const dayAt = (at: number): number => Math.floor(timeAt(timeline, origin - values.length + 1 + at) + 1e-9)
   const first = Math.max(0, values.length - mostSteps)
   const steps = Array.from({ length: length - first }, (_, at) => first + at)
