@@ -63,6 +63,7 @@ export const slowFiles: readonly string[] = [
   'tests/cli/fit-report.test.ts',
   'tests/cli/fit-workers.test.ts',
   'tests/cli/forecast.test.ts',
+  'tests/cli/forecast-business.test.ts',
   'tests/cli/leading-zeros.test.ts',
   'tests/cli/own-table.test.ts',
   'tests/cli/plan.test.ts',

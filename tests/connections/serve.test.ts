@@ -195,6 +195,13 @@ describe('every kind of model answers as tutti predict does', slow, () => {
     expect((await post([])).predictions).toEqual(await predicted(model))
   })
 
+  it('a forecast with the future values of a known column', async () => {
+    const days = Array.from({ length: 32 }, (_, day) => ({ day, price: day % 3, units: day < 30 ? 9.5 - (day % 3) : null }))
+    const table = write('priced.csv', ['day,price,units', ...days.map((row) => Object.values(row))].join('\n'))
+    const model = await made('priced', 'fit', table, '--time', 'day', '--horizon', '2', '--known', 'price', '--trials', '1')
+    await expectSame(model, days.slice(30), [table])
+  })
+
   it.each(['bert', 'distilbert', 'gpt2'])('the text model %s', async (name) => {
     await expectSame(tinyModel(name), [{ text: 'a good film' }], ['--input', 'a good film'], name === 'gpt2' ? ['--tokens', '3'] : [])
   })

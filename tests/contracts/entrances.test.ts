@@ -324,6 +324,12 @@ describe('a forecaster', slow, () => {
     expect(error ? plain(error.message) : notes).toEqual(expected.error ?? expected.notes)
   })
 
+  it('leaves out the only row if it has no value', async () => {
+    const expected = await library([{ shop, day, units: null }])
+    expect(expected.answers).toEqual((await library([])).answers)
+    expect([await served([{ shop, day, units: null }]), await predicted(csv([{ shop, day, units: '' }]))]).toEqual([expected, expected])
+  })
+
   it('reads CSV with names in another letter case, and needs no rows', async () => {
     expect(await predicted(csv(newer.map((row) => ({ SHOP: row.shop, Day: row.day, Units: row.units }))))).toEqual(await library(newer))
     expect(await served([])).toEqual(await library([]))

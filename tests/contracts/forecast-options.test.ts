@@ -37,7 +37,6 @@ const refused = {
   weight: 'at',
   embed: 'a',
   embedColumns: ['shop'],
-  resume: folder,
   system: 'bsp',
   systemOptions: {},
   onProgress: () => {},
@@ -60,6 +59,13 @@ describe('forecasts', slow, () => {
         horizon: { value: 2 },
         by: { value: 'shop' },
         duplicates: { value: 'sum' },
+        step: { value: '2 days' },
+        gaps: { value: 'zero', with: { step: '12 hours' }, same: 'the nights are closed, and regular-series.test.ts has gaps' },
+        known: { value: 'at', rejected: 'needs the future values of at' },
+        holidays: { value: 'DE', with: { time: 'at' }, rejected: 'the times have no holidays' },
+        min: { value: 60 },
+        max: { value: 50 },
+        resume: { value: folder, rejected: 'cannot be resumed' },
         metric: { value: 'rmse' },
         estimator: { value: 'decision-tree' },
         estimators: { value: ['decision-tree'] },
@@ -77,7 +83,12 @@ describe('forecasts', slow, () => {
 
   it.each(['forecast', 'chart'] as const)('use each option of %s', async (method) => {
     const { model } = await fitWith({ by: 'shop' })
-    const cases = { history: { value: sales(52) }, horizon: { value: 1 }, level: { value: 0.95 } }
+    const cases = {
+      history: { value: sales(52) },
+      horizon: { value: 1 },
+      level: { value: 0.95 },
+      future: { value: sales(52), rejected: 'no known columns' },
+    }
     await expectOptionsMatter({ result: (options) => model[method](options), cases })
   })
 
@@ -101,10 +112,10 @@ describe('forecasts', slow, () => {
     writeFileSync(file, ['day,units', ...Array.from({ length: 99 }, (_, day) => `${dayOf(day)},${noisy(day)}`)].join('\n'))
     const endless = ['--estimator', 'gradient-boosting', '--set', 'n-estimators=10000000']
     const command = startCommand(['fit', file, '--time', 'day', '--horizon', '3', '--out', out, ...endless])
-    await expect.poll(() => existsSync(out), { timeout: 30_000 }).toBe(true)
+    await expect.poll(() => existsSync(join(out, 'fit.json')), { timeout: 30_000 }).toBe(true)
     command.child.kill('SIGINT')
     expect(await command.ended).toBe(130)
-    expect(command.stderr()).toContain('tutti: interrupted\n')
+    expect(command.stderr()).toContain(`tutti: interrupted; continue with: tutti fit --resume ${out}\n`)
     expect(existsSync(join(out, 'model.safetensors'))).toBe(false)
   })
 })

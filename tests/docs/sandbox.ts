@@ -61,9 +61,13 @@ function writeTables(): void {
   const baskets = Array.from({ length: 30 }, (_, i) => ['bread', 'butter', 'jam', 'tea'].slice(i % 3, 2 + (i % 4)))
   writeFileSync('baskets.txt', `${baskets.join('\n')}\n`)
   writeFileSync('sales.csv', `order,product\n${baskets.flatMap((items, order) => items.map((item) => [order, item])).join('\n')}\n`)
-  const daily = Array.from({ length: 84 }, (_, day) => `${new Date(day * 864e5).toISOString().slice(0, 10)},north,${day + 9 * (day % 7)}`)
-  writeFileSync('daily-sales.csv', ['day,shop,units', ...daily.slice(0, 70)].join('\n'))
-  writeFileSync('later-sales.csv', ['day,shop,units', ...daily.slice(70)].join('\n'))
+  const daily = Array.from(
+    { length: 84 },
+    (_, day) => `${new Date(day * 864e5).toISOString().slice(0, 10)},north,${4 + (day % 3)},${day + 9 * (day % 7)}`,
+  )
+  writeFileSync('daily-sales.csv', ['day,shop,price,units', ...daily.slice(0, 70)].join('\n'))
+  writeFileSync('later-sales.csv', ['day,shop,price,units', ...daily.slice(70)].join('\n'))
+  writeFileSync('planned-prices.csv', ['day,shop,price', ...daily.slice(70).map((line) => line.replace(/,\d+$/, ''))].join('\n'))
   mkdirSync('sales')
   for (const part of [1, 2]) writeFileSync(`sales/part-${part}.csv.gz`, gzipSync(`price,stock,sold\n${measured.join('\n')}\n`))
   writeFileSync('news.libsvm.gz', gzipSync('1 1:0.5 7:1\n0 2:0.25 3:1\n1 1:1\n'))

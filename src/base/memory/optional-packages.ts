@@ -85,6 +85,16 @@ export async function loadS3() {
   }
 }
 
+/** It is large, and its data has a share-alike licence, so users install it themselves. @throws {BackendError} BACKEND with that command */
+export async function loadHolidays() {
+  try {
+    return (await import('date-holidays')).default
+  } catch (cause) {
+    const text = 'holidays: a package is missing — the calendars are in date-holidays (run npm install date-holidays)'
+    throw new BackendError(text, { package: 'date-holidays' }, cause)
+  }
+}
+
 function missingClient(scheme: string, packages: string, cause: unknown): BackendError {
   const text = `${scheme}: a package is missing — ${scheme}:// addresses need their client (run npm install ${packages})`
   return new BackendError(text, { package: packages.split(' ')[0] }, cause)

@@ -20,6 +20,7 @@ export function withTableFlags(text: string): string {
     .replaceAll("target: 'none'", '--target none')
     .replaceAll(/\btarget(?= names another)|(?<=\(leave out )target(?=\))/g, flagOf)
     .replaceAll(/\bzones: '(utc|local)'/g, '--zones $1')
+    .replaceAll(/\bstep: '(\w+)'/g, '--step $1')
     .replaceAll("dtype: 'float64'", '--dtype float64')
     .replaceAll("dates: 'day' or 'month'", '--dates day or month')
     .replaceAll(/(?<= )(categorical|missingValues)(?=[ ,]|$)/g, flagOf)

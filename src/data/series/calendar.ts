@@ -1,5 +1,5 @@
 import { type DatePart, datePart } from '../dates/date-parts.ts'
-import { daySeconds, timeAt, type Timeline } from './timeline.ts'
+import { stepDays, timeAt, type Timeline } from './timeline.ts'
 
 const scaled = (part: DatePart, largest: number) => (days: number) => datePart(days, part) / largest
 
@@ -16,9 +16,8 @@ const features: readonly (readonly [limit: number, name: string, of: (days: numb
   [360, 'yearCos', scaled('yearCos', 1)],
 ]
 
-/** The calendar features of any position, each from −1 to 1. Years and plain numbers have none. */
-export function calendarOf(timeline: Timeline): { readonly names: string[]; at(position: number): number[] } {
-  const stepDays = { number: Infinity, second: timeline.step / daySeconds, month: timeline.step * 30 }[timeline.unit]
-  const used = features.filter(([limit]) => stepDays < limit)
+/** The calendar features of any position, each from −1 to 1. Years and plain numbers have none. @param like - Its step chooses the features */
+export function calendarOf(timeline: Timeline, like = timeline): { readonly names: string[]; at(position: number): number[] } {
+  const used = features.filter(([limit]) => stepDays(like) < limit)
   return { names: used.map(([, name]) => name), at: (position) => used.map(([, , of]) => of(timeAt(timeline, position))) }
 }

@@ -3,7 +3,9 @@ import { u } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { fromRecords } from '../convert/from-records.ts'
 import { calendarOf } from './calendar.ts'
-import { regularSeries } from './regular-series.ts'
+import { closedDates } from './closed-dates.ts'
+import type { Series } from './points.ts'
+import { regularSeries, type SeriesOptions } from './regular-series.ts'
 import { positionOf, seasonsOf, stepText, textAt, timeAt } from './timeline.ts'
 
 type Times = readonly (string | number)[]
@@ -20,6 +22,18 @@ const day = (count: number): string => hour(24 * count).slice(0, 10)
 const every = (step: number, count: number): number[] => upTo(count).map((i) => i * step)
 const businessDays = (count: number): number[] => upTo(count).filter((i) => i % 7 < 5)
 const openHours = businessDays(21).flatMap((date) => upTo(8).map((i) => 24 * date + 9 + i))
+
+const date = (year: number, month: number, own: number): string => new Date(Date.UTC(year, month, own)).toISOString().slice(0, 10)
+const nextOf = ({ timeline, start, values }: Series, count = 1): string =>
+  upTo(count)
+    .map((i) => textAt(timeline, start + values.length + i))
+    .join(' ')
+
+/** Each row sells 2.5. */
+function shopsOf(shops: readonly Times[], options: Partial<SeriesOptions> = {}) {
+  const rows = shops.flatMap((times, shop) => times.map((time) => ({ shop, time, units: 2.5 })))
+  return regularSeries(fromRecords(rows, { target: 'units', dtype: 'float64' }), { time: 'time', by: 'shop', ...options })
+}
 
 describe('regular series', () => {
   it.each<[string, Times, number[], string]>([
@@ -53,6 +67,21 @@ describe('regular series', () => {
     ['month', ['2024-08-31 00:00+02:00', '2024-09-30 00:00+02:00', '2024-10-31 00:00+01:00'], [12], '2024-11-30 00:00+01:00'],
     ['hour', ['2024-01-01 22:00:00-0330', '2024-01-01 23:00:00-0330'], [24, 168], '2024-01-02 00:00:00-0330'],
     ['hour', ['2024-01-01T22:00:00.000Z', '2024-01-01T23:00:00.000Z'], [24, 168], '2024-01-02T00:00:00.000Z'],
+    ['month', ['Oct-20', 'Nov-20', 'Dec-20'], [12], 'Jan-21'],
+    ['month', ['October 2020', 'November 2020', 'December 2020'], [12], 'January 2021'],
+    ['month', ['10/2020', '11/2020', '12/2020'], [12], '01/2021'],
+    ['month', ['2020M10', '2020M11', '2020M12'], [12], '2021M01'],
+    ['month', ['2024-02-29', '2024-03-29', '2024-04-30', '2024-05-31'], [12], '2024-06-28'],
+    ['month', ['2024-01-19', '2024-02-16', '2024-03-15', '2024-04-19', '2024-05-17'], [12], '2024-06-21'],
+    ['month', upTo(21).map((i) => date(2020 + Math.floor(i / 7), 3 + (i % 7), 1)), [7], '2023-04-01'],
+    ['1/2 month', upTo(96).map((i) => date(2020, i >> 1, i % 2 ? 15 : 1)), [2, 24], '2024-01-01'],
+    ['1/2 month', upTo(27).map((i) => date(2023, (i + 1) >> 1, i % 2 ? 0 : 15)), [2, 24], '2024-02-29'],
+    ['1/5 month', upTo(30).map((i) => date(2023, Math.floor(i / 5), 1 + (i % 5))), [5, 60], '2023-07-01'],
+    ['month', upTo(13).map((i) => date(2019 + Math.floor(i / 3), [0, 3, 8][i % 3], 1)), [3], '2023-04-01'],
+    ['1/3 month', upTo(36).map((i) => date(2023, Math.floor(i / 3), 1 + 10 * (i % 3))), [3, 36], '2024-01-01'],
+    ['business day', upTo(48).flatMap((i) => (i % 8 < 4 ? day(i) : [])), [4], day(48)],
+    ['day', upTo(140).map((i) => minute(1440 * i + (u(1, 0, i, 0) < 0.6 ? 450 : 1260) + (i % 9))), [7, 364], day(140)],
+    ['hour', every(24, 20).flatMap((i) => [hour(i + 8), hour(i + 18)]), [2, 14], hour(488)],
     ['year', ['2021-07-01', '2022-07-01', '2023-07-01'], [], '2024-07-01'],
     ['step', [1952, 1957, 1962], [], '1967'],
     ['step', [0.1, 0.2, 0.3, 0.4], [], '0.5'],
@@ -89,8 +118,66 @@ describe('regular series', () => {
     expect(series.map(({ key, start, values }) => `${key} ${start}: ${values}`)).toEqual(['a 0: 0,10', 'b 1: 20,70'])
   })
 
+  it.each<[string, number[], string]>([
+    ['ISO weeks', upTo(154).map((i) => 202101 + 100 * Math.floor(i / 52) + (i % 52)), '202351 202352 202401'],
+    ['quarters', [20223, 20224, 20231, 20232], '20233 20234 20241'],
+    ['months', [2022.11, 2022.12, ...upTo(10).map((i) => (202301 + i) / 100)], '2023.11 2023.12 2024.01'],
+    ['days of the year', [2023362, 2023363, 2023364], '2023365 2024001 2024002'],
+    ['hours', [2024013120, 2024013121, 2024013122], '2024013123 2024020100 2024020101'],
+    ['spreadsheet', businessDays(18).map((i) => 45_292 + i), '45310 45313 45314'],
+    ['seconds since 1970', upTo(4).map((i) => Date.UTC(2024, i) / 1000), [4, 5, 6].map((i) => Date.UTC(2024, i) / 1000).join(' ')],
+  ])('continues numbers that encode a calendar: %s', (title, times, next) => {
+    const { series, notes } = seriesOf(times)
+    expect([nextOf(series[0], 3), notes]).toEqual([next, [expect.stringContaining(title)]])
+  })
+
+  it.each<[string, (at: number) => object, string]>([
+    ['year,month,day', (i) => ({ year: 2024, month: 1, day: 29 + i }), '2024-02-01'],
+    ['year,month', (i) => ({ year: 2023, month: ['October', 'Nov', 'Dezember'][i] }), '2024-01'],
+    ['year,week', (i) => ({ year: 2023, week: 50 + i }), '2024-W01'],
+    ['year,quarter', (i) => ({ year: 2023, quarter: `Q${2 + i}` }), '2024-Q1'],
+    ['date,hr', (i) => ({ date: day(0), hr: 21 + i }), hour(24)],
+    ['date,clock', (i) => ({ date: day(0), clock: `${21 + i}:00` }), hour(24)],
+  ])('joins the columns %s', (time, partsAt, next) => {
+    const table = fromRecords(
+      upTo(3).map((i) => ({ ...partsAt(i), units: 0.5 })),
+      { dtype: 'float64' },
+    )
+    expect(nextOf(regularSeries(table, { time }).series[0])).toBe(next)
+  })
+
+  it('gives each series its own weekdays and step', () => {
+    const weekly = shopsOf([0, 0, 4].map((first) => every(7, 9).map((i) => day(first + i))))
+    expect(weekly.series.map((each) => nextOf(each))).toEqual([63, 63, 67].map(day))
+    const sixDays = upTo(69).flatMap((i) => (i % 7 < 6 ? day(i) : []))
+    const { series, notes } = shopsOf([...upTo(24).map(() => sixDays), upTo(69).map(day), upTo(8).map((i) => date(2024, i, 5))])
+    expect(series.slice(23).map((each) => nextOf(each))).toEqual([day(70), day(69), '2024-09-05'])
+    expect(notes).toEqual([expect.stringMatching(/own pattern.*: 24, 25$/)])
+  })
+
+  it.each([1, 4])('keeps the first %i days of a new winter, and knows that the summer is closed', (count) => {
+    const [own] = seriesOf(upTo(5).flatMap((year) => upTo(year < 4 ? 90 : count).map((i) => date(2019 + year, 11, 1 + i)))).series
+    expect(nextOf(own)).toBe(date(2023, 11, 1 + count))
+    expect([0, 50, 150].map((step) => closedDates(own)(own.start + own.values.length + step))).toEqual([false, false, true])
+  })
+
+  it('asks for the step of single sales, and sums them', () => {
+    const sales = upTo(24 * 40).map((i) => minute(1440 * Math.floor(i / 40) + 480 + Math.floor(720 * u(1, 0, i, 0))))
+    expect(() => shopsOf([sales], { duplicates: 'sum' })).toThrow("step: 'day'")
+    const [days, weeks] = ['day', 'week'].map((step) => shopsOf([sales], { duplicates: 'sum', step }).series[0])
+    expect([new Set(days.values), nextOf(days)]).toEqual([new Set([100]), day(24)])
+    expect([...weeks.values, nextOf(weeks)]).toEqual([700, 700, 700, expect.closeTo(700), day(28)])
+  })
+
+  it('counts steps without a row as 0 on request, up to the end of the table', () => {
+    const { series } = shopsOf([[0, 3].map(day), upTo(6).map(day)], { gaps: 'zero' })
+    expect([...series[0].values]).toEqual([2.5, 0, 0, 2.5, 0, 0])
+  })
+
   it('says why times are unusable', () => {
     expect(() => seriesOf([1, 2, 3, 1e12, 1e12 + 1, 1e12 + 2])).toThrow('is not regular')
+    expect(() => seriesOf([202251, 202252, 202253, 202301])).toThrow('expected months or ISO weeks, got 202253')
+    expect(() => seriesOf(every(7, 60).map((i) => day(i + Math.floor(3 * u(1, 0, i, 0)))))).toThrow('most rows between two steps')
     expect(() => seriesOf([day(0), day(0)])).toThrow('two different times')
     expect(() => seriesOf([day(0), day(1), 'soon'])).toThrow("got 'soon'")
     expect(() => seriesOf(['2021-W52', '2021-W53'])).toThrow("got '2021-W53'")

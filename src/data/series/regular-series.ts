@@ -1,127 +1,161 @@
-import { DataError } from '../../base/errors.ts'
+/** Sorts the rows of a table into series with equal steps: it finds the grid of each series, and then the times at which it is open. */
+import { isDeepStrictEqual } from 'node:util'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { type Kind, kinds, oneOf, required } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
-import { faultText } from '../../base/text/fault-text.ts'
-import { counted } from '../../base/text/format.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
+import { counted, formatCount } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
-import { textOfDays } from '../dates/day-count.ts'
-import { type Column, tableOf } from '../preprocessing/table.ts'
-import { findTimeline, gapsOf, middleOf } from './find-timeline.ts'
-import { exactColumn, targetValues, timeColumn } from './series-columns.ts'
-import { formatOf } from './time-format.ts'
-import { positionOf, stepText, timeAt, type Timeline } from './timeline.ts'
+import { findGrid, isFar, movedBy, ownGrid } from './find-grid.ts'
+import type { KnownColumn } from './known-columns.ts'
+import { withOpenTimes } from './open-times.ts'
+import { nameOf, type Point, type Series, seriesOf, slotsWithValue } from './points.ts'
+import { targetValues } from './series-columns.ts'
+import { type Group, SeriesRows } from './series-rows.ts'
+import { distinct, gapsOf, modulo, shareOf } from './spacing.ts'
+import { firstUsual, lastUsual } from './stray-times.ts'
+import { timeCodes } from './time-codes.ts'
+import type { TimeColumn } from './time-column.ts'
+import { dateOf, isOpen, parseStep, positionUpTo, stepDays, stepText, type Timeline, timeOfSlot } from './timeline.ts'
 
 /** The columns that make series of a table. */
 export interface SeriesOptions {
-  /** The column with the dates or numbers that order the rows. */
+  /** The column with the dates or numbers that order the rows. Commas join several, such as `year,month,day`. */
   readonly time: string
   /** The columns that identify a series, such as the shop (default: all rows are one series). */
   readonly by?: string | readonly string[] | undefined
-  /** How rows of one series with the same time are combined (default: `mean`). */
+  /** The length of a step, such as `day`, `15 minutes` or `month`, or a number if the times are numbers (default: detected). */
+  readonly step?: string | number | undefined
+  /** How rows of one series in the same step are combined (default: `mean`, with a note). */
   readonly duplicates?: 'mean' | 'sum' | undefined
+  /** The value of an open step without a row (default: `unknown`, but `zero` in a forecast that sums its duplicates). */
+  readonly gaps?: 'unknown' | 'zero' | undefined
 }
 
-/** One value for each step. */
-export interface Series {
-  /** The text of each `by` column. */
-  readonly key: string[]
-  /** The position of the first value. */
-  readonly start: number
-  /** NaN in gaps. The first and the last value are known. */
-  readonly values: Float64Array
-  /** A row of the dataset for each value, or −1 in gaps. */
-  readonly rows: Int32Array
+export const columnNames: Kind = { expected: 'a column name, or a list of them', fits: (value) => [value].flat().every(kinds.text.fits) }
+
+/** The checks of {@link SeriesOptions}. */
+export const seriesChecks = {
+  time: required(kinds.text),
+  by: columnNames,
+  step: {
+    expected: "a length such as hour, day, week, month or '15 minutes', or a number",
+    fits: (step: unknown) => (typeof step === 'string' || typeof step === 'number') && parseStep(step) !== undefined,
+  },
+  duplicates: oneOf('mean', 'sum'),
+  gaps: oneOf('unknown', 'zero'),
 }
 
-/** Series with a common timeline. The notes tell the user about each repair. */
 export interface RegularSeries {
+  /** The timeline of most values. */
   readonly timeline: Timeline
   readonly series: Series[]
+  /** They tell the user about each repair. */
   readonly notes: string[]
 }
+
+type Placed = Group & Readonly<{ timeline: Timeline; points: readonly Point[] }>
 
 /** The most steps that series may have per row. This limits their memory. */
 const maxStepsPerRow = 50
 
-/** Sorts the targets of a table into series with equal steps. New rows for a model need the `timeline` of that model. */
-export function regularSeries(dataset: Dataset, options: SeriesOptions & { readonly timeline?: Timeline | undefined }): RegularSeries {
-  const table = tableOf(dataset)
-  const [given, targets] = [timeColumn(table, options.time), targetValues(dataset)]
-  const example = given.example ?? dataset.assumed?.find((each) => each.example && each.text.includes(`(${given.name})`))?.example
-  const format = options.timeline ? options.timeline.format : example && given.date && formatOf(example, given.date)
-  const time = format ? { ...given, values: given.values.map((days) => days + format.offset) } : given
-  const by = [options.by ?? []].flat().map((name) => exactColumn(table, 'by', name))
-  const notes: string[] = []
-  const note = (rows: readonly number[], text: (count: string) => string): void => {
-    if (rows.length > 0) notes.push(`${text(counted(rows.length, 'row'))}, for example at ${cellText(time, rows[0])}`)
-  }
-  const known = [...time.values.keys()].filter((row) => Number.isFinite(time.values[row] + targets[row]))
-  if (known.length < table.rows) notes.push(`left out ${counted(table.rows - known.length, 'row')} without a time or a value`)
-  known.sort((a, b) => time.values[a] - time.values[b])
-  const groups = groupBy(known, (row) => by.map(({ values }) => values[row]).join())
-  const times = groups.map((rows) => withoutStrays([...new Set(rows.map((row) => time.values[row]))]))
-  const timeline = { ...timelineFor(time, times, options.timeline), ...(format && { format }) }
-  const positions = time.values.map((each) => positionOf(timeline, each))
-  for (const [i, rows] of groups.entries())
-    for (const row of rows) if (time.values[row] < times[i][0] || time.values[row] > times[i].at(-1)!) positions[row] = Number.NaN
-  const isStray = (row: number): boolean => Number.isNaN(positions[row])
-  note(known.filter(isStray), (count) => `left out ${count} outside the usual times`)
-  const kept = groups.map((rows) => rows.filter((row) => !isStray(row))).filter((rows) => rows.length > 0)
-  const lengths = kept.map((rows) => positions[rows.at(-1)!] - positions[rows[0]] + 1)
-  const steps = sumOf(lengths)
-  if (steps === 0 || steps > maxStepsPerRow * known.length + 1000) {
-    const got = `${counted(kept.flat().length, 'row')} in ${counted(steps, 'step')}`
-    const fix = 'correct wrong times, or round the times to hours or days'
-    throw new DataError(faultText(`time: column ${time.name} is not regular`, `a value every ${stepText(timeline)}`, got, fix))
-  }
-  const repeated: number[] = []
-  const series = kept.map((members, i): Series => {
-    const start = positions[members[0]]
-    const [sums, counts, rows] = [new Float64Array(lengths[i]), new Int32Array(lengths[i]), new Int32Array(lengths[i]).fill(-1)]
-    for (const row of members) {
-      const at = positions[row] - start
-      sums[at] += targets[row]
-      rows[at] = row
-      if (++counts[at] > 1) repeated.push(row)
-    }
-    const values = sums.map((sum, at) => (options.duplicates === 'sum' && counts[at] > 0 ? sum : sum / counts[at]))
-    return { key: by.map((column) => cellText(column, members[0])), start, values, rows }
-  })
-  const tolerance = (timeAt(timeline, 1) - timeAt(timeline, 0)) / 8
-  const moved = known.filter((row) => Math.abs(timeAt(timeline, positions[row]) - time.values[row]) > tolerance)
-  note(moved, (count) => `moved ${count} to the nearest ${stepText(timeline)}`)
-  if (!options.duplicates) note(repeated, (count) => `averaged ${count} with others of the same time`)
-  const gaps = steps - kept.flat().length + repeated.length
-  if (gaps > 0) notes.push(`found no value for ${counted(gaps, 'step')} of ${steps.toLocaleString('en')}`)
-  return { timeline, series, notes }
+export function regularSeries(dataset: Dataset, options: SeriesOptions, knownColumns: readonly KnownColumn[] = []): RegularSeries {
+  const rows = new SeriesRows(dataset, targetValues(dataset), { ...options, by: [options.by ?? []].flat(), knownColumns })
+  const isDated = rows.time.date !== undefined
+  const last = lastUsual(rows.timesOf(rows.groups), isDated)
+  const groups = rows.groups
+    .map((group) => rows.between(group, firstUsual(rows.timesOf([group]), isDated), last))
+    .filter((group) => group.rows.length > 0)
+  const times = groups.map((group) => rows.timesOf([group]))
+  const grids = gridsOf(times, rows.time, options.step)
+  const placed = withPatterns(groups.map((group, at) => ({ ...group, timeline: grids[at], points: rows.pointsOf(group, grids[at]) })))
+  const alike = groupBy(placed, ({ timeline }) => patternOf(timeline))
+  const sizes = alike.map((some) => sumOf(some.map(({ points }) => points.length)))
+  const [{ timeline }] = alike[sizes.indexOf(Math.max(...sizes))]
+  requireRegular(placed, times, timeline, options)
+  for (const each of placed) noteClosed(rows, each)
+  const series = placed.map((each) => seriesOf(each.key, each.timeline, each.points, options.gaps === 'zero' ? last : undefined))
+  const others = placed.filter((each) => patternOf(each.timeline) !== patternOf(timeline)).map(nameOf)
+  const steps = sumOf(series.map(({ values }) => values.length))
+  const gaps = steps - sumOf(placed.map((each) => positionsOf(each).length))
+  const { name, format } = rows.time
+  const notes = [
+    format?.code && `column ${name} is read as ${timeCodes[format.code].title} (numeric: ['${name}'] keeps plain numbers)`,
+    ...rows.notes(),
+    others.length > 0 && `these series have their own pattern of times, which their forecasts follow: ${listed(others)}`,
+    gaps > 0 && `${options.gaps === 'zero' ? 'filled in 0' : 'found no value'} for ${counted(gaps, 'step')} of ${formatCount(steps)}`,
+  ]
+  return { timeline, series, notes: notes.filter((note) => typeof note === 'string') }
 }
 
-function cellText({ values, words, date }: Column, row: number): string {
-  if (Number.isNaN(values[row])) return ''
-  return words?.[values[row]] ?? (date ? textOfDays(values[row], date === 'time') : String(values[row]))
+export function noteClosed(rows: SeriesRows, { timeline, points }: Pick<Placed, 'timeline' | 'points'>): void {
+  for (const slot of slotsWithValue(points))
+    if (!isOpen(timeline, slot)) rows.repair('did not use ROWS at times that are closed now', timeOfSlot(timeline, slot))
 }
 
-/** Removes the few times at each end that are far from all others, such as 1900-01-01 for an unknown date. */
-function withoutStrays(times: readonly number[]): readonly number[] {
-  const gaps = gapsOf(times)
-  const far = maxStepsPerRow * middleOf(gaps)
-  const [early, late] = [gaps, gaps.toReversed()].map(
-    (fromEnd) => 1 + fromEnd.slice(0, Math.ceil(gaps.length / 20)).findLastIndex((gap, i) => gap > far * (i + 1)),
-  )
-  return times.slice(early, times.length - late)
-}
-
-function timelineFor({ name, date }: Column, times: readonly (readonly number[])[], given: Timeline | undefined): Timeline {
-  if (given && (given.unit === 'number') === !date) return given
-  if (given) throw new DataError(`time: column ${name} has another type than in the training rows — expected ${date ? 'numbers' : 'dates'}`)
+/** Equal grids become one object. */
+function gridsOf(times: readonly (readonly number[])[], { name, date, format }: TimeColumn, step: SeriesOptions['step']): Timeline[] {
   if (times.every(({ length }) => length < 2))
     throw new DataError(`time: no series has values at two different times in column ${name} (check the options time and by)`)
-  return { ...findTimeline(times, date !== undefined), ...(date === 'time' && { isTime: true }) }
+  const given = step === undefined ? undefined : parseStep(step)
+  if (given && (given.unit === 'number') !== !date)
+    throw new ConfigError(
+      `step: column ${name} has ${date ? 'dates — expected a unit, such as day' : 'numbers — expected a number'}, got ${step}`,
+    )
+  const kind = date ? (format?.zone ? 'zone' : 'dates') : 'numbers'
+  const usual = { ...findGrid(times, kind, given), ...(date === 'time' && { isTime: true }), format }
+  const shared = sharing()
+  let grid: Timeline = usual
+  return times.map((own, at) => {
+    // In most tables, all series have the same times.
+    if (times.length > 1 && !isDeepStrictEqual(own, times[at - 1])) grid = ownGrid(own, usual, kind, given !== undefined)
+    const near = grid.unit === usual.unit ? usual.origin : 0
+    return shared({ ...grid, origin: near + modulo(grid.origin - near, grid.step) })
+  })
 }
 
-/** Fills each gap with the last value before it. Interpolation would reveal the value after the gap. */
-export function filledForward(values: Float64Array): Float64Array {
-  const filled = values.slice()
-  for (let at = 1; at < filled.length; at++) if (Number.isNaN(filled[at])) filled[at] = filled[at - 1]
-  return filled
+function sharing(): (timeline: Timeline) => Timeline {
+  const all = new Map<string, Timeline>()
+  return (timeline) => {
+    const id = JSON.stringify(timeline)
+    if (!all.has(id)) all.set(id, timeline)
+    return all.get(id)!
+  }
+}
+
+/** A young or sparse series cannot show when it is closed, but all series of its grid together can. */
+function withPatterns(all: readonly Placed[]): Placed[] {
+  const usual = new Map<Timeline, Timeline>()
+  for (const same of groupBy(all, ({ timeline }) => timeline).filter(({ length }) => length > 1))
+    usual.set(same[0].timeline, withOpenTimes(same[0].timeline, distinct(same.flatMap(({ points }) => slotsWithValue(points)))))
+  const shared = sharing()
+  return all.map((each) => ({
+    ...each,
+    timeline: shared(withOpenTimes(each.timeline, slotsWithValue(each.points), usual.get(each.timeline))),
+  }))
+}
+
+/** Describes a timeline without its time of day. */
+function patternOf(timeline: Timeline): string {
+  const date = timeline.unit !== 'number' && stepDays(timeline) > 1 && dateOf(timeOfSlot(timeline, 0))
+  return JSON.stringify([stepText(timeline), date, timeline.days, timeline.open])
+}
+
+const positionsOf = ({ timeline, points }: Placed): number[] =>
+  points.filter(({ slot }) => isOpen(timeline, slot)).map(({ slot }) => positionUpTo(timeline, slot))
+
+/** @throws {DataError} if the step was a bad guess, or if the series would consist of gaps */
+function requireRegular(all: readonly Placed[], times: readonly (readonly number[])[], usual: Timeline, options: SeriesOptions): void {
+  const fault = (got: string): DataError => {
+    const fix = `correct wrong times, or set the step, as in step: '${usual.unit === 'number' ? 10 : stepDays(usual) < 1 ? 'day' : 'month'}'`
+    return new DataError(faultText(`time: column ${options.time} is not regular`, `a value every ${stepText(usual)}`, got, fix))
+  }
+  const gaps = all.flatMap((each) => gapsOf(positionsOf(each)))
+  const [count, steps] = [gaps.length + all.length, sumOf(gaps) + all.length]
+  const areEvents = options.step === undefined && stepDays(usual) < 1 / 24 && shareOf(gaps, (gap) => gap === 1) < 0.5
+  if (areEvents || steps > maxStepsPerRow * count + 1000) throw fault(`${counted(count, 'value')} in ${counted(steps, 'step')}`)
+  const moves = all.map(({ timeline }, at) => times[at].map((time) => movedBy(timeline, time)))
+  // If neighbours move alike, the step is right, and the series has only changed its weekday or its clock.
+  if (shareOf(moves.flat(), isFar) >= 0.5 && shareOf(moves.flatMap(gapsOf), isFar) > 0.2) throw fault('most rows between two steps')
 }

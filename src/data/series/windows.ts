@@ -6,8 +6,9 @@ import { type Dataset, isDataset } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { calendarOf } from './calendar.ts'
-import { filledForward, regularSeries, type Series, type SeriesOptions } from './regular-series.ts'
-import { seasonsOf, textAt } from './timeline.ts'
+import type { Series } from './points.ts'
+import { regularSeries, type SeriesOptions, seriesChecks } from './regular-series.ts'
+import { lastPositionAt, seasonsOf, textAt, timeAt } from './timeline.ts'
 
 /** Options of {@link windows}. */
 export interface WindowOptions extends SeriesOptions {
@@ -40,9 +41,7 @@ export interface Windows {
 /** A window whose target starts at index `at` of a series. `steps` has the channels of the whole series. */
 type Window = Readonly<{ series: Series; steps: readonly number[][]; at: number; level: number; spread: number }>
 
-const names: Kind = { expected: 'one or more column names', fits: (value) => [value].flat().every(kinds.text.fits) }
 const size: Kind = { expected: 'a fraction or a number of steps', fits: (value) => kinds.share.fits(value) || kinds.count.fits(value) }
-const seriesChecks = { time: required(kinds.text), by: names, duplicates: oneOf('mean', 'sum') }
 const windowChecks = { horizon: required(kinds.count), length: kinds.count, test: size, calendar: kinds.flag, scale: kinds.flag }
 
 /** Cuts the time series of a table into rows for a network. No feature depends on a value after its window. */
@@ -52,21 +51,22 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
   if (dataset.test) throw new ConfigError(`data.windows: ${dataset.name} is already split (pass all rows, and set the option test)`)
   const { timeline, series, notes } = regularSeries(dataset, options)
   const { horizon, length = 2 * Math.max(4, horizon, seasonsOf(timeline)[0] ?? 0), test = 0.2, scale = true } = options
-  const calendar = options.calendar === false ? { names: [], at: () => [] } : calendarOf(timeline)
-  const channels = ['value', ...calendar.names]
-  const first = series.reduce((least, { start }) => Math.min(least, start), Infinity)
-  const end = series.reduce((most, { start, values }) => Math.max(most, start + values.length), -Infinity)
+  const calendarFor = (own = timeline) => (options.calendar === false ? { names: [], at: () => [] } : calendarOf(own, timeline))
+  const channels = ['value', ...calendarFor().names]
+  const usualPosition = (each: Series, at: number): number => lastPositionAt(timeline, timeAt(each.timeline, each.start + at))
+  const first = series.reduce((least, each) => Math.min(least, usualPosition(each, 0)), Infinity)
+  const end = series.reduce((most, each) => Math.max(most, usualPosition(each, each.values.length - 1) + 1), -Infinity)
   const cut = end - (test > 0 && test < 1 ? Math.max(horizon, Math.round(test * (end - first))) : test)
   const parts = { train: [] as Window[], test: [] as Window[], next: [] as Window[] }
   for (const each of series)
-    for (const found of windowsOf(each, length, calendar.at)) {
+    for (const found of windowsOf(each, length, calendarFor(each.timeline).at)) {
       const window = scale ? { ...found, spread: found.spread || 1 } : { ...found, level: 0, spread: 1 }
       const future = each.values.subarray(window.at, window.at + horizon)
       if (future.length === 0) parts.next.push(window)
       if (future.length < horizon || future.includes(Number.NaN)) continue
-      if (each.start + window.at >= cut) parts.test.push(window)
+      if (usualPosition(each, window.at) >= cut) parts.test.push(window)
       // A series that has not changed yet has no scale, so its targets could dominate the loss.
-      else if (each.start + window.at + horizon <= cut && (found.spread > 0 || !scale)) parts.train.push(window)
+      else if (usualPosition(each, window.at + horizon - 1) < cut && (found.spread > 0 || !scale)) parts.train.push(window)
     }
   if (parts.next.length < series.length) notes.push(`left out ${series.length - parts.next.length} series with fewer than ${length} steps`)
   const rowsOf = (part: keyof typeof parts) => {
@@ -79,12 +79,19 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
     requireKind('restore', 'part', required(oneOf(...Object.keys(parts))), part)
     const count = parts[part].length * horizon
     if (outputs?.length !== count) throw new ShapeError(`restore: the outputs do not fit the ${part} windows — expected ${count} numbers`)
-    return parts[part].flatMap(({ series: { key, start }, at, level, spread }, row) =>
-      upTo(horizon).map((i) => ({ by: key, time: textAt(timeline, start + at + i), value: level + spread * outputs[row * horizon + i] })),
+    return parts[part].flatMap(({ series: { key, start, timeline: own }, at, level, spread }, row) =>
+      upTo(horizon).map((i) => ({ by: [...key], time: textAt(own, start + at + i), value: level + spread * outputs[row * horizon + i] })),
     )
   }
   const train = makeDataset({ ...rowsOf('train'), name: dataset.name, test: test > 0 ? makeDataset(rowsOf('test')) : undefined })
   return { train, next: makeDataset(rowsOf('next')), channels, notes, restore }
+}
+
+/** Fills each gap with the last value before it. Interpolation would reveal the value after the gap. */
+function filledForward(values: Float64Array): Float64Array {
+  const filled = values.slice()
+  for (let at = 1; at < filled.length; at++) if (Number.isNaN(filled[at])) filled[at] = filled[at - 1]
+  return filled
 }
 
 function* windowsOf(series: Series, length: number, calendarAt: (position: number) => number[]): Generator<Window> {

@@ -48,7 +48,7 @@ function fitIn(dir: string): RecordedFit | undefined {
 export const isRunFolder = (dir: string): boolean =>
   existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
 
-/** Forecasts and some estimators write no record. */
+/** Some estimators write no record, and the forecasts of tutti 0.4.0 have none. */
 const hasOnlyModel = (dir: string): boolean => !existsSync(join(dir, 'config.json')) && descriptionIn(dir) !== undefined
 
 const descriptionIn = (dir: string) => ['leaderboard.json', 'profile.json'].map((name) => join(dir, name)).find((path) => existsSync(path))

@@ -2,7 +2,8 @@ import { throwIfAborted } from '../../base/abort.ts'
 import type { LeaderboardRow, Search } from '../charts/leaderboard.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
-import type { ForecastOptions, ForecastResult } from '../forecast/fit-forecast.ts'
+import type { ForecastResult } from '../forecast/fit-forecast.ts'
+import type { ForecastOptions } from '../forecast/forecast-options.ts'
 import type { Rows } from '../matrix.ts'
 import type { AnyEstimator } from '../table.ts'
 import type { Pipeline, RawRows } from '../pipeline.ts'
@@ -108,9 +109,11 @@ async function fitTable(
   options: WorkflowOptions | ForecastOptions,
 ): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
   if (asksForForecast(options)) {
-    const { fitForecast, requireForecastOptions } = await import('../forecast/fit-forecast.ts')
+    const { requireForecastOptions } = await import('../forecast/forecast-options.ts')
     requireForecastOptions(options, known)
-    return fitForecast(table, options)
+    const { result, file } = await (await import('../forecast/fit-forecast.ts')).fitForecast(table, options, { onNote: warn })
+    if (file?.error) warn(file.error.message)
+    return result
   }
   requireOptions('autofit', options, known)
   if (options.embedColumns && options.embed === undefined)

@@ -1,61 +1,27 @@
-/** The workflow of `autofit` and `tutti fit` for time series. */
-import { join } from 'node:path'
+/** The workflow of `autofit` and `tutti fit` for time series. It has the stages of any other fit, but holds out the latest windows. */
 import { ConfigError } from '../../base/errors.ts'
-import { replaceFile } from '../../base/files/replace-file.ts'
-import { type KnownOptions, kinds, oneOf, required, requireOptions } from '../../base/option-checks.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { regularSeries } from '../../data/series/regular-series.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
-import { namedColumn } from '../../data/series/series-columns.ts'
-import { seasonsOf, textAt } from '../../data/series/timeline.ts'
-import { lockFolder } from '../../engine/records/folder-lock.ts'
-import { RunFolder } from '../../engine/records/run-folder.ts'
-import type { AutofitOptions } from '../workflow/workflow.ts'
-import { Contest, type Ranked } from './choose.ts'
-import { Forecaster, type Setup } from './forecaster.ts'
+import { nameOf } from '../../data/series/points.ts'
+import { type RunEvent, tell } from '../../run/options/events.ts'
+import { FitFolder } from '../workflow/fit-folder.ts'
+import type { FittedFile } from '../workflow/fitted-file.ts'
+import { inStages } from '../workflow/run-stages.ts'
+import type { WorkflowListener, WorkflowOptions } from '../workflow/workflow.ts'
+import { Contest, type ContestOptions, type Ranked } from './choose.ts'
+import { type ForecastOptions, forecastChecks, requireConsistent } from './forecast-options.ts'
+import { ForecastRecord } from './forecast-record.ts'
+import { Forecaster } from './forecaster.ts'
 import { calibrate, usualLevel } from './intervals.ts'
 import { averaged, type Member } from './members.ts'
-import { detectSeasons, endOf, latestEnd, meanOver, type Series } from './past.ts'
-import { forecastImage, reportOf } from './report.ts'
-import { type Errors, type ForecastScores, judge, metrics } from './scores.ts'
+import { effectNotes, wildNotes } from './notes.ts'
+import { detectSeasons, meanOver } from './past.ts'
+import { readTable, type SeriesTable } from './read-table.ts'
+import { forecastImage, largestOf, reportOf } from './report.ts'
+import { type Errors, type ForecastScores, judge } from './scores.ts'
+import { forModels } from './setup.ts'
 import { rollingFolds } from './windows.ts'
-
-/** The other options of `autofit` that do not apply to forecasts. */
-export const notForForecasts = [
-  'positive',
-  'split',
-  'test',
-  'refit',
-  'weight',
-  'embed',
-  'embedColumns',
-  'resume',
-  'system',
-  'systemOptions',
-  'onProgress',
-] as const
-
-const forDuplicates = 'separate several series with --by COLUMN, or add the rows with --duplicates sum'
-
-/** Options of `autofit` for a forecast. */
-export interface ForecastOptions extends Omit<AutofitOptions, (typeof notForForecasts)[number] | 'metric'> {
-  /** The column with the date or the number of each row. */
-  readonly time: string
-  /** With `auto`, a repeated call returns the finished result in `out`. An unfinished forecast starts again. */
-  readonly resume?: 'auto'
-  /** The number of steps to forecast. */
-  readonly horizon: number
-  /** The columns that tell several series apart (default: one series). */
-  readonly by?: string | readonly string[] | undefined
-  /** How rows of the same time and series are combined (default: `mean`, with a note). */
-  readonly duplicates?: 'mean' | 'sum' | undefined
-  /** The id of the one regressor to use, with the options in `set` (default: the best models are chosen). */
-  readonly estimator?: string | undefined
-  /** Ranks the models (default: `mase`, or `rmse` if most values are 0). */
-  readonly metric?: keyof Errors | undefined
-}
 
 /** The result of `autofit` for a forecast. */
 export interface ForecastResult extends ForecastScores {
@@ -69,86 +35,102 @@ export interface ForecastResult extends ForecastScores {
   readonly notes: readonly string[]
 }
 
-/** @param shared - The checks of `autofit` @throws {ConfigError} for an invalid option, or one that does not apply */
-export function requireForecastOptions(options: ForecastOptions, shared: KnownOptions): void {
-  const by = { expected: 'a column name, or a list of them', fits: (names: unknown) => [names].flat().every(kinds.text.fits) }
-  const own = {
-    time: required(kinds.text),
-    horizon: required(kinds.count),
-    by,
-    metric: oneOf(...metrics),
-    duplicates: oneOf('mean', 'sum'),
-  }
-  requireOptions('autofit', options, { ...shared, ...own })
-  const refused = notForForecasts.find((name) => (options as AutofitOptions)[name] !== undefined)
-  if (refused) throw new ConfigError(`autofit: ${refused} does not apply to a forecast (leave it out)`)
-  if (options.estimator && options.estimators)
-    throw new ConfigError('autofit: estimator and estimators are both set — expected one of them')
+type Options = ForecastOptions & Pick<WorkflowOptions, 'flags'>
+
+interface Listener extends WorkflowListener {
+  /** Called before each fit of a regressor. */
+  onFit?(name: string): void
 }
 
-/** Chooses a model on earlier windows, scores it on later ones, and fits it on all rows. @param onFit - Called before each fit */
+/** Chooses a model on earlier windows, scores it on later ones, and fits it on all rows. `file` is that of the model in the run folder. */
 export async function fitForecast(
   table: Dataset,
-  options: ForecastOptions,
-  onFit: (name: string) => void = () => {},
-): Promise<ForecastResult> {
-  const { time, horizon, duplicates, out } = options
-  if (Object.keys(options.set ?? {}).length > 0 && options.estimator === undefined && options.estimators?.length !== 1)
-    throw new ConfigError('set: the options belong to no estimator — expected exactly one estimator, such as ridge')
-  const by = [options.by ?? []].flat()
-  const { timeline, series, notes: ofRows } = regularSeries(table, { time, by, duplicates })
+  options: Options,
+  listener: Listener,
+): Promise<{ result: ForecastResult; file?: FittedFile }> {
+  requireConsistent(options)
+  const parts = divided(await readTable(table, options), options)
+  const dir = options.out ?? options.resume
+  const folder = dir === undefined ? undefined : new FitFolder(dir, table, { ...options, metric: undefined }, listener)
+  using record = dir === undefined ? undefined : new ForecastRecord(dir, table, options, parts.metric, (text) => listener.onNote(text))
+  folder?.begin()
+  try {
+    const stages = { ...stagesOf(parts, contestOf(parts, options, listener, record)), rows: { train: table.rows, all: table.rows }, folder }
+    const { judged, model, failure } = await inStages(stages, listener, options.signal)
+    if (!model) throw failure
+    const { facts, setup, tested } = judged
+    if (!folder) return { result: { model, ...facts } }
+    const [future, count] = [await model.assumed(largestOf(parts.given)), parts.given.length]
+    record?.finish(facts.testScores[facts.metric])
+    folder.finishWith({
+      'leaderboard.json': `${JSON.stringify(facts, undefined, 2)}\n`,
+      'forecast.svg': forecastImage(future, setup, usualLevel, count),
+      'report.html': reportOf(setup, facts, parts.later, tested, { ...facts, future, count }),
+    })
+    return { result: { model, ...facts }, file: folder.file }
+  } catch (error) {
+    record?.fail(error, options.signal?.aborted === true)
+    throw error
+  }
+}
+
+type Parts = ReturnType<typeof divided>
+
+/** Divides the series into the windows of the choice and those of the test. */
+function divided(table: SeriesTable, options: Options) {
+  const frame = { ...table.frame, seasons: seasonsIn(table) }
+  const { horizon } = frame
+  const series = table.series.map((each) => forModels(each, frame))
   const { choice, test, steps } = rollingFolds(series, horizon)
-  const [earlier, later] = [choice.flatMap(({ windows }) => windows), test.flatMap(({ windows }) => windows)]
   if (horizon > 6 * steps)
     throw new ConfigError(`forecast: the horizon is too long for these series — expected at most ${6 * steps} steps, got ${horizon}`)
-  const longest = earlier.reduce((a, b) => (b.values.length > a.values.length ? b : a))
-  const frame = { timeline, horizon, seasons: seasonsOf(timeline).length > 0 ? seasonsOf(timeline) : detectSeasons(longest.values) }
+  const [earlier, later] = [choice.flatMap(({ windows }) => windows), test.flatMap(({ windows }) => windows)]
   // If most values are 0, then always forecasting 0 has the least absolute error.
   const zeros = meanOver(earlier.length, (at) => earlier[at].truth.filter((value) => value === 0).length / earlier[at].truth.length)
   const { metric = zeros > 0.5 ? 'rmse' : 'mase' } = options
-  const folder = out === undefined ? undefined : new RunFolder(out)
-  using _ = folder && lockFolder(folder.dir)
-
-  const contest = new Contest(series, frame, options, onFit)
-  const { names, paths, leaderboard } = await contest.choose(choice, metric)
-  const [members, tests]: [Member[], number[][][]] = [[], []]
-  for (const name of names) {
-    tests.push(await contest.backtest(name, test))
-    members.push(await contest.fit(name, Number.POSITIVE_INFINITY))
-  }
-  const tested = averaged(tests)
-  const columnOf = (name: string) => namedColumn(tableOf(table), 'by', name)
-  const textKeys = by.map(columnOf).flatMap(({ name, words }) => (words ? [name] : []))
-  const reading = { time, by, duplicates, dates: columnOf(time).date, textKeys }
-  const setup = { ...frame, ...calibrate(earlier, paths, frame), target: table.targetName ?? 'target', metric, ...reading }
-  const model = new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, series)
-  const notes = [...ofRows.map((note) => note.replace(/^averaged .*/, `$& (${forDuplicates})`)), ...notesOf(table, series, setup, steps)]
-  const facts = { ...judge(later, tested, setup, metric), leaderboard, metric, skipped: contest.skipped, notes }
-  if (!folder) return { model, ...facts }
-
-  const future = await model.continued()
-  const files = {
-    'leaderboard.json': `${JSON.stringify(facts, undefined, 2)}\n`,
-    'forecast.svg': forecastImage(future, setup, usualLevel),
-    'report.html': reportOf(setup, facts, later, tested, { ...facts, future }),
-  }
-  folder.clear(options.overwrite ? 'remove' : 'keep')
-  model.save(join(folder.dir, 'model.safetensors'))
-  folder.removeReplaced(['model.safetensors'])
-  for (const [name, text] of Object.entries(files)) replaceFile(join(folder.dir, name), new TextEncoder().encode(text))
-  return { model, ...facts }
-}
-
-function notesOf(table: Dataset, all: readonly Series[], { time, by, timeline, seasons, horizon }: Setup, steps: number): string[] {
-  const end = latestEnd(all)
-  const names = (has: (series: Series) => boolean): string => listed(all.filter(has).map(({ key }) => key.join(' ')))
-  const [ended, short] = [names((series) => endOf(series) < end), names(({ values }) => values.length < 2 * (seasons[0] ?? 4))]
-  const used = [time, ...by].map((name) => namedColumn(tableOf(table), 'by', name).name)
-  const unused = listed(table.featureNames?.filter((name) => !used.includes(name)) ?? [])
-  return [
-    unused && `these columns are not used, because their future values are unknown: ${unused}`,
-    ended && `these series end before ${textAt(timeline, end)}, so their forecasts start earlier: ${ended}`,
+  const short = listed(series.filter(({ values, seasons }) => values.length < 2 * (seasons[0] ?? 4)).map(nameOf))
+  const notes = [
+    ...table.notes,
     short && `these series are short, so their forecasts and intervals are rough: ${short}`,
     steps < horizon ? `the history is short, so only the first ${counted(steps, 'step')} of ${horizon} could be tested` : '',
-  ].filter(Boolean)
+  ]
+  return { given: table.series, series, frame, choice, test, earlier, later, metric, notes: notes.filter(Boolean) }
+}
+
+/** If the calendar has no season, the values before the test decide. */
+function seasonsIn({ series, frame }: SeriesTable): readonly number[] {
+  if (frame.seasons.length > 0) return frame.seasons
+  const all = series.map((each) => forModels(each, frame))
+  const { windows } = rollingFolds(all, frame.horizon).choice.at(-1)!
+  return detectSeasons([...new Map(windows.map((window) => [window.series, window.values])).values()])
+}
+
+function contestOf({ series, frame }: Parts, options: Options, listener: Listener, record: ForecastRecord | undefined): Contest {
+  const { flags: _, out, overwrite, resume, workers = 'auto', ...others } = options
+  const how = Object.fromEntries(Object.entries(others).filter(([name]) => !(name in forecastChecks))) as ContestOptions
+  const onEvent = (event: RunEvent): void => {
+    if (event.type === 'preflight') record?.countWorkers(event.preflight.ranks)
+    tell(event, options)
+  }
+  const onFit = (name: string): void => listener.onFit?.(name)
+  return new Contest(series, frame, { ...how, workers, onEvent }, { onFit, remember: (key, work) => record?.remember(key, work) ?? work() })
+}
+
+function stagesOf({ given, series, frame, choice, test, earlier, later, metric, notes: ofRows }: Parts, contest: Contest) {
+  const fit = () => contest.choose(choice, metric)
+  async function scored({ names, paths, leaderboard }: Awaited<ReturnType<typeof fit>>) {
+    const tests: number[][][] = []
+    for (const name of names) tests.push(await contest.backtest(name, test))
+    const tested = averaged(tests)
+    const setup = { ...frame, ...calibrate(earlier, paths, frame), metric }
+    const notes = [...ofRows, ...wildNotes(series, frame), ...effectNotes(series, frame)]
+    const facts = { ...judge(later, tested, setup, metric), leaderboard, metric, skipped: contest.skipped, notes }
+    return { names, paths, tested, setup, facts }
+  }
+  async function refit({ names, paths, tested, setup }: Awaited<ReturnType<typeof scored>>): Promise<Forecaster> {
+    const members: Member[] = []
+    for (const name of names) members.push(await contest.fit(name, Infinity))
+    return new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, given)
+  }
+  return { fit, judge: scored, refit }
 }

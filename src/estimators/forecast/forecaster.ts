@@ -3,39 +3,29 @@ import { readSaved } from '../../base/files/read-saved.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { buildFromSafetensors, decodeSafetensors, encodeSafetensors, type NamedTensor } from '../../base/files/safetensors.ts'
 import { type Kind, kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
-import type { DateOrder } from '../../data/dates/date-text.ts'
-import { regularSeries } from '../../data/series/regular-series.ts'
-import { textAt } from '../../data/series/timeline.ts'
+import { RowNotes } from '../../data/preprocessing/row-notes.ts'
+import { endTime } from '../../data/series/extend-series.ts'
+import { idOf, type Series } from '../../data/series/points.ts'
+import { lastPositionAt, textAt, type Timeline, timeAt } from '../../data/series/timeline.ts'
 import { type ModelNotes, packModel, unpackModel } from '../registry.ts'
 // This module registers the classes that `unpackModel` restores.
 import '../pipeline.ts'
-import { type Band, bandsOf, type Calibration, usualLevel } from './intervals.ts'
+import { type Band, bandsOf, usualLevel } from './intervals.ts'
 import { averaged, forecastWith, type Learner, type Member } from './members.ts'
-import { endOf, type Frame, isKnown, latestEnd, type Past, pastOf, type Series } from './past.ts'
+import { endOf, isKnown, type Past, pastOf } from './past.ts'
 import { type Continued, forecastImage, reportOf } from './report.ts'
-import { type Errors, type ForecastScores, judge } from './scores.ts'
+import { type ForecastScores, judge } from './scores.ts'
 import { type Window, windowAt } from './windows.ts'
 import { type Answerer, answerer, type SeriesInputs } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
-import { namedColumns } from '../../data/preprocessing/column-block.ts'
-import { fromRecords } from '../../data/convert/from-records.ts'
-import { present } from '../../base/present.ts'
-
-/** The columns and the settings of a forecaster. */
-export interface Setup extends Frame, Calibration {
-  readonly target: string
-  readonly time: string
-  readonly by: readonly string[]
-  /** The format of the dates in training, because a few new dates may be ambiguous. */
-  readonly dates: DateOrder | undefined
-  /** The columns of `by` that had text, because a few new keys such as 007 may look like numbers. */
-  readonly textKeys: readonly string[]
-  readonly duplicates: 'mean' | 'sum' | undefined
-  readonly metric: keyof Errors
-}
+import { openSteps, requirePlans } from './future-steps.ts'
+import { hasNumberTimes, seriesInputs, withNewRows } from './new-rows.ts'
+import { wildNotes } from './notes.ts'
+import { endText, latestOf } from './read-table.ts'
+import { forModels, type Setup } from './setup.ts'
 
 /** One future value of one series. */
 export interface ForecastRow extends Band {
@@ -49,6 +39,8 @@ export interface ForecastRow extends Band {
 export interface ContinueOptions {
   /** Newer rows. They extend or correct the saved series, and may start new ones. The model does not keep them (default: none). */
   readonly history?: Dataset | undefined
+  /** The values of the `known` columns for the next steps, with their times and series. A target in these rows is not used. */
+  readonly future?: Dataset | readonly object[] | undefined
   /** The number of steps, at most that of the fit (default: that of the fit). */
   readonly horizon?: number | undefined
   /** The share of the true values that the intervals should contain, 0.5 to 0.99 (default: 0.8). */
@@ -57,7 +49,13 @@ export interface ContinueOptions {
 
 const table: Kind = { expected: 'a dataset from data.readFile or data.fromRecords', fits: isDataset }
 const share: Kind = { expected: 'a number from 0.5 to 0.99', fits: (level) => typeof level === 'number' && level >= 0.5 && level <= 0.99 }
-const idOf = ({ key }: Series): string => JSON.stringify(key)
+const anyRows: Kind = {
+  expected: 'a dataset, or a list of rows',
+  fits: (rows) => isDataset(rows) || (Array.isArray(rows) && rows.length > 0),
+}
+
+/** A forecast, with the steps from 0 at which its series is open. */
+type Future = Continued & { readonly open: readonly number[] }
 
 /** Continues time series. `autofit` with `time` and `horizon` fits one, and `load` opens a saved one. It contains its series. */
 export class Forecaster {
@@ -81,13 +79,13 @@ export class Forecaster {
   }
 
   /** @internal */
-  rowsOf(future: readonly Continued[]): ForecastRow[] {
+  rowsOf(future: readonly Future[]): ForecastRow[] {
     const { by, timeline } = this.setup
-    return future.flatMap(({ series, origin, bands }) => {
+    return future.flatMap(({ series, origin, bands, open }) => {
       const group = by.length > 0 && { group: Object.fromEntries(by.map((name, at) => [name, series.key[at]])) }
-      return bands.map((band, step) => {
-        const time = textAt(timeline, origin + step + 1)
-        return { ...group, time: timeline.unit === 'number' ? Number(time) : time, ...band }
+      return open.map((step) => {
+        const time = textAt(series.timeline, origin + step + 1)
+        return { ...group, time: hasNumberTimes(timeline) ? Number(time) : time, ...bands[step] }
       })
     })
   }
@@ -98,14 +96,23 @@ export class Forecaster {
   }
 
   /** The forecasts of each series. @internal */
-  async continued(options: ContinueOptions = {}, onNote = this.onNote): Promise<Continued[]> {
-    requireOptions('forecast', options, { history: table, horizon: kinds.count, level: share })
-    const { history, horizon = this.setup.horizon, level } = options
+  async continued(options: ContinueOptions = {}, onNote = this.onNote): Promise<Future[]> {
+    requireOptions('forecast', options, { history: table, future: anyRows, horizon: kinds.count, level: share })
+    const { history, future, horizon = this.setup.horizon, level } = options
     if (horizon > this.setup.horizon)
       throw new ConfigError(
         faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'),
       )
-    const all = history ? this.#extended(history, onNote) : this.#series
+    const known = history ? this.#extended(history, onNote) : this.#series
+    const all = future ? withNewRows(known, this.#planOf(future, onNote), this.setup, onNote, true) : known
+    const open = openSteps(all, horizon, this.setup, onNote)
+    requirePlans(all, open, this.setup, onNote)
+    return (await this.assumed(all, horizon, level)).map((each, at) => ({ ...each, open: open[at] }))
+  }
+
+  /** The forecasts of all steps. A known column has its usual value wherever it is not given. @internal */
+  async assumed(given = this.#series, horizon = this.setup.horizon, level?: number): Promise<Continued[]> {
+    const all = given.map((series) => forModels(series, this.setup))
     const pasts = all.map((series) => pastOf(series, endOf(series)))
     const bands = (await this.#paths(pasts)).map((path, at) => bandsOf(pasts[at], path.slice(0, horizon), this.setup, level))
     return all.map((series, at) => ({ series, origin: endOf(series), bands: bands[at] }))
@@ -114,15 +121,17 @@ export class Forecaster {
   /** Scores the rows that are later than the saved series, one horizon after the other. `report` is an HTML page. */
   async evaluate(rows: Dataset): Promise<ForecastScores & { readonly report: string }> {
     requireKind('evaluate', 'rows', table, rows)
-    const { horizon, timeline, metric } = this.setup
-    const ends = new Map(this.#series.map((series) => [idOf(series), endOf(series)]))
-    const end = latestEnd(this.#series)
+    const { horizon, metric } = this.setup
+    const saved = new Map(this.#series.map((series) => [idOf(series), series]))
+    const latest = latestOf(this.#series)
     const windows: Window[] = []
-    for (const series of this.#extended(rows, this.onNote))
-      for (let origin = ends.get(idOf(series)) ?? end; origin < endOf(series); origin += isKnown(series, origin) ? horizon : 1)
+    for (const series of this.#extended(rows, this.onNote).map((each) => forModels(each, this.setup))) {
+      const end = lastPositionAt(series.timeline, endTime(saved.get(idOf(series)) ?? latest))
+      for (let origin = end; origin < endOf(series); origin += isKnown(series, origin) ? horizon : 1)
         windows.push(...windowAt(series, origin, horizon))
+    }
     if (windows.length === 0)
-      throw new DataError(`evaluate: no row can be scored — expected the times after ${textAt(timeline, end)}, where the fit ended`)
+      throw new DataError(`evaluate: no row can be scored — expected the times after ${endText(latest)}, where the fit ended`)
     const paths = await this.#paths(windows)
     const scores = judge(windows, paths, this.setup, metric)
     return { ...scores, report: reportOf(this.setup, scores, windows, paths) }
@@ -137,7 +146,7 @@ export class Forecaster {
   [answerer](): Answerer {
     this.#answerer ??= {
       name: 'Forecaster',
-      inputs: seriesInputs(this.setup),
+      inputs: seriesInputs(this.setup, latestOf(this.#series)),
       task: 'forecast',
       target: this.setup.target,
       answer: async (block, options, notes) => {
@@ -159,9 +168,14 @@ export class Forecaster {
     requireKind('save', 'path', kinds.text, path)
     if (/\.onnx$/i.test(path)) throw new ConfigError('save: a forecaster cannot be written as ONNX — expected a .safetensors file')
     const tensors: Record<string, NamedTensor> = {}
-    for (const [at, { values }] of this.#series.entries()) tensors[`series.${at}`] = { shape: [values.length], values: values.slice() }
+    for (const [at, { values, known }] of this.#series.entries()) {
+      tensors[`series.${at}`] = { shape: [values.length], values: values.slice() }
+      for (const [channel, own] of known.entries()) tensors[`known.${at}.${channel}`] = { shape: [own.length], values: own.slice() }
+    }
+    const timelines = [...new Set(this.#series.map(({ timeline }) => timeline))]
+    const series = this.#series.map(({ key, start, timeline }) => ({ key, start, timeline: timelines.indexOf(timeline) }))
     const members = this.#members.map(({ name, learner }, at) => ({ name, notes: learner && packModel(learner, at, tensors) }))
-    const content: Content = { setup: this.setup, members, series: this.#series.map(({ key, start }) => ({ key, start })) }
+    const content: Content = { setup: this.setup, members, series, timelines }
     replaceFile(path, encodeSafetensors(tensors, { estimator: 'Forecaster', content: JSON.stringify(content) }))
   }
 
@@ -170,11 +184,17 @@ export class Forecaster {
     const bytes = readSaved(path)
     return buildFromSafetensors(bytes, path, (metadata) => {
       const { tensors } = decodeSafetensors(bytes, path)
-      const { setup, members, series } = JSON.parse(metadata['content']) as Content
+      const { setup, members, series, timelines = [setup.timeline] } = JSON.parse(metadata['content']) as Content
       return new Forecaster(
         setup,
         members.map(({ name, notes }, at) => ({ name, learner: notes && (unpackModel(notes, at, tensors, path) as Learner) })),
-        series.map((each, at) => ({ ...each, values: tensors[`series.${at}`].values as Float64Array })),
+        series.map(({ key, start, timeline = 0 }, at) => ({
+          key,
+          start,
+          timeline: timelines[timeline],
+          values: tensors[`series.${at}`].values as Float64Array,
+          known: (setup.known ?? []).map((_, channel) => tensors[`known.${at}.${channel}`].values as Float64Array),
+        })),
       )
     })
   }
@@ -184,41 +204,22 @@ export class Forecaster {
   }
 
   #extended(rows: Dataset, onNote: (text: string) => void): Series[] {
-    const { target } = this.setup
-    if ((rows.targetName ?? target) !== target)
-      throw new DataError(faultText('forecast: the rows have another target', target, rows.targetName!, 'set target when you read them'))
-    const { series, notes } = regularSeries(rows, this.setup)
-    const all = new Map(this.#series.map((each) => [idOf(each), each]))
-    const unseen = series.filter((each) => !all.has(idOf(each))).map(({ key }) => key.join(' '))
-    const isLate = series.some((each) => each.start > endOf(all.get(idOf(each)) ?? each) + 1)
-    for (const { kind, text } of rows.assumed ?? []) if (kind === 'unlabelled') onNote(text)
-    for (const note of notes) onNote(note)
-    if (unseen.length > 0) onNote(`these series are new to the model: ${listed(unseen)}`)
-    if (isLate) onNote('there is a gap between the saved series and the new rows (pass all rows since the fit)')
-    for (const each of series) all.set(idOf(each), joined(all.get(idOf(each)) ?? each, each))
-    return [...all.values()]
+    const all = withNewRows(this.#series, rows, this.setup, onNote)
+    const ends = new Map(this.#series.map((series) => [idOf(series), endTime(series)]))
+    const isNew = (series: Series, position: number): boolean => timeAt(series.timeline, position) > (ends.get(idOf(series)) ?? -Infinity)
+    const longer = all.filter((series) => endTime(series) !== ends.get(idOf(series))).map((series) => forModels(series, this.setup))
+    for (const note of wildNotes(longer, this.setup, isNew)) onNote(note)
+    return all
   }
-}
 
-function seriesInputs({ by, time, target, textKeys, dates, timeline }: Setup): SeriesInputs {
-  const isText = (name: string): boolean => textKeys.includes(name) || (name === time && timeline.unit !== 'number')
-  const order = (dates === 'day' || dates === 'month') && { dates }
-  return {
-    kind: 'series',
-    like: namedColumns([...by, time, target].map((name) => (isText(name) ? { name, words: [] } : { name }))),
-    datasetOf(records, { decimal, missingValues }) {
-      const given = present({ decimal, missingValues: missingValues && ['', ...missingValues] })
-      return fromRecords(records, {
-        target,
-        task: 'regression',
-        dtype: 'float64',
-        detect: 'full',
-        unlabelled: 'drop',
-        categorical: [...textKeys],
-        ...order,
-        ...given,
-      })
-    },
+  #planOf(future: Dataset | readonly object[], onNote: (text: string) => void): Dataset {
+    if (!this.setup.known)
+      throw new ConfigError('forecast: future does not apply, because the model has no known columns (fit it with known)')
+    if (isDataset(future)) return future
+    const notes = new RowNotes()
+    const plan = (this[answerer]().inputs as SeriesInputs).datasetOf(future, notes)
+    for (const line of notes.lines()) onNote(line)
+    return plan
   }
 }
 
@@ -226,15 +227,7 @@ function seriesInputs({ by, time, target, textKeys, dates, timeline }: Setup): S
 interface Content {
   readonly setup: Setup
   readonly members: readonly { readonly name: string; readonly notes: ModelNotes | undefined }[]
-  readonly series: readonly Omit<Series, 'values'>[]
-}
-
-/** Where both have a value, the newer one counts. */
-function joined(older: Series, newer: Series): Series {
-  const start = Math.min(older.start, newer.start)
-  const length = Math.max(endOf(older), endOf(newer)) - start + 1
-  if (length > older.values.length + newer.values.length + 1e6)
-    throw new DataError('forecast: the new rows are over a million steps from the saved series — expected times that continue them')
-  const valueAt = (at: number): number => (isKnown(newer, at) ? newer.values[at - newer.start] : older.values[at - older.start])
-  return { key: older.key, start, values: Float64Array.from({ length }, (_, at) => valueAt(start + at) ?? Number.NaN) }
+  /** `timeline` is a position in `timelines`. The files of tutti 0.4.0 have only that of `setup`. */
+  readonly series: readonly (Pick<Series, 'key' | 'start'> & { readonly timeline?: number })[]
+  readonly timelines?: readonly Timeline[]
 }

@@ -1,17 +1,18 @@
 /** The charts and the report of forecasts. */
 import { shownText } from '../../base/text/fault-text.ts'
-import { capital, formatNumber, formatShare } from '../../base/text/format.ts'
+import { capital, formatNumber, formatShare, joinWords } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
 import { htmlPage } from '../../base/text/page.ts'
-import { stepText, textAt } from '../../data/series/timeline.ts'
+import { stepDays, stepText, textAt, type Timeline } from '../../data/series/timeline.ts'
 import { type Axis, plot, rangeOf } from '../../base/charts/plot.ts'
 import { stackCharts } from '../charts/stack-charts.ts'
 import { shortened } from '../../base/charts/svg.ts'
 import { facts, figure, figures, table, verdictBox, withFlags } from '../trust/report/parts.ts'
 import { style } from '../trust/report/style.ts'
 import type { ForecastResult } from './fit-forecast.ts'
-import type { Setup } from './forecaster.ts'
+import type { Setup } from './setup.ts'
 import { type Band, bandsOf, usualLevel } from './intervals.ts'
+import { wildOf } from './adjust.ts'
 import { baseline } from './members.ts'
 import { meanOver, type Series } from './past.ts'
 import { type Errors, type ForecastScores, whyNotFirst } from './scores.ts'
@@ -27,10 +28,9 @@ export interface Continued {
 const mostCharts = 12
 
 /** The ticks count back from the last forecast. A date with a time is too wide for them, so only the label has it in full. */
-function timeAxis(first: number, last: number, { timeline: own, time }: Setup): Axis {
+function timeAxis(first: number, last: number, own: Timeline, time: string): Axis {
   const timeline = own.format?.example.includes(':') ? { ...own, format: undefined } : own
-  const kept =
-    timeline.unit === 'month' || timeline.step >= 86_400 ? '$<year>-$<day>' : timeline.step < 60 ? '$<clock>$<rest>' : '$<day> $<clock>'
+  const kept = stepDays(timeline) >= 1 ? '$<year>-$<day>' : timeline.step < 60 ? '$<clock>$<rest>' : '$<day> $<clock>'
   const labelAt = (value: number): string =>
     textAt(timeline, value).replace(/^(?<year>\d+)-(?<day>.+)T(?<clock>\d\d:\d\d)(?<rest>.*)/, kept)
   const end = textAt(timeline, last)
@@ -44,19 +44,33 @@ function timeAxis(first: number, last: number, { timeline: own, time }: Setup): 
   }
 }
 
+/** The series that get a chart, by the size of their latest values. */
+export function largestOf<Each extends Pick<Series, 'values'>>(all: readonly Each[]): Each[] {
+  const sized = all.map((each) => ({ each, size: meanOver(28, (ago) => Math.abs(each.values[each.values.length - 1 - ago])) }))
+  return sized
+    .sort((a, b) => b.size - a.size)
+    .slice(0, mostCharts)
+    .map(({ each }) => each)
+}
+
 /** One chart for each of the largest series. */
 function chartsOf(all: readonly Continued[], setup: Setup, level: number): string[] {
-  const { target, seasons } = setup
-  const sized = all.map((each) => ({ ...each, size: meanOver(each.bands.length, (at) => Math.abs(each.bands[at].forecast)) }))
-  const largest = sized.sort((a, b) => b.size - a.size).slice(0, mostCharts)
-  return largest.map(({ series: { key, start, values }, origin, bands }) => {
+  const { target, time } = setup
+  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands }) => {
+    const { key, start, timeline, seasons } = series
+    // A wild value would flatten the rest of the chart.
+    const wild = wildOf(series, setup)
+    const values = series.values.map((value, at) => (wild.has(at) ? Number.NaN : value))
     const [first, last] = [Math.max(start, origin - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)), origin + bands.length]
     const known = values.subarray(first - start, last - start + 1)
-    const line = (part: keyof Band): number[] => [values[origin - start], ...bands.map((band) => band[part])]
+    const line = (part: keyof Band): number[] => [
+      wild.has(origin - start) ? bands[0].forecast : values[origin - start],
+      ...bands.map((band) => band[part]),
+    ]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
     return plot({
       title: shortened(key.join(', ') || target),
-      x: timeAxis(first, last, setup),
+      x: timeAxis(first, last, timeline, time),
       y: { label: shortened(target), range: rangeOf(known, ...band) },
       series: [
         { name: 'True values', x: known.map((_, at) => first + at), y: known },
@@ -66,15 +80,15 @@ function chartsOf(all: readonly Continued[], setup: Setup, level: number): strin
   })
 }
 
-const someOf = ({ length }: readonly Continued[]): string => (length > mostCharts ? ` (${mostCharts} largest of ${length} series)` : '')
+const someOf = (count: number): string => (count > mostCharts ? ` (${mostCharts} largest of ${count} series)` : '')
 
-/** One SVG image with the forecasts. */
-export function forecastImage(all: readonly Continued[], setup: Setup, level: number): string {
+/** One SVG image with the forecasts. @param count - The number of all series */
+export function forecastImage(all: readonly Continued[], setup: Setup, level: number, count = all.length): string {
   const charts = chartsOf(all, setup, level).map((chart) => ['', chart] as const)
-  return charts.length === 1 ? charts[0][1] : stackCharts(`Forecasts${someOf(all)}`, charts)
+  return charts.length === 1 ? charts[0][1] : stackCharts(`Forecasts${someOf(count)}`, charts)
 }
 
-type OfFit = Pick<ForecastResult, 'leaderboard' | 'skipped' | 'notes'> & { readonly future: readonly Continued[] }
+type OfFit = Pick<ForecastResult, 'leaderboard' | 'skipped' | 'notes'> & { readonly future: readonly Continued[]; readonly count: number }
 
 /** The page about the forecasts `paths` for the tested windows. Without `fit`, it is that of `tutti evaluate`. */
 export function reportOf(
@@ -84,10 +98,12 @@ export function reportOf(
   paths: readonly number[][],
   fit?: OfFit,
 ): string {
-  const { target, horizon, timeline, seasons, metric } = setup
+  const { target, horizon, timeline, seasons, metric, holidays, knownColumns = [] } = setup
+  const known = knownColumns.map(({ column }) => column.name)
+  const inputs = [`Earlier values of ${target}`, 'the calendar', ...(holidays ? ['public holidays'] : []), ...known]
   const title = shownText(`Forecast of ${target}`)
-  const charts = (heading: string, all: readonly Continued[]) =>
-    html`<h2>${heading}${someOf(all)}</h2>${figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, '')))}`
+  const charts = (heading: string, all: readonly Continued[], count = all.length) =>
+    html`<h2>${heading}${someOf(count)}</h2>${figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, '')))}`
   const errors = (rows: readonly (Errors & { readonly name: string })[]) =>
     table(
       ['Model', 'MASE', 'MAE', 'RMSE'],
@@ -101,13 +117,13 @@ export function reportOf(
   ]
   const method: [string, string][] = [
     ['Steps', `${horizon} ahead. One step: ${stepText(timeline)}. Steps in a season: ${seasons.join(' and ') || 'no season'}.`],
-    ['Inputs', `Earlier values of ${target}, and the calendar. No other column is used.`],
+    ['Inputs', `${joinWords(inputs)}. No other column is used.`],
     ...(fit?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `Not tried, because ${reason}.`]),
   ]
   const body = html`<main><p class="soft"><b>tutti</b> ${fit ? 'fit' : 'evaluate'}</p><h1>${title}</h1>
 ${verdictBox(scores.verdict, scores.verdict.code === 'better')}
 ${fit && fit.notes.length > 0 && html`<h2>Notes</h2><ul class="warnings">${fit.notes.map((note) => html`<li>${withFlags(capital(note))}</li>`)}</ul>`}
-${fit && charts('Forecast', fit.future)}
+${fit && charts(known.length > 0 ? `Forecast with the usual ${joinWords(known)}` : 'Forecast', fit.future, fit.count)}
 <h2>Scores</h2><p class="soft">These windows did not choose the model. Lower errors are better. MAE is the mean absolute error.
 MASE divides it by the usual change of each series, so that all series count alike. RMSE stresses large errors.</p>${errors(tested)}
 ${charts('The last tested window', latest)}

@@ -8,7 +8,7 @@ import type { ReadContext } from '../../data/read-context.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { recordsOf } from '../../data/readers/json.ts'
 import { withProgress } from '../../data/readers/parts.ts'
-import type { Block, ColumnInputs, SeriesInputs, NumberInputs } from '../../nn/inference/answerer.ts'
+import type { Block, ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { decideDates, inWhole, readRows } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor } from './file-reading.ts'
 import { isSeparatedText } from './row-blocks.ts'
@@ -73,18 +73,4 @@ export function recordBlocks(
     isFirst = false
     return readRows(inputs, records, notes, formats)
   })
-}
-
-/** All records of a file as one block. */
-export async function seriesRecords(path: string, inputs: SeriesInputs, given: GivenFormats, notes: ReadingNotes): Promise<Block> {
-  const all: unknown[] = []
-  for await (const records of mapRecords(path, 4096, {}, (some) => some)) all.push(...records)
-  const keys = new FoundKeys(inputs.like)
-  keys.add(all)
-  keys.requireAll(basename(path))
-  try {
-    return readRows(inputs, all, notes, new CellFormats(given))
-  } catch (error) {
-    throw inWhole(error, 0, path)
-  }
 }

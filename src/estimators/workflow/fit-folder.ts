@@ -80,7 +80,7 @@ export class FitFolder {
 
   /** Passes an event of the workers on to the option `onEvent`. The first one shows that the run has accepted its options. */
   passOn(event: RunEvent): void {
-    if (event.type === 'preflight' && !this.#hasBegun) this.#begin()
+    if (event.type === 'preflight' && !this.#hasBegun) this.begin()
     if (event.type === 'restarted') this.#restarts.push(event)
     if (this.#options.onEvent) this.#options.onEvent(event)
     else for (const note of notesOf(event)) this.#listener.onNote(note)
@@ -112,7 +112,7 @@ export class FitFolder {
 
   /** Saves the model of one estimator, so that a resumed workflow does not fit it again. */
   saveFit(model: Pipeline, seconds: number): void {
-    if (!this.#hasBegun) this.#begin()
+    if (!this.#hasBegun) this.begin()
     this.file.save(model)
     if (this.file.path === join(this.#dir, modelFile)) new RunFolder(this.#dir).removeReplaced([modelFile])
     this.#saveState({ seconds, rows: fingerprintOf(this.#table) })
@@ -156,8 +156,16 @@ export class FitFolder {
     return this.#files
   }
 
+  /** Ends a workflow that makes its own report, after its model is saved. @param texts - The content of each file */
+  finishWith(texts: Readonly<Record<string, string>>): void {
+    if (!this.file.error) new RunFolder(this.#dir).removeReplaced([modelFile])
+    for (const [name, text] of Object.entries(texts)) this.#write(name, text)
+    this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows: this.#table.rows, ...this.#command() }))
+    for (const name of [fitStateFile, 'checkpoint']) this.#remove(name)
+  }
+
   /** Makes sure that no earlier result is overwritten, and marks the folder as unfinished. */
-  #begin(): void {
+  begin(): void {
     this.#hasBegun = true
     const { overwrite } = this.record
     const folder = new RunFolder(this.#dir)

@@ -1,7 +1,41 @@
 import { throwIfAborted } from '../../base/abort.ts'
 import { EarlyRefit } from './early-refit.ts'
 import { FitFolder } from './fit-folder.ts'
-import type { Candidate, Fitted, RowPlace, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
+import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
+
+/** The work of one kind of fit, such as a table or time series. */
+interface Stages<Candidate, Judged, Model> {
+  /** The numbers of rows in the first fit and in the second. */
+  readonly rows: { readonly train: number; readonly all: number }
+  readonly folder: FitFolder | undefined
+  /** Chooses and fits a model without the held-out rows. */
+  fit(): Promise<Candidate>
+  judge(candidate: Candidate): Promise<Judged>
+  /** Fits the same model on all rows. Undefined if the first model is final. */
+  readonly refit: ((judged: Judged) => Promise<Model>) | undefined
+}
+
+/** Runs the stages of any fit, and saves the final model. An error of the second fit is returned, so that the scores are not lost. */
+export async function inStages<Candidate, Judged, Model extends { save(path: string): void }>(
+  stages: Stages<Candidate, Judged, Model>,
+  listener: WorkflowListener,
+  signal: WorkflowOptions['signal'],
+): Promise<{ judged: Judged; model?: Model; failure?: unknown }> {
+  const { rows, folder, refit } = stages
+  const candidate = await stages.fit()
+  await listener.onStage?.({ name: 'score', rows: rows.train, path: folder?.file.path })
+  throwIfAborted(signal)
+  const judged = await stages.judge(candidate)
+  if (!refit) return { judged }
+  try {
+    await listener.onStage?.({ name: 'refit', rows: rows.all })
+    const model = await refit(judged)
+    folder?.file.save(model)
+    return { judged, model }
+  } catch (failure) {
+    return { judged, failure }
+  }
+}
 
 /**
  * Holds out rows, fits a model on the others, scores it, and fits it again on all rows. With `out` or `resume`, it writes the models and the
@@ -18,32 +52,20 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early }
 
-  const candidate = await place.fit(workflow, {
-    ...others,
-    ...folder?.record,
-    ...(folder && { onEvent: (event) => folder.passOn(event) }),
-  })
-  await listener.onStage?.({ name: 'score', rows: parts.train.rows, path: folder?.file.path })
-  throwIfAborted(options.signal)
-  const judged = { ...candidate, ...(await place.judge(workflow, candidate)), parts, task }
-  await folder?.describe(judged)
-  const fitted = { ...judged, ...(await refitted(workflow, candidate)) }
-  return { ...fitted, files: folder?.finish(fitted) }
-}
-
-/** Replaces the saved model with one for all rows. After a failure, the model that was scored stays in the file. */
-async function refitted(
-  { parts, refits, folder, listener }: Workflow,
-  candidate: Candidate,
-): Promise<Pick<Fitted, 'model' | 'modelRows' | 'failure'>> {
-  const first = { model: candidate.scored, modelRows: parts.train.rows }
-  if (!refits) return first
-  try {
-    await listener.onStage?.({ name: 'refit', rows: parts.all.rows })
-    const model = await candidate.refit()
-    folder?.file.save(model)
-    return { model, modelRows: parts.all.rows }
-  } catch (failure) {
-    return { ...first, failure }
+  const how: AutofitOptions = { ...others, ...folder?.record, ...(folder && { onEvent: (event) => folder.passOn(event) }) }
+  const stages = {
+    rows: { train: parts.train.rows, all: parts.all.rows },
+    folder,
+    fit: () => place.fit(workflow, how),
+    async judge(candidate: Candidate) {
+      const judged = { ...candidate, ...(await place.judge(workflow, candidate)), parts, task }
+      await folder?.describe(judged)
+      return judged
+    },
+    refit: workflow.refits ? (candidate: Candidate) => candidate.refit() : undefined,
   }
+  // After a failure, the model that was scored stays in the file.
+  const { judged, model, failure } = await inStages(stages, listener, options.signal)
+  const fitted = { ...judged, model: model ?? judged.scored, modelRows: (model ? parts.all : parts.train).rows, failure }
+  return { ...fitted, files: folder?.finish(fitted) }
 }

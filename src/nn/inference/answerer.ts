@@ -11,7 +11,8 @@ import type { ColumnBlock, TrainedColumns } from '../../data/preprocessing/colum
 import { type RowCheck, RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
 import type { Answers, PredictOptions } from './prediction.ts'
-import type { GivenFormats } from '../../data/preprocessing/cell-formats.ts'
+import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
+import type { CellFormats } from '../../data/preprocessing/cell-formats.ts'
 
 /** A row is a list of numbers. */
 export interface NumberInputs {
@@ -51,8 +52,12 @@ export interface ImageInputs {
 export interface SeriesInputs {
   readonly kind: 'series'
   readonly like: TrainedColumns
-  /** Makes a dataset from objects that have exactly these columns. */
-  datasetOf(records: readonly object[], formats: GivenFormats): Dataset
+  /** The column that rows may lack. It is the target, if they can have the future values of other columns. */
+  readonly optional: string | undefined
+  /** Valid rows, with made-up values. */
+  readonly example: readonly object[]
+  /** Reads at least one object or list. */
+  datasetOf(rows: readonly unknown[], notes: ReadingNotes, formats?: CellFormats): Dataset
 }
 
 /** Only a script can give rows to such a model: it has several inputs or the user's own preprocessing, or is not fitted. */

@@ -2,7 +2,7 @@
 import { DataError, ShapeError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { type CellFormats, isDated, type GivenFormats } from '../../data/preprocessing/cell-formats.ts'
+import { type CellFormats, isDated } from '../../data/preprocessing/cell-formats.ts'
 import { checkedCells, type ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
@@ -29,7 +29,7 @@ export function readRows(
   formats?: CellFormats,
 ): Block {
   if (inputs.kind === 'texts') return readTexts(inputs.column, rows, notes)
-  if (inputs.kind === 'series') return readSeries(inputs, rows, notes, formats?.given)
+  if (inputs.kind === 'series') return rows.length > 0 ? inputs.datasetOf(rows, notes, formats) : { rows: 0, values: [] }
   if (inputs.kind === 'numbers' || (inputs.takesCodes && rows.every((row) => isNumberList(numbersOf(row, inputs.name)))))
     return readNumbers(inputs, rows)
   return readColumns(rows, inputs.like, { dtype: inputs.dtype, notes, formats })
@@ -100,16 +100,6 @@ export function readTexts(
     throw new DataError(faultText('predict: the texts cannot be read', 'a text', got, 'give one text for each row'), { row })
   })
   return { rows: rows.length, values }
-}
-
-function readSeries({ like, datasetOf }: SeriesInputs, rows: readonly unknown[], notes: ReadingNotes, given: GivenFormats = {}): Block {
-  if (rows.length === 0) return { rows: 0, values: [] }
-  const cells = checkedCells(rows, like, notes)
-  const recordAt = (row: number): object => Object.fromEntries(like.columns.map(({ name }, at) => [name, cells[at * rows.length + row]]))
-  return datasetOf(
-    rows.map((_, row) => recordAt(row)),
-    given,
-  )
 }
 
 /**

@@ -39,8 +39,13 @@ export function mpiVersion(): Promise<Record<string, string>> {
   return asked
 }
 
+type RecordedJob = Pick<Job, 'seed' | 'programHash' | 'version'> & {
+  readonly rows: Pick<Job['rows'], 'windowRows'>
+  readonly data: Pick<Job['data'], 'hash'>
+}
+
 /** The configuration of a job, as its record stores it. */
-export function runConfig(job: Job, described: Described, startedAt: Date, versions: Readonly<Record<string, string>>): RunConfig {
+export function runConfig(job: RecordedJob, described: Described, startedAt: Date, versions: Readonly<Record<string, string>>): RunConfig {
   const { spread } = described
   const stamp = startedAt.toISOString().replace(/[:.]/g, '-').slice(0, 23)
   const memory = machineMemory()

@@ -52,7 +52,7 @@ export function workersFor(options: SpreadOptions, count: number): Pick<SpreadOp
 }
 
 /** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */
-export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, system: AnySystem): Spread {
+export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, system: Pick<AnySystem, 'id' | 'fabrics'>): Spread {
   const names = ownersOf(options.data)?.sites.map(({ name }) => name)
   if (names) {
     const each = { threadsPerProcess: 1, processesOnHost: 1, isLocal: false, memory: memoryOf(options), passes: false }

@@ -11,7 +11,7 @@ import { addOptions, readingOptions } from '../../options/run-options.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
-import { addSeriesFlags } from '../forecast/flags.ts'
+import { addSeriesFlags, seriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 
@@ -118,9 +118,8 @@ export const addFit: AddCommand = (program, context) => {
       const isAtSites = (given.group ?? (given.resume && (readFitState(given.resume)?.flags as FitFlags | undefined)?.group)) !== undefined
       if (isAtSites) return await fitGroup(flagsOf(given, command), command, context)
       refuseEpsilon(given)
-      if (['time', 'horizon', 'by', 'duplicates'].some((name) => name in parsed))
-        return (await import('../forecast/fit-series.ts')).fitSeries(command, context)
       const flags = flagsOf(given, command)
+      if (seriesFlags.some((name) => name in flags)) return (await import('../forecast/fit-series.ts')).fitSeries(flags, command, context)
       if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
         throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')
       if (asksForSearch(flags) && (flags.system !== undefined || flags.systemSet?.length))

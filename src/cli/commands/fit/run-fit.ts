@@ -130,8 +130,8 @@ export function chooseFolder(flags: FitFlags, id: string, output: Output): strin
 const resumeHint = (dir: string): string => `continue with: tutti fit --resume ${dir}`
 
 /** After an interrupt or a lost worker, adds the command that resumes the fit, if there is a checkpoint. */
-export function withResumeHint(error: unknown, dir: string): unknown {
-  if (!hasCheckpoint(dir)) return error
+export function withResumeHint(error: unknown, dir: string, canResume = hasCheckpoint(dir)): unknown {
+  if (!canResume) return error
   if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted; ${resumeHint(dir)}`)
   return error instanceof TuttiError && error.code === 'PEER_LOST' ? reworded(error, `${error.message}; ${resumeHint(dir)}`) : error
 }

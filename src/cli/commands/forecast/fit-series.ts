@@ -2,57 +2,110 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import { ConfigError } from '../../../base/errors.ts'
-import { oneOf, requireKind } from '../../../base/option-checks.ts'
+import { requireKind } from '../../../base/option-checks.ts'
 import { present } from '../../../base/present.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted, formatNumber } from '../../../base/text/format.ts'
 import { stepText } from '../../../data/series/timeline.ts'
 import type { Ranked } from '../../../estimators/forecast/choose.ts'
-import { type ForecastOptions, fitForecast, notForForecasts } from '../../../estimators/forecast/fit-forecast.ts'
+import { type ForecastResult, fitForecast } from '../../../estimators/forecast/fit-forecast.ts'
+import { type ForecastOptions, forecastChecks, notForForecasts } from '../../../estimators/forecast/forecast-options.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
+import { findReader } from '../../../data/readers/find-reader.ts'
+import { pick } from '../../../engine/records/pick.ts'
+import { headerOf } from '../../../estimators/predict/kept-columns.ts'
+import { fitStateFile } from '../../../estimators/workflow/fit-state.ts'
+import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
+import { withTableFlags, withTableFlagsIn } from '../../options/table-flags.ts'
+import type { Output } from '../../terminal/output.ts'
+import { seriesFlags } from './flags.ts'
 import { metrics, whyNotFirst } from '../../../estimators/forecast/scores.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
-import { noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { noteAssumptions, pathOfTable, readUserFile } from '../../files/load-data.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { lateProgress } from '../../terminal/progress.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type FitFlags, shared } from '../fit/fit-flags.ts'
-import { chooseFolder } from '../fit/run-fit.ts'
+import { type FitFlags, portable, shared } from '../fit/fit-flags.ts'
+import { chooseFolder, withResumeHint } from '../fit/run-fit.ts'
 import { refuseTyped } from './refuse-typed.ts'
 import { noteChange } from '../run/run-display.ts'
 import type { RunEvent } from '../../../run/options/events.ts'
 
 /** Runs `tutti fit --time`. */
-export async function fitSeries(command: Command, { output, interrupts }: CommandContext): Promise<void> {
-  const flags = command.opts<FitFlags & Pick<ForecastOptions, 'time' | 'horizon' | 'by' | 'duplicates' | 'metric'>>()
-  const { time, horizon, by, duplicates, metric, minutes, trials, ensemble, save, force: overwrite = false } = flags
-  const missing = ['data', 'time', 'horizon'].find((name) => flags[name] === undefined)
-  if (missing) throw new ConfigError(`fit: a forecast needs --${missing} — expected flags such as --data sales.csv --time day --horizon 14`)
-  refuseTyped(command, (name) => [...notForForecasts, 'systemSet'].includes(name) || (name === 'task' && flags[name] !== 'values'))
-  if (metric !== undefined) requireKind('fit', '--metric', oneOf(...metrics), metric)
-  if (/\.onnx$/i.test(save ?? '')) throw new ConfigError('--save: a forecaster cannot be written as ONNX — expected a .safetensors file')
-  const estimators = flags.estimator?.split(',').map((each) => each.trim())
-  for (const id of estimators ?? []) estimatorClasses(id)
-  const out = chooseFolder(flags, 'forecast', output)
-  const files = { model: join(out, 'model.safetensors'), chart: join(out, 'forecast.svg'), report: join(out, 'report.html') }
-  if (!overwrite && existsSync(files.model))
-    throw new ConfigError(`fit: ${out} contains a model — expected a new folder (choose another --out, or overwrite it with --force)`)
+export async function fitSeries(flags: FitFlags, command: Command, { output, interrupts }: CommandContext): Promise<void> {
+  refuseTyped(command, (name) => [...notForForecasts, 'systemSet', 'zones'].includes(name) || (name === 'task' && flags[name] !== 'values'))
+  const { resume, save, force: overwrite = false } = flags
   const settings = settingsOf(flags, shared) as RunSettings
-  const table = await readUserFile(flags.data, { dtype: 'float64', ...settings, task: 'values' }, output)
-  await noteAssumptions(table, 'values', output)
+  const options = optionsOf(flags, settings)
+  const dir = chooseFolder(flags, 'forecast', output)
+  if (!overwrite && resume === undefined && existsSync(join(dir, 'model.safetensors')))
+    throw new ConfigError(`fit: ${dir} contains a model — expected a new folder (choose another --out, or overwrite it with --force)`)
+  const table = await readSeries(flags.data, options, settings, output)
 
   using stop = interrupts().listen()
   using progress = lateProgress(output, { title: 'forecast', unit: 'fits' })
   let fits = 0
-  const onEvent = (event: RunEvent): void => noteChange(event, output.json ? output : progress)
-  const how = { ...spreadOf(settings), ...present({ seed: settings.seed }), out, overwrite, onEvent, signal: stop.signal }
-  const set = Object.fromEntries(flags.set ?? [])
-  const options = { time, horizon, by, duplicates, metric, minutes, trials, ensemble, estimators, set, ...how }
-  const { model, ...facts } = await fitForecast(table, options, (name) => progress.update(++fits, name, Number.POSITIVE_INFINITY))
+  const screen = output.json ? output : progress
+  const how = {
+    ...(resume === undefined ? { out: dir, overwrite } : { resume }),
+    flags: portable(flags),
+    onEvent: (event: RunEvent) => noteChange(event, screen),
+    signal: stop.signal,
+  }
+  const listener = { onFit: (name: string) => progress.update(++fits, name, Infinity), onNote: (text: string) => screen.note(text) }
+  const { result, file } = await fitForecast(table, { ...options, ...how }, listener).catch((error: unknown) => {
+    throw withResumeHint(withTableFlagsIn(error), dir, existsSync(join(dir, fitStateFile)))
+  })
   progress.close()
-  if (save !== undefined) model.save(save)
+  const copy = save === undefined ? undefined : new FittedFile(save)
+  copy?.save(result.model)
+  printResult({ ...result, notes: result.notes.map(withTableFlags) }, { dir, path: file!.path, saved: copy?.path }, output)
+  FittedFile.requireSaved(copy ? [file!, copy] : [file!])
+}
+
+function optionsOf(flags: FitFlags, settings: RunSettings): ForecastOptions {
+  const missing = ['time', 'horizon'].find((name) => flags[name] === undefined)
+  if (missing) throw new ConfigError(`fit: a forecast needs --${missing} — expected flags such as --data sales.csv --time day --horizon 14`)
+  for (const name of ['metric', 'step'] as const) if (name in flags) requireKind('fit', `--${name}`, forecastChecks[name], flags[name])
+  if (/\.onnx$/i.test(flags.save ?? ''))
+    throw new ConfigError('--save: a forecaster cannot be written as ONNX — expected a .safetensors file')
+  const estimators = flags.estimator?.split(',').map((each) => each.trim())
+  for (const id of estimators ?? []) estimatorClasses(id)
+  const own = pick(flags, ...seriesFlags, 'metric', 'minutes', 'trials', 'ensemble') as ForecastOptions
+  return { ...own, estimators, set: Object.fromEntries(flags.set ?? []), ...spreadOf(settings), ...present({ seed: settings.seed }) }
+}
+
+/** Reads the columns of `--by` as exact text. */
+async function readSeries(source: string, { by = [], time }: ForecastOptions, given: RunSettings, output: Output): Promise<Dataset> {
+  const { query: _, ...settings } = given
+  const path = await pathOfTable(source, given, output)
+  // If the header cannot be read, the reader below says why.
+  const header = by.length > 0 ? await headerOf(path, pick(settings, 'sheet', 'headerRow', 'encoding')).catch(() => []) : []
+  const keys = columnPlaces(
+    header,
+    [by].flat().map((name) => ({ name })),
+  ).flatMap((place) => header[place]?.name ?? [])
+  const inUtc = 'zones' in (await findReader(path)).options && ({ zones: 'utc' } as const)
+  const table = await readUserFile(
+    path,
+    { dtype: 'float64', ...settings, ...inUtc, ...(keys.length > 0 && { keys }), task: 'values' },
+    output,
+  )
+  // The fit says itself how it reads numbers as times.
+  const assumed = table.assumed?.filter(({ text }) => !(text.includes(`(${time})`) && text.includes('stay numbers'))) ?? []
+  await noteAssumptions({ ...table, assumed }, 'values', output)
+  return table
+}
+
+type Paths = Readonly<{ dir: string; path: string; saved: string | undefined }>
+
+function printResult({ model, ...facts }: ForecastResult, { dir, path, saved }: Paths, output: Output): void {
   for (const note of facts.notes) output.note(shownText(note))
-  const [{ target, seasons }, step] = [model.setup, stepText(model.setup.timeline)]
+  const { target, time, by, horizon, seasons, timeline, known } = model.setup
+  const step = stepText(timeline)
+  const files = { model: path, chart: join(dir, 'forecast.svg'), report: join(dir, 'report.html') }
   const board = formatTable(facts.leaderboard, [
     { title: 'model', value: ({ name, isChosen }) => `${isChosen ? '*' : ' '} ${name}` },
     ...metrics.map((name) => ({ title: name.toUpperCase(), value: (row: Ranked) => formatNumber(row[name], 4), align: 'right' as const })),
@@ -63,9 +116,11 @@ export async function fitSeries(command: Command, { output, interrupts }: Comman
     ...(facts.leaderboard[0]!.isChosen ? [] : [whyNotFirst]),
     ...facts.skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
     `\n${facts.verdict.headline}\n${facts.verdict.text.replaceAll('. ', '.\n')}\n`,
-    ...Object.entries({ ...files, ...present({ saved: save }), next: `tutti predict ${out}` }).map(
+    ...Object.entries({ ...files, ...present({ saved }), next: `tutti predict ${dir}${known ? ' FUTURE-VALUES.csv' : ''}` }).map(
       ([name, text]) => name.padEnd(10) + text,
     ),
   ]
-  output.result({ task: 'forecast', target, time, by, horizon, step, seasons, ...facts, ...files }, () => lines.join('\n'))
+  output.result({ task: 'forecast', target, time, ...(by.length > 0 && { by }), horizon, step, seasons, ...facts, ...files }, () =>
+    lines.join('\n'),
+  )
 }

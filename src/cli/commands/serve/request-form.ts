@@ -22,7 +22,7 @@ export function requestForm(inputs: Inputs): RequestForm {
   const columns = askedColumns(inputs.like).map((at) => inputs.like.columns[at]!)
   return {
     inputs: columns.map(({ name, words, date }) => ({ name, isText: (words ?? date) !== undefined, width: 1 })),
-    example: inputs.kind === 'series' ? [] : [Object.fromEntries(columns.map((column) => [column.name, exampleCell(column)]))],
+    example: inputs.kind === 'series' ? inputs.example : [Object.fromEntries(columns.map((column) => [column.name, exampleCell(column)]))],
   }
 }
 

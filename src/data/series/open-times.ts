@@ -1,0 +1,95 @@
+/** Finds the times at which a series is closed now: weekdays, hours, months of the year, or places in another cycle. */
+import { groupBy } from '../../base/group-by.ts'
+import { sumOf } from '../../base/sums.ts'
+import { upTo } from '../../base/up-to.ts'
+import { distinct, gapsOf, modulo } from './spacing.ts'
+import { dateOf, daySeconds, isOpen, type Timeline, timeOfSlot } from './timeline.ts'
+
+/**
+ * @param slots - The slots with a value, in ascending order
+ * @param usual - The pattern of similar series on the same grid. It decides about the times at which this one never had a value
+ */
+export function withOpenTimes(grid: Timeline, slots: readonly number[], usual?: Timeline): Timeline {
+  const perDay = daySeconds / grid.step
+  const isWeekly = grid.unit === 'second' && grid.step >= 60 && Number.isInteger(perDay)
+  const isYearly = grid.unit === 'month' && 12 % grid.step === 0
+  const period = isWeekly ? 7 * perDay : isYearly ? (12 / grid.step) * (grid.days?.length ?? 1) : 1
+  const hasGaps = slots.at(-1)! - slots[0] >= slots.length
+  if (!hasGaps && !usual?.open) return { ...grid, open: undefined }
+  const cycle = cycleOf(slots)
+  if (cycle && period % cycle.period !== 0) return { ...grid, open: cycle }
+  if (usual?.open && (usual.open.period ?? period) !== period && slots.every((slot) => isOpen(usual, slot))) return usual
+  const isClosed = isWeekly ? closedInWeek(grid, slots) : closedIn(slots, period, { never: 2, stopped: 3 })
+  const used = new Set(slots.map((slot) => modulo(slot, period)))
+  const isUsual = (slot: number): boolean => !usual || (usual.open?.period ?? period) !== period || isOpen(usual, slot)
+  const steps = upTo(period).filter((slot) => !isClosed(slot) && (used.has(slot) || isUsual(slot)))
+  if (steps.length === period) return { ...grid, open: undefined }
+  if (!isWeekly) return { ...grid, open: { steps, perDay: 1, period } }
+  const sizes = distinct(groupBy(steps, (slot) => modulo(dateOf(timeOfSlot(grid, slot)), 7)).map(({ length }) => length))
+  return { ...grid, open: { steps, perDay: sizes.length === 1 ? sizes[0] : 1 } }
+}
+
+/** Whole weekdays and daily hours show sooner than the hours of one weekday. This needs values on ten dates. */
+function closedInWeek(grid: Timeline, slots: readonly number[]): (slot: number) => boolean {
+  const perDay = daySeconds / grid.step
+  const dateAt = (slot: number): number => dateOf(timeOfSlot(grid, slot))
+  const dates = distinct(slots.map(dateAt))
+  const onWeekday = dates.length < 10 ? () => false : closedIn(dates, 7, { never: 1, stopped: 3 })
+  if (perDay === 1) return (slot) => onWeekday(dateAt(slot))
+  const atClock = closedIn(slots, perDay, { never: 3, stopped: 7, rare: 7 })
+  const inWeek = closedIn(slots, 7 * perDay, { never: 2, stopped: 3 })
+  // An hour that began within the last week also counts for the weekdays that have not had it yet.
+  const last = slots.at(-1)!
+  const byClock = groupBy(slots, (slot) => modulo(slot, perDay)).filter(({ length }) => length > 1)
+  const since = new Map(byClock.map(([first]) => [modulo(first, perDay), first]))
+  const isNew = (slot: number): boolean => (since.get(modulo(slot, perDay)) ?? -Infinity) > last - modulo(last - slot, 7 * perDay)
+  return (slot) => onWeekday(dateAt(slot)) || atClock(slot) || (inWeek(slot) && !isNew(slot))
+}
+
+/** The periods in a row that a place must miss, if it `never` had a value, has `stopped`, or had only `rare` ones (default: 1). */
+type Patience = Readonly<{ never: number; stopped: number; rare?: number }>
+
+/** A place of a period is closed if its latest values are missing, and if the other gaps of the series make that unlikely as chance. */
+function closedIn(slots: readonly number[], period: number, { never, stopped, rare = 1 }: Patience): (slot: number) => boolean {
+  const places = presenceIn(slots, period)
+  const counts = places.map((seen) => sumOf(seen))
+  const rates = places.map((seen, at) => {
+    if (counts[at] === seen.length) return 1
+    // The weeks before a new weekday opens are no gaps. Its first and last value only mark the time in which it was open.
+    return counts[at] < 4 ? counts[at] / (seen.length + 1) : (counts[at] - 2) / (seen.lastIndexOf(1) - seen.indexOf(1) - 1)
+  })
+  const usualRate = sumOf(rates.map((rate, at) => rate * counts[at])) / slots.length
+  const isUnlikely = (rate: number, missed: number): boolean => (1 - rate) ** missed < 0.05 / period
+  const closed = places.map((seen, at) => {
+    const [count, missed] = [counts[at], seen.length - 1 - seen.lastIndexOf(1)]
+    if (count === 0) return missed >= never && isUnlikely(usualRate, missed)
+    if (usualRate < 0.7) return false
+    if (count <= 0.15 * seen.length) return missed >= Math.max(rare, Math.min(stopped, sumOf(seen.slice(-6))))
+    return missed >= stopped && isUnlikely(Math.min(usualRate, count / (seen.length - missed)), missed)
+  })
+  return (slot) => closed[modulo(slot, period)]
+}
+
+/** For each place of a period, 1 or 0 for each time that it had a value or not. A pause of more than a period says nothing. */
+function presenceIn(slots: readonly number[], period: number): number[][] {
+  const places = upTo(period).map((): number[] => [])
+  for (const [at, slot] of slots.entries()) {
+    const gap = at === 0 ? 1 : slot - slots[at - 1]
+    if (gap <= period) for (let missed = slot - gap + 1; missed < slot; missed++) places[modulo(missed, period)].push(0)
+    places[modulo(slot, period)].push(1)
+  }
+  return places
+}
+
+/** Finds gaps that repeat exactly, such as four days of work and four days off. */
+function cycleOf(slots: readonly number[]): Required<NonNullable<Timeline['open']>> | undefined {
+  const gaps = gapsOf(slots)
+  if (gaps.length < 12 || gaps.every((gap) => gap === gaps[0])) return undefined
+  for (let length = 2; length <= Math.min(100, gaps.length / 3); length++) {
+    if (!gaps.every((gap, at) => gap === gaps[at % length])) continue
+    const period = slots[length] - slots[0]
+    // A year of days is no fixed cycle, because of leap years.
+    return period === 365 ? undefined : { steps: distinct(slots.slice(0, length).map((slot) => modulo(slot, period))), perDay: 1, period }
+  }
+  return undefined
+}
