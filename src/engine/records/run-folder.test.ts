@@ -43,10 +43,11 @@ describe('RunFolder', () => {
     new RunFolder(dir).finish(syntheticRecord())
     for (const name of ['model.onnx', 'best.onnx', 'command.json']) writeFileSync(join(dir, name), 'old')
     new RunFolder(dir).clear('remove')
-    expect(readdirSync(dir).sort()).toEqual(['best.onnx', 'model.onnx', 'replaced.json'])
+    const curves = expect.stringContaining('tfevents')
+    expect(readdirSync(dir).sort()).toEqual(['best.onnx', curves, 'model.onnx', 'replaced.json'])
     // As if the new run had been killed and resumed.
     new RunFolder(dir).removeReplaced(['model.onnx'])
-    expect(readdirSync(dir)).toEqual(['model.onnx'])
+    expect(readdirSync(dir).sort()).toEqual([curves, 'model.onnx'])
   })
 
   it('skips the incomplete last line of a killed driver', () => {
