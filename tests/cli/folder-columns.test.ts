@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { parquet } from '../contracts/path-contract.ts'
@@ -17,6 +17,8 @@ it('fits, predicts and evaluates with columns that are only in the names of fold
   expect(fitted.exitCode, fitted.stderr).toBe(0)
   const { stdout, stderr } = await tutti('predict', out, table, '--keep', 'land')
   expect([stdout.match(/DE\W+2023/g)?.length, stdout.match(/NA\W+2024/g)?.length], stdout + stderr).toEqual([20, 20])
+  await tutti('predict', out, table, '--keep', 'land', '-o', join(home, 'kept.csv'))
+  expect(readFileSync(join(home, 'kept.csv'), 'utf8').match(/^NA,2024/gm)).toHaveLength(20)
   const judged = await tutti('evaluate', out, table, '--out', join(home, 'scores.html'))
   expect(judged.stdout, judged.stderr).toMatch(/accuracy\s+1/)
 })

@@ -4,6 +4,7 @@ import { currentParts } from '../../data/files/part-files.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { csvRecords, type RecordSource } from '../../data/readers/csv-records.ts'
 import { recordsOf } from '../../data/readers/json.ts'
+import { folderValues } from '../../data/readers/folder-columns.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { emptyRowField, type SourceTypes } from '../../data/readers/source-types.ts'
@@ -36,17 +37,32 @@ const detecting =
     type: rows.reduce<Column['type']>((type, row) => (type === 'text' ? type : commonType(type, typeOf(row[at]!))), undefined),
   })
 
-/** @throws {ConfigError} if the file is not a table */
-export async function* cellBlocks(path: string, options: CellOptions): AsyncGenerator<CellBlock> {
+/**
+ * @param folderKeys - Columns that Parquet and Arrow files may have only in the names of their folders
+ * @throws {ConfigError} if the file is not a table
+ */
+export async function* cellBlocks(path: string, options: CellOptions, folderKeys: readonly string[] = []): AsyncGenerator<CellBlock> {
   if (await isSeparatedText(path)) return yield* textCells(path, options, { keepsEmpty: options.keepsEmpty ?? true })
   const { id } = await findReader(path)
   for (const file of (await currentParts(path)) ?? [path]) {
     if (id === 'csv' || id === 'tsv') yield* textCells(file, options, {})
     else if (id === 'xlsx') yield* sheetCells(file, options)
     else if (id === 'json') yield* jsonCells(file)
-    else if (id === 'parquet') yield* (await import('./typed-cells.ts')).parquetCells(file)
-    else if (id === 'arrow') yield* (await import('./typed-cells.ts')).arrowCells(file)
+    else if (id === 'parquet') yield* withFolderCells((await import('./typed-cells.ts')).parquetCells(file), file, folderKeys)
+    else if (id === 'arrow') yield* withFolderCells((await import('./typed-cells.ts')).arrowCells(file), file, folderKeys)
     else yield* arrayCells(file, id)
+  }
+}
+
+async function* withFolderCells(blocks: AsyncIterable<CellBlock>, file: string, keys: readonly string[]): AsyncGenerator<CellBlock> {
+  for await (const block of blocks) {
+    const added = new Map([...folderValues(file)].filter(([key]) => keys.includes(key) && !block.names.includes(key)))
+    yield {
+      ...block,
+      names: [...block.names, ...added.keys()],
+      rows: added.size === 0 ? block.rows : block.rows.map((row) => [...row, ...added.values()]),
+      typeAt: (at) => (at < block.names.length ? block.typeAt(at) : { type: 'text' }),
+    }
   }
 }
 

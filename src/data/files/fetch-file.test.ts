@@ -64,6 +64,7 @@ it.each<[string, Step[]]>([
   ['a range as the first answer', [ranges(dated(1), { most: 10 })]],
   ['an outage after a cut', [cut('abc', tag), send(503), (response) => response.destroy(), ranges(tag)]],
   ['a redirect to a busy server', [send(302, { location: '/other' }), send(429), send(200)]],
+  ['a repeated ETag', [ranges({ ETag: ['"1"', '"1"'] }, { most: 10 })]],
   ['early hints', [(response) => response.writeEarlyHints({ link: '</a.css>; rel=preload' }, () => response.end(text))]],
   ['gzip that is longer than its content', [send(200, { 'content-encoding': 'gzip' }, gzipSync(text))]],
   ['deflate', [send(200, { 'content-encoding': 'deflate' }, deflateSync(text))]],

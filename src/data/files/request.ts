@@ -53,13 +53,14 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
     return delayMs < Infinity && (await pause(delayMs, true, { signal }).catch(() => false))
   }
   const retry: RetryHandler.RetryCallback = (error, _, done) => void mayRetry(error).then((may) => done(may ? null : error))
-  // The retries of undici would take `103 Early Hints` for the answer.
-  const withoutHints: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (sent, handler) => {
-    const onHeaders: typeof handler.onHeaders = (status, ...rest) => status < 200 || handler.onHeaders!(status, ...rest)
+  // The retries of undici would take `103 Early Hints` for the answer, and fail if a proxy repeats the ETag.
+  const tidyHeads: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (sent, handler) => {
+    const onHeaders: typeof handler.onHeaders = (status, raw, ...rest) =>
+      status < 200 || handler.onHeaders!(status, withOneTag(raw), ...rest)
     return dispatch(sent, Object.assign(new DecoratorHandler(handler), { onHeaders }))
   }
   const dispatcher = (await proxyAgent(timeoutMs)).compose(
-    withoutHints,
+    tidyHeads,
     interceptors.retry({ statusCodes: passingStatuses, retry }),
     interceptors.redirect({ maxRedirections: method === 'GET' ? 20 : 0 }),
   )
@@ -80,6 +81,13 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
   } catch (cause) {
     throw new TransferFault(cause instanceof Error ? reasonOf(cause, url, timeoutMs) : String(cause))
   }
+}
+
+/** @param raw - Names and values in turn */
+function withOneTag(raw: Buffer[]): Buffer[] {
+  const isTag = (at: number): boolean => /^etag$/i.test(String(raw[at - (at % 2)]))
+  const first = raw.findIndex((_, at) => isTag(at))
+  return raw.filter((_, at) => at <= first + 1 || !isTag(at))
 }
 
 /** undici notices an abort only after it has connected. */

@@ -14,7 +14,7 @@ import { firstValues, type Wanted } from './column-table.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 
 /** The keys and values of the folders above a file. A missing value is null. */
-function folderValues(file: string): Map<string, string | null> {
+export function folderValues(file: string): Map<string, string | null> {
   const values = new Map<string, string | null>()
   for (const name of dirname(resolve(file)).split(sep)) {
     const [, key, value] = /^([^=]+)=(.*)$/s.exec(name) ?? []

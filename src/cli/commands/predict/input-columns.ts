@@ -23,7 +23,7 @@ export async function openInputColumns(
   const reading = { ...flags, trainedOn: undefined, blockRows: 4096, note: () => undefined }
   async function* read(file: string): AsyncGenerator<CellBlock> {
     if (!readsTexts || !isTextFile(file) || flags.delimiter !== undefined)
-      return yield* cellBlocks(file, readsTexts ? (await openTable(file, reading)).options : rowOptions(flags))
+      return yield* cellBlocks(file, readsTexts ? (await openTable(file, reading)).options : rowOptions(flags), flags.keep)
     for await (const { block } of textBlocks(file, reading, {}))
       yield { names: ['text'], rows: block.values.map((text) => [text]), typeAt: () => ({ type: 'text' }) }
   }
