@@ -22,3 +22,17 @@ it('fits, predicts and evaluates with columns that are only in the names of fold
   const judged = await tutti('evaluate', out, table, '--out', join(home, 'scores.html'))
   expect(judged.stdout, judged.stderr).toMatch(/accuracy\s+1/)
 })
+
+it('forecasts series whose names and times are folders', async () => {
+  const [table, out] = [join(home, 'sales'), join(home, 'forecast')]
+  function addDay(day: number): void {
+    mkdirSync(join(table, `shop=007/day=2024-01-${day}`), { recursive: true })
+    writeFileSync(join(table, `shop=007/day=2024-01-${day}/a.parquet`), parquet(5))
+  }
+  for (let day = 10; day < 26; day++) addDay(day)
+  const fitted = await tutti('fit', table, '--target', 'x', '--time', 'day', '--by', 'shop', '--horizon', '1', '--out', out)
+  expect(fitted.exitCode, fitted.stderr).toBe(0)
+  addDay(26)
+  const { stdout, stderr } = await tutti('predict', out, table)
+  expect(stdout, stderr).toContain('007,2024-01-27,5,')
+})

@@ -7,6 +7,7 @@ import { namedColumns } from '../../data/preprocessing/column-block.ts'
 import { lackingColumns } from '../../data/preprocessing/column-names.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { FoundKeys } from '../../data/preprocessing/found-keys.ts'
+import { onlyInFolders } from '../../data/readers/folder-columns.ts'
 import type { SeriesInputs } from '../../nn/inference/answerer.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import { type FileReading, rowOptions } from './file-reading.ts'
@@ -55,7 +56,10 @@ async function* listsIn(path: string, { like, optional }: SeriesInputs, target: 
     header,
     names.map((name) => ({ name })),
   )
-  const inFile = names.map((name, at): string | undefined => header[places[at]]?.name ?? byNumber(name, header, reading.target))
+  const inFolders = (name: string): string | undefined => onlyInFolders(path, [], [name])[0]
+  const inFile = names.map(
+    (name, at): string | undefined => header[places[at]]?.name ?? byNumber(name, header, reading.target) ?? inFolders(name),
+  )
   const absent = names.filter((name, at) => inFile[at] === undefined && name !== optional)
   if (absent.length > 0)
     throw lackingColumns(

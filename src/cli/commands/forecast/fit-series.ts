@@ -12,6 +12,7 @@ import { type ForecastResult, fitForecast } from '../../../estimators/forecast/f
 import { type ForecastOptions, forecastChecks, notForForecasts } from '../../../estimators/forecast/forecast-options.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
+import { onlyInFolders } from '../../../data/readers/folder-columns.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
 import { pick } from '../../../engine/records/pick.ts'
 import { headerOf } from '../../../estimators/predict/kept-columns.ts'
@@ -77,16 +78,19 @@ function optionsOf(flags: FitFlags, settings: RunSettings): ForecastOptions {
   return { ...own, estimators, set: Object.fromEntries(flags.set ?? []), ...spreadOf(settings), ...present({ seed: settings.seed }) }
 }
 
-/** Reads the columns of `--by` as exact text. */
+/** Reads the columns of `--by`, and times in the names of folders, as exact text. */
 async function readSeries(source: string, { by = [], time }: ForecastOptions, given: RunSettings, output: Output): Promise<Dataset> {
   const { query: _, ...settings } = given
   const path = await pathOfTable(source, given, output)
+  const needsHeader = by.length > 0 || onlyInFolders(path, [], time.split(',')).length > 0
   // If the header cannot be read, the reader below says why.
-  const header = by.length > 0 ? await headerOf(path, pick(settings, 'sheet', 'headerRow', 'encoding')).catch(() => []) : []
+  const header = needsHeader ? await headerOf(path, pick(settings, 'sheet', 'headerRow', 'encoding')).catch(() => []) : []
   const keys = columnPlaces(
     header,
     [by].flat().map((name) => ({ name })),
   ).flatMap((place) => header[place]?.name ?? [])
+  const stored = header.map(({ name }) => name)
+  keys.push(...onlyInFolders(path, stored, [by, time.split(',')].flat()))
   const inUtc = 'zones' in (await findReader(path)).options && ({ zones: 'utc' } as const)
   const table = await readUserFile(
     path,
