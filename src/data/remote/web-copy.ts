@@ -113,7 +113,7 @@ function versionToKeep(headers: Headers): string | undefined {
 async function applyCharset(path: string, headers: Headers): Promise<void> {
   const charset = charsetOf(headers)
   if (charset === 'utf-8' || !(await isPlainText(path))) return
-  // In these charsets, other letters can consist of ASCII bytes.
+  // In these charsets, other characters can consist of ASCII bytes.
   if (!/^(iso-2022|utf-16)/.test(charset) && (await isUtf8(path))) return
   await pipeline(textBytes(createReadStream(path), path, 'data', charset), createWriteStream(`${path}.utf8`))
   renameSync(`${path}.utf8`, path)
