@@ -94,11 +94,22 @@ export function medianAndRange(values: readonly number[]): Estimate {
   return { value: median(values), low: Math.min(...values), high: Math.max(...values) }
 }
 
-/** The interquartile mean and its 95 % bootstrap interval. */
+/** The interquartile mean and its 95 % bootstrap interval. The limits are computed when they are read, because most callers need neither. */
 export function robustMean(values: readonly number[]): Estimate {
+  return {
+    value: interquartileMean(values),
+    get low() {
+      return quantile(bootstrapInterquartileMeans(values), 0.025)
+    },
+    get high() {
+      return quantile(bootstrapInterquartileMeans(values), 0.975)
+    },
+  }
+}
+
+function bootstrapInterquartileMeans(values: readonly number[]): number[] {
   const next = sequence(4)
-  const resampled = Array.from({ length: numDraws }, () => interquartileMean(values.map(() => values[Math.floor(next() * values.length)])))
-  return { value: interquartileMean(values), low: quantile(resampled, 0.025), high: quantile(resampled, 0.975) }
+  return Array.from({ length: numDraws }, () => interquartileMean(values.map(() => values[Math.floor(next() * values.length)])))
 }
 
 /** Log ratios by seed, or undefined when the seeds differ or repeat. */

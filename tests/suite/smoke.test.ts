@@ -82,6 +82,7 @@ describe('tutti suite', () => {
     const before = json(out, 'parts', 'smoke.json').rows
     expect((await tutti('suite', 'run', '--out', out, '--redo', 'lin-ols', '--workloads', 'ols/linear-small')).exitCode).toBe(0)
     const renewed = json(out, 'parts', 'smoke.json').rows.filter(({ id }, at) => id !== before[at].id)
+    expect(json(out, 'parts', 'smoke.json').rows).toHaveLength(before.length)
     expect(renewed.map(({ system, workers }) => `${system} ${workers}`)).toEqual(['lin-ols 1', 'lin-ols 2'])
     const against = ['suite', 'report', out, '--against', earlier, '--format', 'csv', '--json']
     const changes = async () => JSON.parse((await tutti(...against)).stdout).changes

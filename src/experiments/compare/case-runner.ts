@@ -10,7 +10,7 @@ import { rankLoss } from '../../engine/records/run-outcome.ts'
 import { rewritten } from '../workloads/run.ts'
 import { dueFaults } from './case-faults.ts'
 import type { CompareProgress } from './compare.ts'
-import type { PlannedCase } from './plan-cases.ts'
+import { type PlannedCase, postponed } from './plan-cases.ts'
 import { MachineWatch } from './quiet-machine.ts'
 import { runCase } from './run-case.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
@@ -28,6 +28,8 @@ export interface Discipline {
   isStale?(one: CompareCase, record: RunRecord): boolean
   /** Whether a run may start now (default: all may). */
   isWanted?(one: CompareCase): boolean
+  /** Postpones a case without loading its rows. Its record would not be found, so it must have none. */
+  readonly isIgnored?: (one: CompareCase) => boolean
 }
 
 type Event = CompareProgress['event']
@@ -72,9 +74,8 @@ export class CaseRunner {
   }
 
   async #start(planned: PlannedCase, tell: (event: Event) => void): Promise<Outcome> {
-    if ('reason' in planned.plan) return skipped(planned.plan.reason)
-    if (performance.now() > this.#rules.deadline || this.#rules.isWanted?.(planned.case) === false)
-      return { type: 'skipped', reason: 'a run has not started yet', isPostponed: true }
+    if ('reason' in planned.plan) return { type: 'skipped', ...planned.plan }
+    if (performance.now() > this.#rules.deadline || this.#rules.isWanted?.(planned.case) === false) return { type: 'skipped', ...postponed }
     try {
       const faults = await dueFaults(planned, this.#signal)
       if (faults === undefined) return skipped('the time of its fault is unknown, because the run fails even without the fault')

@@ -35,7 +35,7 @@ export interface PlannedCase {
   /** All options except the output folder. */
   readonly options: WorkloadOptions
   /** The configuration of its run, or the reason why it is skipped. */
-  readonly plan: RunConfig | { readonly reason: string }
+  readonly plan: RunConfig | { readonly reason: string; readonly isPostponed?: true }
   readonly facts: ComparisonFacts
   /** The score that it should reach. */
   readonly reach: number | undefined
@@ -51,7 +51,11 @@ export interface Planning {
   readonly signal: AbortSignal | undefined
   /** Skips every case that cannot run, instead of rejecting the comparison. */
   readonly isLenient: boolean
+  /** Whether a case is postponed without loading its rows. */
+  readonly isIgnored: ((one: CompareCase) => boolean) | undefined
 }
+
+export const postponed = { reason: 'a run has not started yet', isPostponed: true } as const
 
 /**
  * Checks all cases before the first one starts, so that an invalid case cannot waste the runs before it. A case that fails only because of
@@ -106,7 +110,7 @@ class CasePlanner {
   }
 
   async plan(one: CompareCase): Promise<PlannedCase> {
-    const { own, isLenient } = this.#planning
+    const { own, isLenient, isIgnored } = this.#planning
     const system = findSystem(one.system)
     const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, usesMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
@@ -118,6 +122,7 @@ class CasePlanner {
     const common = { ...named, options: given, facts: { key: '', ...facts }, reach: undefined }
     try {
       await this.#requireMachine(one)
+      if (isIgnored?.(one)) return { ...common, plan: postponed }
       const loaded = await this.#load(one, system)
       const { workload, data } = loaded
       this.workloads.add(workload)

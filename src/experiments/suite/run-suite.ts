@@ -1,4 +1,5 @@
 /** Runs the parts of a preset as comparisons. Each has its records in `runs/PART/`, and continues where it stopped. */
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { packageVersion } from '../../base/files/versions.ts'
@@ -8,6 +9,7 @@ import { lockFolder } from '../../engine/records/folder-lock.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
 import { summarizeRun } from '../../engine/records/summary.ts'
+import { slugOf } from '../../run/launch/run-config.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { CompareProgress } from '../compare/compare.ts'
 import { runComparison } from '../compare/run-comparison.ts'
@@ -103,6 +105,16 @@ interface PartSpec extends SuiteSpec {
   readonly wanted: ReadonlySet<string>
 }
 
+/** The workloads whose rows a call must load: those with a selected run, with a record, or with a run that an earlier call has refused. */
+function neededWorkloads(name: string, cases: readonly CompareCase[], { out, wanted }: PartSpec): Set<string> {
+  const dir = join(out, 'runs', name)
+  const folders = existsSync(dir) ? readdirSync(dir) : []
+  const hasRecord = (slug: string): boolean => folders.some((folder) => folder.startsWith(`${slug}-`))
+  const own = cases.filter((one) => wanted.has(identityOf(one)) || hasRecord(slugOf(one.workload)))
+  const missing = partsIn(out).find(({ part }) => part === name)?.missing ?? []
+  return new Set([...own, ...missing.filter(({ isPostponed }) => !isPostponed)].map(({ workload }) => workload))
+}
+
 async function runPart(
   { name, cases, secondsPerRun, isUntimed }: Part,
   spec: PartSpec,
@@ -133,7 +145,9 @@ async function runPart(
   const isWanted = (one: CompareCase): boolean => wanted.has(identityOf(one))
   const isStale = (one: CompareCase, record: RunRecord): boolean =>
     isWanted(one) && (spec.redo !== undefined || (spec.retryNoisy === true && isNoisy(summarizeRun(record))))
-  const rules = { deadline, isSuite: true, wantsQuiet: !isUntimed, isWanted, isStale }
+  const needed = neededWorkloads(name, cases, spec)
+  const isIgnored = ({ workload }: CompareCase): boolean => !spec.isDryRun && !needed.has(workload)
+  const rules = { deadline, isSuite: true, wantsQuiet: !isUntimed, isWanted, isStale, isIgnored }
   const hosts = cases.every(({ group }) => group === tableGroup) && cases.some(({ fabric }) => fabric === 'mpi') ? spec.hosts : undefined
   try {
     const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...present({ hosts }) }

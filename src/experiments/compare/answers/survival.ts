@@ -35,7 +35,8 @@ export function trialsOf(cases: readonly Case[]): Trial[] {
       .map((cell) => {
         const found = cell.runs.map(fateOf)
         const fate = fates.findLast((each) => each !== 'fault not reached' && found.includes(each)) ?? 'fault not reached'
-        return { of, cell, fate, unbroken: of.cells.find((other) => !other.runs[0]!.faulty && placeOf(other) === placeOf(cell)) }
+        const alike = of.cells.filter((other) => other.system === cell.system && placeOf(other) === placeOf(cell))
+        return { of, cell, fate, unbroken: alike.find(({ runs }) => !runs[0]!.faulty) }
       }),
   )
 }
