@@ -97,14 +97,24 @@ it.skipIf(!tensorBoard).for(['auto', 'false'])(
   },
 )
 
-const mlflow = installed('mlflow/bin/mlflow')
+const mlflow = installed('mlflow/bin/uvicorn')
 const mlflowHome = tempFolder('mlflow')
 
 it.skipIf(!mlflow)('examples/mlflow.ts sends the options, the curves and the model of a run', slow, async () => {
   const [port] = await freePorts(1)
   const server = `http://127.0.0.1:${port}`
-  const command = [mlflow!, 'server', '--host', '127.0.0.1', '--port', `${port}`, '--workers', '1']
-  const env = { PATH: process.env['PATH'], HOME: mlflowHome, DO_NOT_TRACK: 'true', MLFLOW_SERVER_ENABLE_JOB_EXECUTION: 'false' }
+  // `mlflow server` starts this command with these variables, but it first loads all of MLflow itself.
+  const command = [mlflow!, '--host', '127.0.0.1', '--port', `${port}`, 'mlflow.server.fastapi_app:app']
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: mlflowHome,
+    DO_NOT_TRACK: 'true',
+    MLFLOW_SERVER_ENABLE_JOB_EXECUTION: 'false',
+    _MLFLOW_SERVER_FILE_STORE: 'sqlite:///mlflow.db',
+    _MLFLOW_SERVER_ARTIFACT_ROOT: 'mlflow-artifacts:/',
+    _MLFLOW_SERVER_ARTIFACT_DESTINATION: './mlartifacts',
+    _MLFLOW_SERVER_SERVE_ARTIFACTS: 'true',
+  }
   onTestFinished(await startProgram(command, { cwd: mlflowHome, env }, async () => (await fetch(`${server}/health`)).ok))
   const how = { env: { ...process.env, MLFLOW_TRACKING_URI: server }, encoding: 'utf8' } as const
   const link = execFileSync(process.execPath, ['node_modules/tsx/dist/cli.mjs', 'examples/mlflow.ts', second], how)

@@ -108,8 +108,10 @@ describe('the call on the page of each system', () => {
     const dataset = (otherDatasets[id] ?? own) as data.DatasetId
     const needsRows = call.includes('(rows')
     skip(needsRows && !(await hasData(dataset)), 'its dataset is missing')
+    // With more rows, svm-ke takes seconds to converge.
+    const numRows = id === 'svm-ke' ? 40 : 300
     const given = needsRows
-      ? `const rows = await data.load('${dataset}', ${JSON.stringify({ ...dataOptions, rows: 300 })})`
+      ? `const rows = await data.load('${dataset}', ${JSON.stringify({ ...dataOptions, rows: numRows })})`
       : otherArguments
     const brief = call.replace(/until: \{.*?\}/, 'until: { steps: 200 }').replace(/ \}\)$/, `, out: 'runs/call-${id}' })`)
     await resultOf(id, `${given}\nexport const result = await ${brief}`)

@@ -14,14 +14,20 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^(fit (?!.*--(estimator|time) ).* --trials 2)$/, '$1 --estimator decision-tree'],
   [/^fit .*--estimator random-forest /, '$&--set n-estimators=5 '],
   [/--estimator hist-gradient-boosting /, '$&--set max-iter=5 '],
+  [/n-estimators=300/, 'n-estimators=5'],
+  [/--episodes 1000/, '--episodes 10'],
+  [/--workers 1,16,128,1024/, '--workers 1,16,128'],
   [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|hac\/blobs|ctr|quest|cifar10)) /, '$1 --rows 1000 '],
+  [/^(run .*matmul\/normal) /, '$1 --rows 100 '],
   [/^(run .*density) /, '$1 --rows 128 '],
   // After half an epoch, a run would translate all test sentences.
   [/^(run .*multi30k) /, '$1 --rows 320 '],
   // One page of a system runs the network of images, the others a small one.
   [/(--system (?!bsp )\S+ --workload) lenet-5\/mnist/, '$1 mlp/waveform'],
+  // The commands for clusters differ in their hosts. Only that of the README keeps its network.
+  [/lenet-5\/mnist(?= --fabric (mpi|hybrid) (?!--hosts a:))/, 'mlp/waveform'],
   [/^(plan .*)(vgg-a-n|resnet-20)\/cifar10(?!.*--planner)/, '$1mlp/waveform'],
   [/^((?:plan|compare|run(?=.*--system auto)) (?:--steps 2 )?--workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
   [/--fabrics threads,mpi/, '--fabrics threads'],

@@ -1,4 +1,5 @@
 /** The commands of the README work on the newer versions of Node. All other tests use the installed version. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { startCommand } from '../cli/start-command.ts'
 import { installed } from '../connections/programs.ts'
@@ -19,6 +20,9 @@ for (const version of [22, 24, 26]) {
     let folder: string
     beforeAll(async () => {
       folder = await enterSandbox('manual-node')
+      // The demo starts a process for each region, so two regions stay. commands.test.ts uses the whole file.
+      const file = 'examples/customers.csv'
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^.*(west|isles).*\n/gim, ''))
     })
     const start = (args: string[]) => startCommand(args, folder, (_, ...rest) => [node!, rest])
 

@@ -32,8 +32,10 @@ export function hostsWith(library: Library, count = 3): SimulatedHosts {
 export const threeWorkers = ({ addresses }: SimulatedHosts): string => `--workers 3 --hosts ${addresses.slice(0, 3).join()}`
 
 const shortWaits = ['TUTTI_HOSTS_POLL_MS=500', 'TUTTI_HOSTS_STABLE_MS=0']
-/** The hosts do not know that they share their cores, so a waiting worker would take the time of the others. */
-const yielding = 'OMPI_MCA_mpi_yield_when_idle=1'
+/** The hosts do not know that they share their cores, so a waiting worker would take the time of the others. Open MPI 5 can even sleep. */
+const yielding = ['mpi_yield_when_idle=1', 'threads_pthreads_yield_strategy=nanosleep', 'threads_pthreads_nanosleep_time=200000'].map(
+  (setting) => `OMPI_MCA_${setting}`,
+)
 
 export class ClusterRun {
   readonly command: StartedCommand
@@ -47,7 +49,7 @@ export class ClusterRun {
     const args = flags === '--standby' ? [flags, out] : [...flags.split(' '), '--fabric', 'mpi', ...hosts.flags, '--out', out]
     this.#hosts = hosts
     this.dir = isShared ? out : hosts.localOf(driver, 'run')
-    this.command = startCommand(['run', ...args], undefined, (...words) => hosts.command(driver, ...shortWaits, yielding, ...words))
+    this.command = startCommand(['run', ...args], undefined, (...words) => hosts.command(driver, ...shortWaits, ...yielding, ...words))
     onTestFailed(() => console.log(this.command.stderr()))
   }
 

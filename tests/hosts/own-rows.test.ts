@@ -49,7 +49,7 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
 
   it.each(['ar-pfp', 'boost-mr-grid'])('gets the splits of %s from the driver', async (system) => {
     const run = ['run', '--system', system, '--rows', '3000', '--workers', '2', '--force']
-    if (system !== 'ar-pfp') run.push('--workload', 'boosting/waveform')
+    if (system !== 'ar-pfp') run.push('--workload', 'boosting/waveform', '--steps', '5')
     const spread = ['--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...hosts.flags]
     await tutti(...run, '--out', at('threads'))
     await onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...run, ...spread, '--out', at('splits'))

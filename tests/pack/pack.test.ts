@@ -1,6 +1,7 @@
-/** The tarball of a clone that was never built, installed into an empty project, without install scripts. */
+/** The tarball of a clone without dist/, installed into an empty project, without install scripts. */
+import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { copyFile, cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -33,14 +34,25 @@ async function install(name: string): Promise<void> {
   expect(result.status, result.stderr).toBe(0)
 }
 
+/** The build before the tests has compiled the same kernels and checked the same types, so the build of this copy repeats neither. */
+async function copyClone(clone: string): Promise<void> {
+  await mkdir(join(clone, '.build'), { recursive: true })
+  const files = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isFile() && entry.name !== '.git')
+  // The stamp of the kernels depends on the times of the files, which Node's own `cp` would round.
+  execFileSync('cp', ['-pR', 'src', 'scripts', ...files.map((file) => file.name), clone], { cwd: root })
+  await copyFile(join(root, '.build/kernels.stamp'), join(clone, '.build/kernels.stamp'))
+  const config = JSON.parse(readFileSync(join(root, 'tsconfig.build.json'), 'utf8'))
+  config.compilerOptions.noCheck = true
+  await writeFile(join(clone, 'tsconfig.build.json'), JSON.stringify(config))
+  await symlink(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
+}
+
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tutti-pack-'))
   const clone = join(home, 'clone')
-  const files = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isFile() && entry.name !== '.git')
-  for (const name of ['src', 'scripts', ...files.map((file) => file.name)])
-    await cp(join(root, name), join(clone, name), { recursive: true })
-  await symlink(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
-  const pack = await run('npm', ['pack', '--json', '--pack-destination', home], clone, { TUTTI_PLATFORMS: '' })
+  await copyClone(clone)
+  const variables = { TUTTI_PLATFORMS: '', NODE_OPTIONS: `--require "${join(root, 'tests/pack/without-compression.cjs')}"` }
+  const pack = await run('npm', ['pack', '--json', '--pack-destination', home], clone, variables)
   expect(pack.status, pack.stderr).toBe(0)
   const [tarball] = JSON.parse(pack.stdout) as [{ filename: string; files: { path: string }[] }]
   packed = tarball.files.map((file) => file.path)

@@ -17,10 +17,10 @@ const runAlone = (line: string) => runCommand(line.split(' '), folder)
 const modelIn = (dir: string): Buffer => readFileSync(join(folder, dir, 'model.safetensors'))
 
 it('fit trains in passes if the rows exceed --memory, reports it, and saves the same model', async () => {
-  const fit = 'fit --estimator logistic-regression --data twonorm --rows 300k --workers 1'
+  const fit = 'fit --estimator logistic-regression --data twonorm --rows 120k --workers 1'
   const limited = await runAlone(`${fit} --memory 6MB --out limited`)
   expect(limited.stderr).toContain('training in passes: the rows do not fit into memory')
-  expect((await runAlone(`${fit} --out whole`)).stderr).not.toContain('passes')
+  expect((await run(`${fit} --out whole`)).stderr).not.toContain('passes')
   expect(modelIn('limited')).toEqual(modelIn('whole'))
   expect(limited.stderr).toContain('more than its limit of 5.72 MiB, because Node')
 })

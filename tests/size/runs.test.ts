@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serialize } from 'node:v8'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { planTraining } from '../../dist/run/prepare/train-plan.js'
 import {
   data,
@@ -63,15 +63,18 @@ describe('a network in passes over a sorted file', () => {
     { workers: 2, system: 'gpipe' },
     { workers: 3, fabric: 'virtual', partition: { kind: 'iid' }, lastBatch: 'pad' },
   ] as const
+  let accuracyInMemory: number
+  beforeAll(async () => {
+    accuracyInMemory = (await train({ ...network, data: inMemory.dense })).final.testAccuracy!
+  })
 
   it.each([...spreads, ...(hasMpi() ? [{ workers: 4, fabric: 'hybrid' } as const] : [])])(
     'is as accurate as in memory: %j',
     slowExcept(0),
     async (spread) => {
-      const expected = await train({ ...network, data: inMemory.dense })
       const run = await train({ ...spec, ...spread })
       expect(run.config.options['inPasses']).toBe(true)
-      expect(run.final.testAccuracy).toBeCloseTo(expected.final.testAccuracy!, 2)
+      expect(run.final.testAccuracy).toBeCloseTo(accuracyInMemory, 2)
     },
   )
 

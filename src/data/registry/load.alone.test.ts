@@ -1,3 +1,4 @@
+import { cpSync, existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -19,6 +20,9 @@ import { slowExcept } from '../../../tests/slow.ts'
 // The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
 const ownCache = tempFolder('cache')
 process.env['TUTTI_DATA'] = [process.env['TUTTI_DATA'], cacheFolder()].filter(Boolean).join(delimiter)
+// With the known checksums, the large files need not be unpacked once more.
+const checksums = join(cacheFolder(), 'verified.json')
+if (existsSync(checksums)) cpSync(checksums, join(ownCache, 'tutti', 'verified.json'))
 process.env['XDG_CACHE_HOME'] = ownCache
 
 const fileIds = Object.keys(registryEntries) as (keyof typeof registryEntries)[]
@@ -32,6 +36,12 @@ for (const id of fileIds) {
 function areFinite(values: ArrayLike<number>): boolean {
   for (let at = 0; at < values.length; at++) if (!Number.isFinite(values[at])) return false
   return true
+}
+
+function meanOf(values: ArrayLike<number>): number {
+  let sum = 0
+  for (let at = 0; at < values.length; at++) sum += values[at]
+  return sum / values.length
 }
 
 describe('registry', () => {
@@ -90,9 +100,7 @@ describe('known contents', () => {
     expect(mnist.normalize).toEqual({ scale: 1 / 255, shift: 0 })
     expect([...mnist.target!.values.subarray(0, 10)]).toEqual([5, 0, 4, 1, 9, 2, 1, 3, 1, 4])
     expect([...mnist.test!.target!.values.subarray(0, 5)]).toEqual([7, 2, 1, 0, 4])
-    let sum = 0
-    for (const pixel of mnist.features.values) sum += pixel
-    expect(sum / mnist.features.values.length / 255).toBeCloseTo(0.1307, 4)
+    expect(meanOf(mnist.features.values) / 255).toBeCloseTo(0.1307, 4)
   })
 
   it.skipIf(!found.a9a)('a9a: counts of the positive class', async () => {
