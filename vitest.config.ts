@@ -21,7 +21,7 @@ const sharingCommands = [
   'tests/contracts/{adapters,models,options,padded-categories,forecast-options,system-options}.test.ts',
   'tests/contracts/{communicator,letters,service,shaping,traffic}.test.ts',
   'tests/stream/!(interruptions|memory).test.ts',
-  'tests/systems/reinforcement/!(gymnasium|replacement|units).test.ts',
+  'tests/systems/reinforcement/!(faulty-environments|gymnasium|replacement|units).test.ts',
 ]
 
 /** Tests of groups. Their sites need the same threads and packages. */

@@ -54,6 +54,15 @@ describe.runIf(hasMpi())('the MPI processes that tests share', slow, () => {
   })
 })
 
+it('the oldest thread outlasts a run that ends its threads, and one with another environment', slow, async () => {
+  const threadOf = async (keepThreads = true) => (await fabric.launch({ ...shared, fabric: 'threads', workers: 1, keepThreads })).results[0]
+  const first = await threadOf()
+  expect(await threadOf(false)).not.toBe(first)
+  vi.stubEnv('TUTTI_TEST_SETTING', 'new')
+  expect(await threadOf().finally(vi.unstubAllEnvs)).not.toBe(first)
+  expect(await threadOf()).toBe(first)
+})
+
 it('the cases of a comparison share a process in tests, until a test needs its own', slow, async () => {
   const { records } = await compare({ systems: ['lin-ols'], workloads: ['ols/linear-small'], workers: [1], repeat: 2 })
   const [first, second] = records.map(({ ranks }) => ranks[0]!.pid)

@@ -1,8 +1,8 @@
 /** A run that loses a worker starts all workers again, and ends like an unbroken one. */
-import { existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import {
   fit as fitSystem,
   optim,
@@ -39,16 +39,18 @@ const failureOf = (run: Promise<unknown>) =>
     (error: TuttiError & { readonly record: RunRecord }) => error,
   )
 
-let scratch: string
-beforeEach(() => {
-  scratch = folder()
+/** Sets an empty folder for temporary checkpoints. Runs then need new threads. */
+function useScratch(): string {
+  const scratch = folder()
   vi.stubEnv('TUTTI_SCRATCH', scratch)
-})
+  return scratch
+}
 afterEach(() => vi.unstubAllEnvs())
 
 const fabrics = hasMpi() ? (['threads', 'hybrid'] as const) : (['threads'] as const)
 
 it.each(fabrics)('continues without a run folder on %s, and leaves no trace of its checkpoints', slowExcept(0), async (fabric) => {
+  const scratch = useScratch()
   const types: string[] = []
   const whole = await train(base)
   const run = await train({ ...base, fabric, faults: [crash(0, 30)], restarts: 1 }, { onEvent: ({ type }) => types.push(type) })
@@ -71,6 +73,7 @@ it('keeps one record and the lock over losses before and after the first step', 
 
 it('keeps and names its temporary checkpoint when it reaches its limit', slow, async () => {
   const { message, details } = await failureOf(train({ ...base, faults: [crash(1, 20), crash(0, 25)], restarts: 1 }, quiet))
+  onTestFinished(() => rmSync(details['dir'] as string, { recursive: true, force: true }))
   expect(message).toContain(`limit of 1 restart (to continue, set resume to ${details['dir']})`)
   const resumed = await train({ ...base, resume: details['dir'] as string })
   expect(resumed.model.values).toEqual((await train(base)).model.values)
@@ -85,12 +88,14 @@ it('restarts from its own checkpoint, and not from the one that it resumed', slo
 })
 
 it('does not restart after an error, or after a fault without the option restarts', slow, async () => {
+  const scratch = useScratch()
   for (const options of [{ faults: [crash(1, 20)] }, { faults: [{ ...crash(1, 20), kind: 'throw' as const }], restarts: 3 }])
     expect((await failureOf(train({ ...base, ...options }))).record.summary.restarts).toBeUndefined()
   expect(readdirSync(scratch)).toEqual([])
 })
 
 it('gives up by default if restarts reach no new step', slow, async () => {
+  useScratch()
   const environment = join(folder(), 'exits.mjs')
   const make = '() => ({ reset: () => process.exit(1), step() {} })'
   writeFileSync(environment, `export default { id: 'exits', observation: [1], actions: 2, rescale: false, make: ${make} }`)
@@ -143,6 +148,7 @@ it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', sl
 })
 
 it.runIf(hasMpi())('grows and shrinks with its list of hosts, without using up its restarts', { ...slow, timeout: 120_000 }, async () => {
+  useScratch()
   vi.stubEnv('TUTTI_HOSTS_POLL_MS', '30').stubEnv('TUTTI_HOSTS_STABLE_MS', '0')
   const [hostsFrom, stop] = [join(folder(), 'hosts'), new AbortController()]
   writeFileSync(hostsFrom, 'localhost:1\n')

@@ -9,7 +9,9 @@ import { sharesWorlds } from '../mpi/resting-worlds.ts'
 /** How long an idle thread is kept if no run starts, in ms. */
 const restMs = (): number => (sharesWorlds() ? 120_000 : 5000)
 /** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
-const fewThreads = (): number => (sharesWorlds() ? 8 : 4)
+const fewThreads = (): number => (sharesWorlds() ? 11 : 4)
+/** In tests, so many of the oldest threads outlast the runs that would end them, because they have compiled the most code. */
+const numSpared = (): number => (sharesWorlds() ? 3 : 0)
 /** After a run with more memory than this, the thread is told to run the garbage collector. */
 const muchBytes = 2 ** 26
 
@@ -24,11 +26,11 @@ const settings = new WeakMap<Worker, string>()
  * @param isKept - False if the thread ends with its run, which then gets the newest one
  */
 export function startThread(isKept = true): Worker {
-  const byAge = usableThreads().sort((a, b) => a.threadId - b.threadId)
-  const worker = byAge.at(isKept ? 0 : -1)
+  const usable = usableThreads()
+  const worker = isKept ? usable[0] : usable.slice(numSpared()).at(-1)
   if (worker === undefined) return newThread()
   wake(worker)
-  for (const timer of resting.values()) timer.refresh()
+  for (const other of usable) resting.get(other)?.refresh()
   return worker
 }
 
@@ -58,11 +60,12 @@ export function startThreadsAhead(count: number): AsyncDisposable {
   return { [Symbol.asyncDispose]: async () => void (await settled) }
 }
 
-/** Ends the idle threads that have another environment, because they would take the places of useful ones. Returns the others. */
+/** Ends the idle threads that have another environment, because they would take the places of useful ones. Returns the others, oldest first. */
 function usableThreads(): Worker[] {
   const wanted = JSON.stringify(givenEnvironment())
-  for (const worker of resting.keys()) if (settings.get(worker) !== wanted) dismiss(worker)
-  return [...resting.keys()]
+  const byAge = [...resting.keys()].sort((a, b) => a.threadId - b.threadId)
+  for (const worker of byAge.slice(numSpared())) if (settings.get(worker) !== wanted) dismiss(worker)
+  return byAge.filter((worker) => settings.get(worker) === wanted)
 }
 
 function newThread(): Worker {

@@ -134,8 +134,8 @@ export class Attempts<Plan extends JobPlan> {
       if (restarts.areOn && planner.pool.isElastic) watching ??= this.#watch(stop)
     }
     if (restarts.areOn) options.onStart?.(recorder.step)
-    // The variables of a user's file must not outlive a run. The systems of the tests have none.
-    const keepThreads = Object.keys(userFilesOf(job)).every((what) => what === 'system' && sharesWorlds())
+    // The variables of a user's file must not outlive a run. Tests whose files have any turn sharing off.
+    const keepThreads = sharesWorlds() || Object.keys(userFilesOf(job)).length === 0
     // The delay of a restart must be that of an ordinary run.
     const warmUp = this.#wasBroken ? undefined : options.warmUp
     const launch: LaunchOptions<Job> = {

@@ -1,14 +1,16 @@
 /** A user's environment that fails or hangs, and its repair. */
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { beforeAll, expect, it } from 'vitest'
 import { readRun, train } from '../../../dist/index.js'
 import { tutti } from '../../cli/run-command.ts'
 import { runCommand, startCommand } from '../../cli/start-command.ts'
+import { useOwnProcesses } from '../../own-processes.ts'
 import { slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const folder = tempFolder('faulty-environments')
+beforeAll(() => useOwnProcesses()[Symbol.dispose])
 
 /** Writes an environment whose episodes have one step. `calls` counts the steps of a thread. */
 function coin(name: string, methods: string, actions = 2): string {
