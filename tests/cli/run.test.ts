@@ -67,7 +67,7 @@ describe('tutti run', () => {
     expect(command.stderr()).toContain('saving a checkpoint at the next common step')
     const step = Number(/interrupted at step (\d+)/.exec(command.stderr())?.[1])
     expect(step).toBeGreaterThan(0)
-    const resumed = await runCommand(['run', '--resume', out, '--steps', String(step + 20), '--json'])
+    const resumed = await tutti('run', '--resume', out, '--steps', String(step + 20), '--json')
     expect(resumed.stderr).toBe('')
     expect(resumed.exitCode).toBe(0)
     expect(JSON.parse(resumed.stdout)).toMatchObject({ dir: out, status: 'done', steps: step + 20, workers: 2 })
@@ -171,7 +171,7 @@ describe('tutti run', () => {
 
   it('rejects a folder below a file', async () => {
     const out = fileURLToPath(new URL('./run.test.ts/run', import.meta.url))
-    const { exitCode, stderr } = await runCommand(['run', ...small, '--out', out])
+    const { exitCode, stderr } = await tutti('run', ...small, '--out', out)
     expect(exitCode).toBe(2)
     expectOneLine(stderr, 'cannot write to')
   })
@@ -261,7 +261,7 @@ describe('tutti run', () => {
   it('rejects a file that exports no system with one line', slow, async () => {
     const file = join(home, 'other.ts')
     await writeFile(file, 'export const value = 1')
-    const { stderr, exitCode } = await runCommand(['run', '--system', file, ...small])
+    const { stderr, exitCode } = await tutti('run', '--system', file, ...small)
     expect(exitCode).toBe(2)
     expectOneLine(stderr, 'expected one export made by defineSystem({ … }), got value')
   })
@@ -283,7 +283,7 @@ export const mine = defineSystem({
 describe('tutti compare', () => {
   it('writes a report and results, and prints the table and the verdicts', slow, async () => {
     const out = join(home, 'compare')
-    const { exitCode, stdout, stderr } = await runCommand([
+    const { exitCode, stdout, stderr } = await tutti(
       'compare',
       '--workloads',
       'mlp/waveform',
@@ -295,7 +295,7 @@ describe('tutti compare', () => {
       '1',
       '--out',
       out,
-    ])
+    )
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(/^\[1\/3\] mlp\/waveform · solo/m)
     expect(stdout).toMatch(/^mlp\/waveform +600 +bsp +parallel, threads ×2 +test accuracy/m)

@@ -25,14 +25,18 @@ export const lengths = [0, 1, 2, 7, 31, 1009]
 /** One line for each failed check. */
 export type Failures = string[]
 
+/** The values of a worker repeat after so many elements. */
+export const period = 101
+
 /** Element `i` of worker `rank`. It is not negative if `like` is an array of bytes. */
 export function element(rank: number, i: number, like?: NumericArray): number {
-  return ((i * 7 + rank * 13) % 101) - (like instanceof Uint8Array ? 0 : 50)
+  return ((i * 7 + rank * 13) % period) - (like instanceof Uint8Array ? 0 : 50)
 }
 
 /** Fills `array` with the values of worker `rank`, starting with element `first`. */
 export function fill(array: NumericArray, rank: number, first = 0): void {
-  for (let i = 0; i < array.length; i++) array[i] = element(rank, first + i, array)
+  for (let i = 0; i < Math.min(period, array.length); i++) array[i] = element(rank, first + i, array)
+  for (let filled = period; filled < array.length; filled *= 2) array.copyWithin(filled, 0, filled)
 }
 
 /** Returns a function that cycles through `values`. */
@@ -57,9 +61,9 @@ export function folded(op: ReduceOp, size: number, i: number): number {
   return value
 }
 
-/** Checks every `step`-th element, and adds the first wrong one to `failures`. */
-export function expect(failures: Failures, what: string, array: NumericArray, wanted: (i: number) => number, step = 1): void {
-  for (let i = 0; i < array.length; i += step) {
+/** Checks every element, and adds the first wrong one to `failures`. */
+export function expect(failures: Failures, what: string, array: NumericArray, wanted: (i: number) => number): void {
+  for (let i = 0; i < array.length; i++) {
     if (array[i] === wanted(i)) continue
     failures.push(`${what}: element ${i} is ${array[i]}, expected ${wanted(i)}`)
     return

@@ -35,7 +35,7 @@ export const rankModule: RankModule<FaultJob, number> = {
     let step = 0
     for (; step < env.job.steps; step++) {
       data.fill(1)
-      while (env.rank === env.job.endless && step === 3) data.fill(2)
+      while (env.rank === env.job.endless && step === 3) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
       env.status(`step ${step + 1}`, step)
       if (env.job.meet === true) {
         Atomics.add(arrived, 0, 1)

@@ -59,7 +59,7 @@ describe('a run that may lose workers', () => {
 describe('waiting for messages', () => {
   const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
   it.each(fabrics)('%s: may exceed the timeout while a worker is busy', { ...slow, timeout: 40_000 }, async (name) => {
-    const result = await run(name, { longMs: 4000 }, { mayLose: false })
+    const result = await run(name, { longMs: 4000 }, { mayLose: false, workers: 3 })
     expect(result.error).toBeUndefined()
     expect(result.results[0]).toEqual({ sum, lost: [] })
   })

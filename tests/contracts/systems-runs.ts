@@ -107,6 +107,11 @@ export function rowsOf(system: AnySystem): Promise<Dataset> {
 
 /** Less work for systems whose defaults are too large for these runs. */
 const lighter: Readonly<Record<string, WorkloadOptions>> = {
+  'boost-adasampling': { systemOptions: { localRounds: 10 } },
+  'fl-fedavg': { systemOptions: { clients: 8, epochs: 2 }, until: { steps: 20 } },
+  ig: { systemOptions: { evaluations: 50 } },
+  'km-private': { systemOptions: { proofRounds: 3 } },
+  'mf-nomad': { until: { steps: 4 } },
   sblast: { until: { steps: 12 }, systemOptions: { portions: 8 } },
 }
 

@@ -45,6 +45,10 @@ const fresh = [...customers(20, 2), { id: 'new', age: null, calls: 3, plan: 'uns
 const few: AutofitOptions = { estimators: ['ridge', 'decision-tree'], trials: 4, workers: 1 }
 const scores = ({ leaderboard }: AutofitResult) => leaderboard.map(({ name, options, score, weight }) => ({ name, options, score, weight }))
 
+const unbroken: Record<number, Promise<AutofitResult>> = {}
+/** The search of one worker, which other searches must equal. */
+const alone = (trials: number) => (unbroken[trials] ??= autofit(ofValues(), { ...few, trials }))
+
 describe('autofit', () => {
   it('ranks the models above a baseline, and averages them if that is better', { timeout: 60_000 }, async () => {
     const seen: (number | undefined)[] = []
@@ -93,8 +97,8 @@ describe('autofit', () => {
   it.for(['virtual', 'threads', 'mpi', 'hybrid'] as const)('gives each model the same score on %s', long, async (fabric, { skip }) => {
     skip((fabric === 'mpi' || fabric === 'hybrid') && !hasMpi())
     const options = { ...few, trials: 2 }
-    expect(scores(await autofit(ofValues(), { ...options, fabric, workers: fabric === 'mpi' ? 2 : 4 }))).toEqual(
-      scores(await autofit(ofValues(), options)),
+    expect(scores(await autofit(ofValues(), { ...options, fabric, workers: fabric === 'mpi' || fabric === 'hybrid' ? 2 : 4 }))).toEqual(
+      scores(await alone(2)),
     )
   })
 
@@ -110,7 +114,7 @@ describe('autofit', () => {
     const options = { ...few, trials: 2 }
     const best = await autofit(ofValues(), { ...options, workers: 2, faults: [{ rank: 1, kind: 'crash', afterOperations: 6 }] })
     expect(best.run.ranks.filter(({ error }) => error).map(({ rank }) => rank)).toEqual([1])
-    expect(scores(best)).toEqual(scores(await autofit(ofValues(), options)))
+    expect(scores(best)).toEqual(scores(await alone(2)))
   })
 
   it.each([{ trials: 8 }, { trials: 8, minutes: 100 }])('resumes after an abort, also with other workers: %j', long, async (limits) => {
@@ -126,7 +130,7 @@ describe('autofit', () => {
     expect(best.tried).toBe(8)
     expect(best.run.summary.steps).toBeGreaterThan(before)
     expect(best.leaderboard.find(({ name, kind }) => name === 'decision-tree' && kind === 'default')!.score).toBe(
-      (await autofit(ofValues(), few)).leaderboard.find(({ name }) => name === 'decision-tree')!.score,
+      (await alone(4)).leaderboard.find(({ name }) => name === 'decision-tree')!.score,
     )
   })
 
@@ -139,7 +143,7 @@ describe('autofit', () => {
       const part = autofit(ofValues(), { ...options, ...(last > 12 && { resume: out }), signal: stop.signal, onProgress })
       await expect(part).rejects.toThrow(/enough|interrupted/)
     }
-    expect(scores(await autofit(ofValues(), { ...options, resume: out }))).toEqual(scores(await autofit(ofValues(), { ...few, trials: 5 })))
+    expect(scores(await autofit(ofValues(), { ...options, resume: out }))).toEqual(scores(await alone(5)))
   })
 
   it('resumes with one worker after a worker was lost', long, async () => {
@@ -167,12 +171,13 @@ describe('autofit', () => {
   it('advises class weights for a rare class, unless they are set', long, async () => {
     const random = rng(4)
     const rows = Array.from({ length: 600 }, (_, at) => ({ noise: random.uniform(), label: at % 12 === 0 ? 'rare' : 'usual' }))
-    const adviceFor = async (options: AutofitOptions): Promise<string | undefined> => {
-      const best = await autofit(data.fromRecords(rows, { label: 'label' }), { estimators: ['random-forest'], trials: 1, ...options })
+    const adviceFor = async (set: object): Promise<string | undefined> => {
+      const options = { estimators: ['random-forest'], trials: 1, workers: 1, set: { nEstimators: 20, ...set } }
+      const best = await autofit(data.fromRecords(rows, { label: 'label' }), options)
       return best.warnings.find(({ code }) => code === 'rare-class')?.message
     }
     expect(await adviceFor({})).toMatch(/use --set class-weight=balanced\.$/)
-    expect(await adviceFor({ set: { classWeight: 'balanced' } })).toBeUndefined()
+    expect(await adviceFor({ classWeight: 'balanced' })).toBeUndefined()
   })
 
   it('sees the signal of a class that the earliest rows lack', long, async () => {

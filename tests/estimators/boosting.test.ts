@@ -133,8 +133,8 @@ describe('regression losses', () => {
 
   it.each([0.1, 0.5, 0.9])('learn the quantile %s, on any number of workers', slow, async (q) => {
     const models = [
-      new GradientBoostingRegressor({ loss: 'quantile', alpha: q }),
-      new HistGradientBoostingRegressor({ loss: 'quantile', quantile: q }),
+      new GradientBoostingRegressor({ loss: 'quantile', alpha: q, nEstimators: 30, learningRate: 0.3 }),
+      new HistGradientBoostingRegressor({ loss: 'quantile', quantile: q, maxIter: 30, learningRate: 0.3 }),
     ]
     for (const model of models) {
       const answers = (await model.fit(x, y)).predict(x)

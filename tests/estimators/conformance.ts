@@ -70,6 +70,9 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       }
       const learn = (how: FitOptions = {}, model = make(options), from: Rows = x, to: ArrayLike<number> | undefined = y): Promise<Model> =>
         model.fit(from, to as number[], { fabric: 'virtual', ...how })
+      let shared: Promise<Model> | undefined
+      /** The model of all rows, for the tests that do not change it. */
+      const plain = (): Promise<Model> => (shared ??= learn())
       const areLabels = method === 'predict' && target !== 'values'
       const distance = (a: readonly number[], b: readonly number[]): number => {
         expect(a.length).toBe(b.length)
@@ -92,7 +95,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       })
 
       it('learns the same with three workers', slowUnless(name === 'KMeans' || name === 'Ridge'), async () => {
-        expect(distance(await ask(await learn({ workers: 3, fabric: 'threads' })), await ask(await learn()))).toBeLessThanOrEqual(
+        expect(distance(await ask(await learn({ workers: 3, fabric: 'threads' })), await ask(await plain()))).toBeLessThanOrEqual(
           allowed('workers'),
         )
       })
@@ -100,7 +103,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       it('learns the same from rows in another order', async () => {
         const order = Array.from({ length: n }, (_, i) => (i * 7) % n)
         const model = await learn({}, undefined, pick(x, order), y && pick(y, order))
-        expect(distance(await ask(model), await ask(await learn()))).toBeLessThanOrEqual(allowed('order'))
+        expect(distance(await ask(model), await ask(await plain()))).toBeLessThanOrEqual(allowed('order'))
       })
 
       it('counts a row of weight 2 twice, and ignores a row of weight 0', async () => {
@@ -124,7 +127,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
 
       it('predicts the same after save and load, and as ONNX', async () => {
         const folder = mkdtempSync(join(tmpdir(), 'tutti-estimator-'))
-        const model = await learn()
+        const model = await plain()
         const path = join(folder, 'below', 'model.safetensors')
         model.save(path)
         expect(await ask(make().load(path))).toEqual(await ask(model))
@@ -192,7 +195,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
           expect(error?.message).toMatch(message)
           expect(error?.message).not.toContain('\n')
         }
-        const fitted = await learn()
+        const fitted = await plain()
         await expect((async () => ask(fitted, [[1, 2, 3, 4, 5, 6]]))()).rejects.toThrow(/rows have 6 columns — expected 4, as in fit/)
         expect(() => make({ nonsense: 1 })).toThrow(`${name}: no option nonsense`)
       })

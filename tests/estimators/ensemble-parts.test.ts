@@ -1,11 +1,12 @@
 /** Ensembles of pipelines and of parts that are already fitted, on a table with categories and missing values. */
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import * as e from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
+import { tutti } from '../cli/run-command.ts'
+import { runCommand } from '../cli/start-command.ts'
 import { slow } from '../slow.ts'
 
 const how = { fabric: 'virtual' } as const
@@ -142,12 +143,12 @@ it('a calibrated pipeline learns from texts', async () => {
 it('tutti predict reads both files of an ensemble', slow, async () => {
   const file = join(folder, 'rows.csv')
   writeFileSync(file, ['job,age,hours', ...records.map(({ age, hours, job }) => `${job ?? ''},${age ?? ''},${hours}`)].join('\n'))
-  const cli = new URL('../../dist/cli/main.js', import.meta.url).pathname
   for (const model of [await ofParts(tables.three, classifiers()), await ofPipelines().fit(tables.three, how)]) {
     const expected = Array.from(await model.predict(records), (number) => model.classes_[number])
     for (const path of await expectSaved(model, 'command', 'predictProba')) {
-      const printed = execFileSync(process.execPath, [cli, 'predict', path, file], { encoding: 'utf8' })
-      expect(printed.match(/high|middle|low/g)).toEqual(expected)
+      // Only a new process shows that the classes of the members are found without an import.
+      const { stdout } = await (path.endsWith('.onnx') ? tutti('predict', path, file) : runCommand(['predict', path, file]))
+      expect(stdout.match(/high|middle|low/g)).toEqual(expected)
     }
   }
 })
@@ -159,10 +160,9 @@ it('an ensemble does not need a column that no member uses', slow, async () => {
   const model = await new e.VotingClassifier({ estimators, voting: 'soft' }).fit(data.fromRecords(rows, { label: 'label' }), how)
   const file = join(folder, 'without-id.csv')
   writeFileSync(file, ['job,age,hours', ...records.map(({ age, hours, job }) => `${job ?? ''},${age ?? ''},${hours}`)].join('\n'))
-  const cli = new URL('../../dist/cli/main.js', import.meta.url).pathname
   for (const path of ['used.safetensors', 'used.onnx'].map((name) => join(folder, name))) {
     model.save(path)
-    const printed = execFileSync(process.execPath, [cli, 'predict', path, file], { encoding: 'utf8' })
-    expect(printed.match(/high|low/g)).toEqual(model.predictNames(records))
+    const { stdout } = await tutti('predict', path, file)
+    expect(stdout.match(/high|low/g)).toEqual(model.predictNames(records))
   }
 })

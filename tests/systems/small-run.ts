@@ -33,7 +33,14 @@ export function run(spec: Partial<TrainSpec>, options: RunOptions = {}): Promise
 /** All parameters in one array, in the order of their names. */
 export function flat(result: TrainRun): Float32Array {
   const names = Object.keys(result.model.values).sort()
-  return Float32Array.from(names.flatMap((name) => [...(result.model.values[name] as Float32Array)]))
+  const parts = names.map((name) => result.model.values[name] as Float32Array)
+  const all = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) {
+    all.set(part, at)
+    at += part.length
+  }
+  return all
 }
 
 /** ‖a − b‖ / ‖b‖. */
@@ -41,7 +48,8 @@ export function distance(a: TrainRun, b: TrainRun): number {
   const [x, y] = [flat(a), flat(b)]
   let off = 0
   let norm = 0
-  for (const [i, value] of y.entries()) {
+  for (let i = 0; i < y.length; i++) {
+    const value = y[i] as number
     off += ((x[i] as number) - value) ** 2
     norm += value * value
   }

@@ -137,7 +137,7 @@ it.skipIf(!found.cora)('cora: one row with edges, normalised words, and the topi
   const graph = await load('cora')
   expect(graph.features.shape).toEqual([1, 2708, 1433])
   expect(graph.edges!.shape).toEqual([5278, 2])
-  const micros = { values: Float32Array.from(graph.features.values, (share) => Math.round(share * 1e6)) }
+  const micros = { values: (graph.features.values as Float32Array).map((share) => Math.round(share * 1e6)) }
   expect(digest(micros)).toBe(golden.cora.features)
   expect(digest(graph.test!.target!)).toBe(golden.cora.testTopics)
   const counts = graph.classes!.map((_, topic) => graph.target!.values.filter((own) => own === topic).length)
@@ -158,7 +158,7 @@ it.skipIf(!found.cora)('cora-drawn: rows contain papers and their neighbours, an
     expect(drawn.target!.values[row]).toBe(graph.target!.values[tree[0]])
     const isNear = (node: number, other: number) => node === other || joined.has(`${node} ${other}`)
     for (let near = 0; near < 11; near++) expect(isNear(tree[0], tree[11 * near])).toBe(true)
-    for (let at = 0; at < tree.length; at++) expect(isNear(tree[at - (at % 11)], tree[at])).toBe(true)
+    expect(tree.filter((node, at) => !isNear(tree[at - (at % 11)], node))).toEqual([])
   }
   expect(drawn.table!.values.subarray(1440, 1440 + 1433)).toEqual(graph.features.values.subarray(1433, 2 * 1433))
   expect((await load('cora-drawn', { rows: 140, seed: 2 })).hash).not.toBe(drawn.hash)

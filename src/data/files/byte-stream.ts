@@ -185,7 +185,7 @@ async function* rawChunks(
       // Each piece gets a new buffer, because a consumer such as the inflater may still hold the previous one. A compressed file starts
       // with small pieces, because reading far ahead would overstate the progress.
       const size = isPacked ? Math.min(chunkBytes, Math.max(firstPackedBytes, cursor.byte >> 4)) : chunkBytes
-      piece = await read(cursor.chunks?.[turn] ?? new Uint8Array(size), cursor.byte)
+      piece = await read(cursor.chunks?.[turn] ?? new Uint8Array(Math.min(size, fileBytes)), cursor.byte)
     }
     const { bytes } = piece
     if (bytes.length === 0) return

@@ -25,9 +25,9 @@ it('treesBytes predicts the size of the ONNX file', () => {
 })
 
 it('treeNodes rejects trees that are too large for an ONNX file', () => {
-  const tree = chain(2 ** 19, 1)
+  const tree = chain(2 ** 12, 1024)
   const trees = Array.from({ length: 80 }, () => tree)
-  expect(() => treeNodes(trees, graph(), { outputs: 1 })).toThrow(
-    /^save: 80 trees with 83886160 nodes do not fit in an ONNX file — expected at most 2\.00 GiB, got \d\.\d\d GiB \(set maxDepth, a larger minSamplesLeaf or fewer trees, or save the model as \.safetensors\)$/,
+  expect(() => treeNodes(trees, graph(), { outputs: 1024 })).toThrow(
+    /^save: 80 trees with 655440 nodes do not fit in an ONNX file — expected at most 2\.00 GiB, got \d\.\d\d GiB \(set maxDepth, a larger minSamplesLeaf or fewer trees, or save the model as \.safetensors\)$/,
   )
 })

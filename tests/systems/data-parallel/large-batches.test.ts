@@ -3,8 +3,8 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { nn, optim, schedule, train, type TrainSpec } from '../../../dist/index.js'
-import { runWorkload } from '../../../dist/experiments/workloads/run.js'
+import { nn, optim, schedule, train, type TrainSpec, workloads } from '../../../dist/index.js'
+import { runWorkload, workloadData } from '../../../dist/experiments/workloads/run.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run, waveform } from '../small-run.ts'
 import { hasData } from '../../has-data.ts'
@@ -83,8 +83,9 @@ describe('sblast', () => {
 
   it.runIf(hasMnist)('takes a quarter of the time on four replicas, and balances the load if one is slow', slow, async () => {
     const trial = { system: 'sblast', fabric: 'virtual', rows: 2400, until: { steps: 3 } } as const
+    const rows = await workloadData(workloads['mlp/mnist']!, trial.rows, { testRows: 100 })
     const secondsOf = async (workers: number, more: Pick<TrainSpec, 'faults' | 'systemOptions'> = {}) =>
-      (await runWorkload('mlp/mnist', { ...trial, workers, ...more })).summary.trainSeconds
+      (await runWorkload('mlp/mnist', { ...trial, workers, ...more }, {}, rows)).summary.trainSeconds
     const alone = await secondsOf(2)
     const faults = [{ rank: 4, kind: 'slow', afterOperations: 0, factor: 4 }] as const
     // Each run of a graph also takes a fixed time, however few rows it has.

@@ -71,7 +71,10 @@ function countRows(rows: number, share: number) {
   const random = rng(1, 0)
   const target = Int32Array.from({ length: rows }, (_, row) => row % 2)
   const counts = new Float32Array(rows * 1000)
-  for (let at = 0; at < counts.length; at++) counts[at] = Math.max(0, Math.ceil(8 * (1 - random.uniform() / share)))
+  // The counts repeat, because drawing millions takes seconds. The period is a prime, so all rows differ.
+  const period = Math.min(counts.length, 300_007)
+  for (let at = 0; at < period; at++) counts[at] = Math.max(0, Math.ceil(8 * (1 - random.uniform() / share)))
+  for (let at = period; at < counts.length; at += period) counts.copyWithin(at, 0, period)
   for (const [row, label] of target.entries()) counts.fill(20, 1000 * row + 4 * label, 1000 * row + 4 * label + 4)
   return data.fromArrays({ features: counts, shape: [rows, 1000], target })
 }

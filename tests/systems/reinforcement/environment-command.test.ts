@@ -37,7 +37,7 @@ describe('tutti environment', () => {
 
   it.each([
     ['throws.mjs', 'throw new Error("no\\nway")', 'step 1 of an episode threw Error: no', 'correct throws.mjs, line 2'],
-    ['loops.mjs', 'for (;;);', 'did not return within 3 s', 'endless loop'],
+    ['loops.mjs', 'for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)', 'did not return within 3 s', 'endless loop'],
     ['exits.mjs', 'process.exit(0)', 'step ended the process', 'process.exit'],
   ])('fails %s with a fix', slow, async (name, code, problem, fix) => {
     const timeout = name === 'loops.mjs' ? '3' : '100'

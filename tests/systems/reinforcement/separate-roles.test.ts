@@ -101,8 +101,8 @@ describe('rl-seed with servers', () => {
   it.each([4, 1500])('serves the actors during updates, with states of %i numbers', slowExcept(0), async (width) => {
     const more = { environment: environmentOf(width), model: { hidden: [2] } }
     const [alternating, overlapping] = [
-      await learn('rl-seed', 3, 8000, costs, more),
-      await learn('rl-seed', 4, 8000, { ...costs, servers: 1 }, more),
+      await learn('rl-seed', 3, 5000, costs, more),
+      await learn('rl-seed', 4, 5000, { ...costs, servers: 1 }, more),
     ]
     expect(rateOf(overlapping) / rateOf(alternating)).toBeGreaterThan(1.3)
   })

@@ -72,7 +72,7 @@ describe.each([
   it.each(fabrics)('finishes every trial on %s, even if a worker is lost', async (fabric) => {
     // With MPI, a lost process ends the run.
     const faults = fabric === 'virtual' || fabric === 'threads' ? ([{ rank: 1, kind: 'crash', afterOperations: 4 }] as const) : []
-    const { run, history } = await search({ ...spec, fabric, workers: fabric === 'mpi' ? 2 : 4, faults })
+    const { run, history } = await search({ ...spec, fabric, workers: faults.length > 0 ? 4 : 2, faults })
     expect(run.summary).toMatchObject({ status: 'done', steps: count })
     expect(history.flatMap(({ results }) => results).filter((result) => 'scores' in result)).toHaveLength(2 * count)
     const one = await alone()
