@@ -10,7 +10,7 @@ import { sharesWorlds } from '../mpi/resting-worlds.ts'
 const restMs = (): number => (sharesWorlds() ? 120_000 : 5000)
 /** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
 const fewThreads = (): number => (sharesWorlds() ? 11 : 4)
-/** In tests, so many of the oldest threads outlast the runs that would end them, because they have compiled the most code. */
+/** The number of threads that outlast the tests that would end them. These are the oldest, because they have compiled the most code. */
 const numSpared = (): number => (sharesWorlds() ? 3 : 0)
 /** After a run with more memory than this, the thread is told to run the garbage collector. */
 const muchBytes = 2 ** 26
