@@ -47,7 +47,7 @@ async function compare(name: string, all: Series[], season: number, folder: stri
     promisify(execFile)(process.execPath, [join(dir, '../../dist/cli/main.js'), ...line.split(' ')], { cwd: folder, signal })
   const runOurs = async () => {
     await tutti(`fit rows.csv --target y --time ds --by unique_id --horizon ${horizon} --out run --force`)
-    await tutti('predict run -o ours.json --force')
+    await tutti('predict run -o ours.json')
   }
   const calls: number[] = []
   const runPeer = async () => {

@@ -50,11 +50,18 @@ const learners: Readonly<Record<string, object>> = {
   'extra-trees': { nEstimators: 40, minSamplesLeaf: 8, maxFeatures: 0.35 },
 }
 
-/** A small lead of one model over an average is often luck, so it needs a lead of this factor. */
+/** A small lead is often luck, so a model or an average needs a lead of this factor over a safer average. */
 const clearLead = 1.05
 const fewestRows = 20
 
 const isMethod = (name: string): boolean => methods.some((method) => method === name)
+
+/** The models to average, with the safest group first. Smoothing and Theta need little history, and together they rarely fail. */
+function groupsOf(ranked: readonly Entry[]): Entry[][] {
+  const pair = ranked.filter(({ names }) => names[0] === 'exponential smoothing' || names[0] === 'theta')
+  const regressor = ranked.filter(({ names }) => !isMethod(names[0])).slice(0, 1)
+  return [pair, [...pair, ...regressor], ranked.slice(0, 3), ranked.slice(0, 2)].filter(({ length }) => length > 1)
+}
 
 /** Fits and compares the models for the series of one table. */
 export class Contest {
@@ -123,8 +130,7 @@ export class Contest {
     }
     const allowed = singles.filter(({ names }) => estimators?.includes(names[0]) ?? true).sort(byError)
     if (allowed.length === 0) throw new DataError(`forecast: ${this.skipped[0].reason} for ${this.skipped[0].name} (name no estimator)`)
-    const groups = [3, 2].filter((count) => ensemble && count <= allowed.length).map((count) => allowed.slice(0, count))
-    const averages = groups.map((best) =>
+    const averages = (ensemble ? groupsOf(allowed) : []).map((best) =>
       entry(
         best.flatMap(({ names }) => names),
         averaged(best.map(({ paths }) => paths)),
@@ -134,7 +140,8 @@ export class Contest {
     const isLong = ({ values }: Pick<Series, 'values'>): boolean => values.length >= 2 * (this.#frame.seasons[0] ?? 3)
     const isBlind = folds.length === 1 && !windows.some(isLong) && this.#series.some(isLong)
     const fallback = allowed.find(({ names }) => isBlind && names[0] === 'exponential smoothing')
-    const chosen = fallback ?? averages.find(({ errors }) => errors[metric] < clearLead * allowed[0].errors[metric]) ?? allowed[0]
+    const least = Math.min(...[allowed[0], ...averages].map(({ errors }) => errors[metric]))
+    const chosen = fallback ?? averages.find(({ errors }) => errors[metric] < clearLead * least) ?? allowed[0]
     const leaderboard = [...new Set([...singles, chosen])].sort(byError).map(({ names, errors }) => {
       return { name: names.length > 1 ? `average of ${joinWords(names)}` : names[0], ...errors, isChosen: names === chosen.names }
     })

@@ -42,24 +42,27 @@ export function featuresOf(past: Past, frame: Frame): Features | undefined {
   const state = [...recent.map((value) => value - level), ...surprises]
   const calendar = calendarOf(past.timeline, frame.timeline)
   const row = (step: number): number[] => {
-    const seasonal = seasons.flatMap((season) => {
-      const latest = lag(Math.ceil(step / season) * season - step) - level
-      return [latest, ...[1, 3, 8].map((count) => profile(season, step, count))]
-    })
     // With the fading copies, a linear model can trust recent values less for later steps.
-    const distances = [...state, ...state.map((value) => value / Math.sqrt(step)), ...seasonal, drift * (step + span / 2)]
-    return [...distances.map((value) => bounded(value / scale)), step / horizon, ...calendar.at(origin + step)]
+    const distances = state.concat(state.map((value) => value / Math.sqrt(step)))
+    for (const season of seasons) {
+      const latest = lag(Math.ceil(step / season) * season - step) - level
+      distances.push(latest, profile(season, step, 1), profile(season, step, 3), profile(season, step, 8))
+    }
+    distances.push(drift * (step + span / 2))
+    return distances.map((value) => bounded(value / scale)).concat(step / horizon, calendar.at(origin + step))
   }
   return { level, scale, row }
 }
 
-const [mostRows, stepsPerOrigin] = [30_000, 6]
+const stepsPerOrigin = 6
 /** The multiples of this number spread evenly from 0 to 1, and repeat with no season. */
 const golden = (Math.sqrt(5) - 1) / 2
 
 /** A sample of the pairs of origin and step within the pasts. */
 export function trainingRows(pasts: readonly Past[], frame: Frame): { x: number[][]; y: number[] } {
   const steps = Math.min(frame.horizon, stepsPerOrigin)
+  // Without a season, a row has few features, so fewer rows are enough.
+  const mostRows = frame.seasons.length > 0 ? 30_000 : 10_000
   const origins = pasts.reduce((sum, { values }) => sum + values.filter(Number.isFinite).length, 0)
   const rows = { x: [] as number[][], y: [] as number[] }
   let seen = 0

@@ -62,11 +62,7 @@ describe('wild values', () => {
     await fc.assert(property, { numRuns: 40 })
   })
 
-  it.each([
-    [197, 198, 199],
-    [170, 171, 172, 173, 174],
-    [192, 199],
-  ])('widen no interval from day %d on', async (...days) => {
+  it.each([[197, 198, 199], upTo(10).map((at) => 170 + at), [192, 199]])('widen no interval from day %d on', async (...days) => {
     const series = shop(200, (day) => (days.includes(day) ? 35_000 : noisy(usual)(day)))
     for (const [step, { upper }] of (await nextBands(series)).entries()) expect(upper).toBeLessThan(usual(200 + step) + 9)
     for (const day of days) expect(wildNotes([series], frame)[0]).toContain(`35,000 at ${dateOf(day)}`)
@@ -74,8 +70,8 @@ describe('wild values', () => {
 
   it.each([4, 9, 16, 40])('are not a level that has lasted for %d days', async (days) => {
     for (const change of [(value: number) => 2 * value, (value: number) => value + 200, (value: number) => value / 3]) {
-      const sales: Sales = (day) => (day < 200 - days ? usual(day) : change(usual(day)))
-      const series = shop(200, noisy(sales))
+      const sales: Sales = (day) => (day < 202 - days ? usual(day) : change(usual(day)))
+      const series = shop(202, noisy(sales))
       expect(wildNotes([series], frame)).toEqual([])
       expect(Math.max(...outlookOf(pastUntil(series, Infinity), frame).trust)).toBe(0)
       await expectNextWeek(series, sales, 18)
@@ -89,6 +85,7 @@ describe('wild values', () => {
   it('are found in two seasons, but a growing peak is not', () => {
     const wildIn = (...values: number[]) => [...wildOf({ ...shop(values.length, (at) => values[at]), seasons: [4] }, frame)]
     expect(wildIn(10, 20, 30, 40, 11, 3000, 31, 41, 12)).toEqual([5])
+    expect(wildIn(...upTo(20).map((at) => (at === 11 || at === 19 ? 9000 : 100 + (at % 4))))).toEqual([11, 19])
     expect(wildIn(10, 11, 10, 100, 12, 13, 12, 125, 15, 16, 14, 160)).toEqual([])
   })
 })
@@ -106,6 +103,11 @@ describe('effects', () => {
     const series = shop(days, noisy(sales))
     await expectNextWeek(series, sales, 12)
     expect(wildNotes([series], frame)).toEqual([])
+  })
+
+  it('include the week in which a month starts', async () => {
+    const sales: Sales = (week) => (dateOf(7 * week + 6).slice(8) < '08' ? 180 : 100)
+    await expectNextWeek({ ...shop(80, noisy(sales)), timeline: { ...timeline, step: 7 * 86_400 }, seasons: [52] }, sales, 8)
   })
 
   it('include each holiday, and a common one for a new holiday', async () => {

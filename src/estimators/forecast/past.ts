@@ -61,7 +61,8 @@ export function weekOf({ timeline, seasons }: Past): number {
 
 /** The mean of the finite results of `term` for 0 to `count` − 1. It is NaN if there are none. */
 export function meanOver(count: number, term: (at: number) => number): number {
-  let [sum, known] = [0, 0]
+  let sum = 0
+  let known = 0
   for (let at = 0; at < count; at++) {
     const value = term(at)
     if (!Number.isFinite(value)) continue

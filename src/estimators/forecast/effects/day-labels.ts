@@ -29,6 +29,12 @@ function labelsOf([previous, day, next]: OpenDay): string[] {
   return [...monthly, ...monthly.map((label) => `${label} in month ${month}`)]
 }
 
+/** The dates within the week from a day. */
+export function weekLabels(first: number): string[] {
+  const labels = [0, 1, 2, 3, 4, 5, 6].flatMap((at) => dateLabels([first + at - 1, first + at, first + at + 1]))
+  return labels.filter((label) => label.startsWith('day '))
+}
+
 /** The label that all holidays share. It serves those that a series has not seen yet. */
 export const anyHoliday = 'holiday'
 

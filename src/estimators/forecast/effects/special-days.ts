@@ -4,7 +4,7 @@ import { median } from '../../../base/quantile.ts'
 import { sumOf } from '../../../base/sums.ts'
 import { stepDays, timeAt } from '../../../data/series/timeline.ts'
 import { type Frame, meanOver, noiseOver, type Past, quantileOver, weekOf } from '../past.ts'
-import { anyHoliday, dateLabels, holidayLabels, type OpenDay } from './day-labels.ts'
+import { anyHoliday, dateLabels, holidayLabels, type OpenDay, weekLabels } from './day-labels.ts'
 import type { ColumnEffects } from './known-columns.ts'
 
 /** The value of a special day is its usual value × `factor` + `shift`. */
@@ -33,7 +33,7 @@ const mostSteps = 60_000
 
 /** Learns from a past, and returns the effects on `length` steps from its first value, by their index. */
 export function specialDays(past: Past, columns: ColumnEffects, length: number, frame: Frame): Map<number, DayEffect> {
-  if (stepDays(past.timeline) > (frame.holidays ? 31 : 6)) return new Map()
+  if (stepDays(past.timeline) > (frame.holidays ? 31 : 7)) return new Map()
   const days = daysOf(past, columns, length, frame)
   const byLabel = new Map<string, Day[]>()
   for (const day of days)
@@ -67,7 +67,8 @@ function daysOf(past: Past, { factors, shifts }: ColumnEffects, length: number, 
   const steps = Array.from({ length: length - first }, (_, at) => first + at)
   const days = groupBy(steps, dayAt).map((indices): Day => {
     const day: OpenDay = [dayAt(indices[0] - 1), dayAt(indices[0]), dayAt(indices.at(-1)! + 1)]
-    const labels = isDaily ? [...holidayLabels(day, 1, frame), ...dateLabels(day)] : holidayLabels(day, day[2] - day[1], frame)
+    const dates = isDaily ? dateLabels(day) : stepDays(timeline) === 7 ? weekLabels(day[1]) : []
+    const labels = [...holidayLabels(day, isDaily ? 1 : day[2] - day[1], frame), ...dates]
     const known = indices.filter((at) => Number.isFinite(plain[at]))
     const usual = meanOver(known.length, (at) => usualAt(known[at]))
     return { indices, labels, value: meanOver(known.length, (at) => values[known[at]]), usual, noise: 0 }
@@ -96,7 +97,7 @@ const errorOf = ({ value, usual }: Day, { factor, shift } = { factor: 1, shift: 
 /** The effect of a label, if its days differ clearly and in the same way from what is expected so far. */
 function ruleFor(label: string, all: readonly Day[]): { label: string; effect: DayEffect; gain: number } | undefined {
   const days = all.filter(({ value, noise }) => Number.isFinite(value + noise))
-  // There are about a thousand dates, so some of them differ by chance. Holidays are expected to differ.
+  // There are about a thousand dates, so some of them differ at random. Holidays are expected to differ.
   const [fewest, leastScore] = label.startsWith(anyHoliday)
     ? [1, 3]
     : [label.includes(' in month ') || /^(before|after)/.test(label) ? 2 : 3, 4.5]
@@ -112,7 +113,7 @@ function ruleFor(label: string, all: readonly Day[]): { label: string; effect: D
   return sumOf(gains) > 0 ? { label, effect, gain: sumOf(gains) } : undefined
 }
 
-/** A special day multiplies the usual value, adds to it, or has a value of its own on any weekday. The last 12 times count. */
+/** A special day multiplies the usual value, adds to it, or has the same value on any weekday. The last 12 times count. */
 function effectOf(all: readonly Day[]): DayEffect {
   const days = all.slice(-12)
   const typical = (term: (day: Day) => number): number => median(days.map(term).filter(Number.isFinite))

@@ -11,12 +11,11 @@ const reach = 42
 
 /** The indices of the wild values, in ascending order. */
 export function wildValues(given: Float64Array, seasons: readonly number[]): number[] {
-  const absurd = 1e12 * quantileOver(given.length, 0.75, (at) => Math.abs(given[at]) || Number.NaN)
-  const wild = [...given.keys()].filter((at) => Math.abs(given[at]) > absurd)
-  const values = given.map((value) => (Math.abs(value) > absurd ? Number.NaN : value))
+  const few = Math.max(3, given.filter(Boolean).length / 20)
+  const [wild, values] = [hugeValues(given, seasons, few), given.slice()]
+  for (const at of wild) values[at] = Number.NaN
   const [period = 1, longer] = seasons
   const scores = new Map(suspects(values, period).map((at) => [at, scoreOf(values, at, period)]))
-  const few = Math.max(3, values.filter(Boolean).length / 20)
   for (const [at, score] of scores) {
     if (!(Math.abs(score) > leastScore)) continue
     const isAlike = (other: number): boolean => (scores.get(other) ?? 0) / score > 1 / 3
@@ -25,6 +24,19 @@ export function wildValues(given: Float64Array, seasons: readonly number[]): num
     if (isRare && !(longer && returnsAfter(values, at, period, longer))) wild.push(at)
   }
   return wild.sort((a, b) => a - b)
+}
+
+/** Values of another order of magnitude are wild even in a long run, unless the series ends at their level, or they return in most seasons. */
+function hugeValues(values: Float64Array, seasons: readonly number[], few: number): number[] {
+  const limit = 20 * quantileOver(values.length, 0.9, (at) => Math.abs(values[at]) || Number.NaN)
+  const huge = [...values.keys()].filter((at) => Math.abs(values[at]) > limit)
+  if (huge.filter((at, index) => huge[index - 1] !== at - 1).length > few) return []
+  const lastLevel = quantileOver(7, 0.5, (ago) => Math.abs(values[values.length - 1 - ago]))
+  const returns = (at: number, season: number): boolean => {
+    const peers = sidesOf(values, at, season, 3).flat()
+    return peers.filter((peer) => peer / values[at] > 0.1).length > peers.length / 2
+  }
+  return huge.filter((at) => !(lastLevel > 0.1 * Math.abs(values[at])) && !seasons.some((season) => returns(at, season)))
 }
 
 /** A quick test that clears most values. */

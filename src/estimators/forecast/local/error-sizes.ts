@@ -1,5 +1,5 @@
 /** Learns from the errors of exponential smoothing how the noise of a series depends on its level and on the point of its season. */
-import { meanOver, usualChange } from '../past.ts'
+import { meanOver, quantileOver, usualChange } from '../past.ts'
 import type { Smoothed } from './smoothing.ts'
 
 /** The expected errors of each future step. */
@@ -13,7 +13,10 @@ export interface ErrorSizes {
 /** @param values - Near 1 in size @param terms - The number of seasonal terms that were fitted to these values */
 export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smoothed, period: number, terms: number): ErrorSizes {
   const { length } = values
-  const errors = values.map((value, at) => Math.abs(value - predicted[at]))
+  const errors = withoutShocks(
+    values.map((value, at) => Math.abs(value - predicted[at])),
+    period,
+  )
   // A forecast that falls towards 0 does not become certain.
   const least = (at: number): number => (at < length ? 0 : predicted[length - period + ((at - length) % period)] / 2 || 0)
   const levels = predicted.map((value, at) => Math.max(value, least(at), 0.02))
@@ -36,6 +39,16 @@ export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smo
     return size * Math.hypot(noise, doubt / usual) * Math.sqrt(variance)
   })
   return { units, loudness: future.map((size) => size / usual) }
+}
+
+/** A jump of the level happens at one point of the season, and says nothing about the noise there. */
+function withoutShocks(errors: Float64Array, period: number): Float64Array {
+  const common = quantileOver(errors.length, 0.75, (at) => errors[at])
+  const limits = Array.from({ length: period }, (_, phase) => {
+    const own = quantileOver((errors.length - phase) / period, 0.75, (cycle) => errors[phase + cycle * period])
+    return 5 * Math.max(common, own) || Infinity
+  })
+  return errors.map((error, at) => Math.min(error, limits[at % period]))
 }
 
 /** Errors may be constant, grow with the root of the level as those of counts do, or grow with the level. */

@@ -69,6 +69,9 @@ function smooth(values: Float64Array, form: Form, parameters: Parameters, predic
   return count * Math.log(squares / count + 1e-24) + 2 * (logarithms + Math.log(product))
 }
 
+/** At a steady level, factors fit as well as summands. They get this lead in AIC, because most seasons grow with the level. */
+const factorLead = 3
+
 /** The penalty of the corrected AIC. */
 const penalty = (parameters: number, count: number): number => (2 * parameters * count) / Math.max(1e-3, count - parameters - 1)
 
@@ -87,7 +90,10 @@ export function formOf(values: Float64Array, periods: readonly number[]): Form {
     })
     return kinds.map((isRelative) => {
       const form = { terms: season.terms, isFactor: season.isFactor, isRelative }
-      return { form, aic: Math.min(...tries.map((each) => smooth(values, form, each))) + penalty(1 + phases, count) }
+      return {
+        form,
+        aic: Math.min(...tries.map((each) => smooth(values, form, each))) + penalty(1 + phases, count) - (form.isFactor ? factorLead : 0),
+      }
     })
   })
   return fits.reduce((a, b) => (b.aic < a.aic ? b : a)).form

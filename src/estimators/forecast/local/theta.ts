@@ -6,7 +6,7 @@ import { usualChange } from '../past.ts'
 import { between, minimise } from './minimise.ts'
 import { type Season, withoutSeason, withSeason } from './season.ts'
 
-/** Returns the deviance, and fills `predicted`. Predictions stand in for gaps and future values. @param share - 1 − 1/θ */
+/** Returns the deviance, and fills `predicted`. Predictions replace gaps and future values. @param share - 1 − 1/θ */
 function follow(values: Float64Array, alpha: number, share: number, first: number, predicted?: Float64Array): number {
   const { length } = predicted ?? values
   let level = first
