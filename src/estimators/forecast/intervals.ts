@@ -33,14 +33,30 @@ export function calibrate(windows: readonly Window[], paths: readonly number[][]
     return Array.from(truthOf(window, frame), (value, step) => Math.abs(value - paths[at][step]) / units[step])
   })
   const growth = growthOf(errors, frame.horizon)
-  const scaled = errors.map((own) => own.map((error, step) => error / (step + 1) ** growth))
-  const sorted = Float64Array.from(scaled.flat().filter(Number.isFinite)).sort()
+  const scaled = windows.flatMap(({ values, series }, at) => {
+    // Early windows count less, because their models had less history, and the noise may have changed since.
+    const weight = (values.length / series.values.length) ** 3
+    return errors[at].map((error, step) => ({ error: error / (step + 1) ** growth, weight }))
+  })
+  const percentiles = percentilesOf(scaled.filter(({ error }) => Number.isFinite(error)))
   const count = independentErrors(windows, paths, frame)
   const width = (percent: number): number => {
-    const seen = sorted[Math.min(sorted.length, Math.ceil(((sorted.length + 1) * percent) / 100)) - 1] ?? normalWidth(percent)
+    const seen = percentiles[percent] ?? normalWidth(percent)
     return ((count * seen + priorCount * normalWidth(percent)) / (count + priorCount)) * widening(percent, count + priorCount)
   }
   return { lag: 1, growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
+}
+
+/** The weighted percentiles from 0 on. */
+function percentilesOf(errors: { error: number; weight: number }[]): number[] {
+  const total = sumOf(errors.map(({ weight }) => weight))
+  const percentiles: number[] = []
+  let below = 0
+  for (const { error, weight } of errors.sort((a, b) => a.error - b.error)) {
+    below += weight
+    while (percentiles.length < (100 * below) / total) percentiles.push(error)
+  }
+  return percentiles
 }
 
 /** The slope of the typical error over the step, on logarithmic scales. */

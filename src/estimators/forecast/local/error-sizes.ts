@@ -36,7 +36,8 @@ export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smo
   let variance = 0
   const units = future.map((size, step) => {
     variance += step === 0 ? 1 : (alpha * (1 + beta * Math.min(step, 6))) ** 2
-    return size * Math.hypot(noise, doubt / usual) * Math.sqrt(variance)
+    // The trend is uncertain, too, if the history is short for this step.
+    return size * Math.hypot(noise, doubt / usual) * Math.sqrt(variance) * (1 + step / length)
   })
   return { units, loudness: future.map((size) => size / usual) }
 }
