@@ -1,13 +1,12 @@
 /** Spreads the work on single series over the threads of this machine. The results do not depend on their number. */
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
-import { errorFromJSON } from '../../base/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
 import { sumOf } from '../../base/sums.ts'
-import { launch } from '../../fabric/launchers/index.ts'
 import { fastestWorkers } from '../../run/launch/auto-workers.ts'
+import { runOnThreads } from '../../run/launch/run-on-threads.ts'
 import { workersOf } from '../../run/launch/spread.ts'
 import type { ContestOptions } from './choose.ts'
 import { outlooks } from './outlook.ts'
@@ -50,17 +49,6 @@ async function here(tasks: readonly Task[], frame: Frame, { signal }: ContestOpt
 }
 
 async function onThreads(tasks: readonly Task[], frame: Frame, workers: number, { signal }: ContestOptions): Promise<Study[]> {
-  const { results, error } = await launch<object, Study[]>({
-    fabric: 'threads',
-    workers,
-    module: new URL('./study-module.js', import.meta.url),
-    job: { tasks, frame },
-    keepThreads: true,
-    // One worker may get much longer series than the others.
-    timeoutMs: 3_600_000,
-    ...present({ signal }),
-  })
-  throwIfAborted(signal)
-  if (error) throw errorFromJSON(error)
-  return tasks.map((_, at) => results[at % workers]![Math.floor(at / workers)])
+  const results = await runOnThreads<Study[]>(new URL('./study-module.js', import.meta.url), { tasks, frame }, workers, signal)
+  return tasks.map((_, at) => results[at % workers][Math.floor(at / workers)])
 }
