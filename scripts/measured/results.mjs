@@ -35,6 +35,7 @@ export const results = {
   fit: read('fit', 'skylake'),
   fitOnEpyc: read('fit', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
+  forecastM3: read('forecast', 'm3-epyc-avx2'),
   kmeans: read('kmeans', 'epyc-avx2'),
   mapReduce: read('map-reduce', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),

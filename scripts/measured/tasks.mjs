@@ -2,6 +2,16 @@
 import { bothSides, comparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
 import { fromNote, only, results, select } from './results.mjs'
 
+export function forecastM3() {
+  const lines = select(results.forecastM3, /; MASE;/).map((mase) => {
+    const [covered, time] = ['% covered', 's'].map((unit) => only(results.forecastM3, new RegExp(`^${mase.case}; ${unit};`)))
+    const shares = `${percent(covered.ours / 100)} / ${percent(covered.peer / 100)}`
+    return [`${mase.case}, ${mase.note}`, bothSides(mase)[0], shares, ...bothSides(time)]
+  })
+  const head = ['Group', 'MASE, tutti / AutoETS', 'Inside the 80 % interval', 'Seconds', 'Ratio of times']
+  return [sourceOf(results.forecastM3).caption, table(head, lines)]
+}
+
 export function forecast() {
   const lines = select(results.forecast, /seasonal naive$/).map((naive) => {
     const [ets, covered] = ['MAE', '% covered'].map((unit) => only(results.forecast, new RegExp(`^${naive.case}; ${unit}; AutoETS`)))

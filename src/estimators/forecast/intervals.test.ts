@@ -8,7 +8,7 @@ import { windowAt } from './windows.ts'
 
 it('intervals from only three windows contain about 80 % of a random walk', () => {
   const frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [], horizon: 12, rules: 2 } as const
-  const hits = upTo(300).flatMap((seed) => {
+  const hits = upTo(600).flatMap((seed) => {
     const values = new Float64Array(80).fill(100)
     for (let at = 1; at < values.length; at++) values[at] = values[at - 1] + u(seed, 0, at, 0) - 0.5
     const [next, ...earlier] = [67, 55, 43, 31].flatMap((origin) =>
