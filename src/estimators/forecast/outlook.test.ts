@@ -82,6 +82,15 @@ describe('wild values', () => {
     expect(wildNotes([shop(800, (day) => (chance(day) < share ? Math.ceil(9 * chance(day, 2)) : 0))], frame)).toEqual([])
   })
 
+  it('do not move the level from which a regressor starts', async () => {
+    const past = pastUntil(
+      shop(70, (day) => (day === 69 ? 9999 : usual(day))),
+      Infinity,
+    )
+    const learner = { predict: (rows: number[][]) => rows.map(() => 0), toBytes: () => new Uint8Array() }
+    expect((await forecastWith({ name: 'level', learner }, [past], frame))[0][5]).toBeCloseTo(750 / 7)
+  })
+
   it('are found in two seasons, but a growing peak is not', () => {
     const wildIn = (...values: number[]) => [...wildOf({ ...shop(values.length, (at) => values[at]), seasons: [4] }, frame)]
     expect(wildIn(10, 20, 30, 40, 11, 3000, 31, 41, 12)).toEqual([5])
@@ -104,6 +113,9 @@ describe('effects', () => {
     await expectNextWeek(series, sales, 12)
     expect(wildNotes([series], frame)).toEqual([])
   })
+
+  it('last through a gap that is longer than the memory of the models', () =>
+    expectNextWeek({ ...shop(900, (day) => (day < 100 ? noisy(usual)(day) : Number.NaN)), seasons: [7] }, usual, 6))
 
   it('include the week in which a month starts', async () => {
     const sales: Sales = (week) => (dateOf(7 * week + 6).slice(8) < '08' ? 180 : 100)

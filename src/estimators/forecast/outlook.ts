@@ -49,7 +49,7 @@ export function outlookOf(past: Past, frame: Frame): Outlook {
 export function lookAhead(past: Past, effects: Effects, { horizon, bounds }: Frame): Outlook {
   const [season = 1, longer = 1] = past.seasons
   // No model and no feature looks further back.
-  const first = Math.max(0, past.values.length - Math.max(600, 12 * season, 9 * longer) - 2 * horizon)
+  const first = Math.max(0, past.values.findLastIndex(Number.isFinite) + 1 - Math.max(600, 12 * season, 9 * longer) - 2 * horizon)
   const adjusted = adjust(past, effects, first)
   const { values, wild } = adjusted
   const tame = past.values.subarray(first).map((value, at) => (wild.has(at) ? Number.NaN : value))
@@ -57,7 +57,8 @@ export function lookAhead(past: Past, effects: Effects, { horizon, bounds }: Fra
   const trust = trustIn(values, past, fit.loudness)
   const steps = upTo(horizon).map((step) => effectAt(step, past, effects, adjusted))
   return {
-    values,
+    // A regressor starts from the mean of the last season, which a gap at a quiet or a busy time would move.
+    values: values.map((value, at) => (Number.isNaN(value) && at >= values.length - season ? (values[at - season] ?? value) : value)),
     paths: {
       'seasonal naive': seasonalNaive(values, season, horizon),
       'last value': seasonalNaive(values, 1, horizon),
