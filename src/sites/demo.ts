@@ -13,9 +13,10 @@ import { upTo } from '../base/up-to.ts'
 import { textOfDays } from '../data/dates/day-count.ts'
 import { isDated } from '../data/preprocessing/cell-formats.ts'
 import type { Column, Table } from '../data/preprocessing/table.ts'
+import { needsExactText } from '../estimators/predict/column-needs.ts'
 import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './local-group.ts'
 import { frequentWords } from './site/frequent-words.ts'
-import { columnAt, readTable } from './site/read-table.ts'
+import { columnAt, readTable, usualReading } from './site/read-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
 import { cellOf, csvOf } from './site/table-csv.ts'
 import { usualColumns, usualPerson } from './site/usual-columns.ts'
@@ -50,7 +51,7 @@ export interface Demo extends LocalGroup, SiteProcesses {
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { file, read, signal, note } = options
   const table = nameFrom(options.name)
-  const whole = await readTable({ file, read }, signal)
+  const whole = await readTable({ file, read: { ...usualReading, ...read } }, signal)
   const { columns, sites } = divide(whole, options)
   const features = columns.filter(({ name }) => name !== options.target)
   const judged: Table = { ...whole, columns: features, read: (at, start, end) => features[at]!.values.subarray(start, end) }
@@ -130,7 +131,11 @@ function tableRules(
   }
   return {
     columns: columns.map(({ name }) => name),
-    read: { header: true, categorical: all.filter(({ words }) => words).map(({ name }) => name) },
+    read: {
+      header: true,
+      categorical: all.filter(({ words }) => words).map(({ name }) => name),
+      keys: all.filter(needsExactText).map(({ name }) => name),
+    },
     ranges: isPrivate ? Object.fromEntries(columns.map(rangeOf)) : {},
   }
 }

@@ -5,6 +5,7 @@ import { request } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+import { parquetWriteFile } from 'hyparquet-writer'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
 import { picture, tinyModel } from '../pretrained/image-fixtures.ts'
@@ -153,6 +154,18 @@ describe('every kind of model answers as tutti predict does', slow, () => {
     }))
     const table = write('odd.csv', [Object.keys(records[0]!), ...records.map((row) => Object.values(row))].join('\n'))
     await expectSame(await made('odd', 'fit', table, '--estimator', 'ridge', '--task', 'values', '--numeric', 'price'), records, [table])
+  })
+
+  it('texts that their source has declared', async () => {
+    const [codes, table] = [['NA', null, '007', '7', '1.1', '1.10'], join(home, 'codes.parquet')]
+    const values = codes.map((_, at) => at + 0.5)
+    const columnData = Object.entries({ code: codes, y: values }).map(([name, own]) => ({ name, data: Array(20).fill(own).flat() }))
+    parquetWriteFile({ filename: table, columnData })
+    const model = await made('codes', 'fit', table, '--estimator', 'decision-tree', '--task', 'values')
+    const records = codes.map((code) => ({ code }))
+    const { post } = await expectSame(model, records, [write('codes.json', JSON.stringify(records))])
+    const inputs = [{ name: 'code', shape: [codes.length, 1], datatype: 'BYTES', data: codes }]
+    expect(await post({ inputs }, '/v2/models/model/infer')).toMatchObject({ outputs: [{ data: values }] })
   })
 
   it('categories that look like numbers', async () => {

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { data, LogisticRegression, openGroup, Pipeline } from '../../dist/index.js'
+import { data, DecisionTreeClassifier, OneHotEncoder, LogisticRegression, openGroup, Pipeline } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { withWarnings } from '../estimators/with-warnings.ts'
 import { formClinics, RunningSites } from '../sites/clinics.ts'
@@ -252,6 +252,30 @@ describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
       ('1 year', '18:00Z', '1970-01-11'), ('84.375 s', null, 'infinity'), ('0', null, null), (null, null, null)`
     const days = [32, 0.25, NaN, -1.5, NaN, NaN, 365.25, 0.75, 10, 1 / 1024, NaN, NaN, 0, NaN, NaN, NaN, NaN, NaN]
     expect(await valuesOf(query, {}, `?options=-cintervalstyle%3D${style}`)).toEqual(days)
+  })
+
+  it('reads intervals as a target', async () => {
+    const { target } = await read("values (1, interval '1 year'), (2, '-1 mon 2 days -12:00')", { target: 'last' })
+    expect([...target!.values]).toEqual([365.25, -28.5])
+  })
+
+  it('names the row of a bad cell', async () => {
+    const query = "values (E'two\\nlines', 1::float8), (null, null), ('a', 'Infinity'), ('b', 2)"
+    await expect(read(query)).rejects.toThrow(/^postgres: postgresql:[^%]+ row 3: column 1 /)
+  })
+
+  it.each([
+    ['interval', ['1 mon', '1 year 2 mons 3 days 04:05:06', '2 mons -3 days', '7 days']],
+    ['timetz', ['08:00:00+02', '01:00:00+05:30', '23:00:00-08']],
+  ])('copies the type %s, and finds its categories in a model that has learned it as text', async (type, texts) => {
+    const rows = data.fromRecords(texts.map((text) => ({ column1: text, label: `is ${text}` })))
+    const saved = join(home, `${type}.safetensors`)
+    const tree = await new Pipeline([new OneHotEncoder(), new DecisionTreeClassifier()]).fit(rows)
+    tree.save(saved)
+    const query = `values ${texts.map((text) => `(${type} '${text}')`).join()}`
+    const { stdout } = await tutti('predict', saved, address(), '--query', query, '--keep-all')
+    expect(stdout.match(/^.*,is [^,]+/gm)).toEqual(texts.map((text) => `${text},is ${text}`))
+    expect([...(await tree.predict(await read(query)))]).toEqual([...(await tree.predict(rows))])
   })
 
   it('uses the time zone of the session', async () => {

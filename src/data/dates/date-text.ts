@@ -2,7 +2,7 @@ import { fullYear } from './century.ts'
 import { type DateOrder, type PlainOrder, rulesOf, withRules } from './date-order.ts'
 import { daysAnd } from './day-count.ts'
 import { withMonthNumber } from './month-names.ts'
-import { daysOfTime, microsOf } from './time-text.ts'
+import { daysOfKnownTime, daysOfTime, microsOf } from './time-text.ts'
 
 export type { DateOrder } from './date-order.ts'
 
@@ -46,6 +46,7 @@ export function daysOf(text: string, rules: DateOrder): number {
  * `03/04/2024`.
  */
 export function daysInColumn(text: string, order: DateOrder): number {
+  if (order === 'time') return daysOfKnownTime(text)
   const days = daysOf(text, order)
   if (!Number.isNaN(days) || rulesOf(order).order !== 'year' || shortYear.test(text)) return days
   if (digitDate.test(text)) return daysOfDigits(text)

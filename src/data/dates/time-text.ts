@@ -36,3 +36,21 @@ export function daysOfTime(text: string): number {
   const all = daysAnd(whole, (3600 * hours + 60 * minutes) * 1e6 + microsOfSeconds(seconds))
   return parts[1] === '-' ? -all : all
 }
+
+const withMonths = /^(?=[+-]?\d+ (?:year|mon))(?:([+-]?\d+) years? ?)?(?:([+-]?\d+) mons? ?)?(.*)$/
+const withZone = /^(\d\d:\d\d:[\d.]+)([+-]\d\d)(:[\d:]+)?$/
+
+/**
+ * A column that is known to have times also accepts the forms of PostgreSQL: `1 year 2 mons 3 days`, and `08:00:00+02`, which is converted
+ * to UTC. In other columns, `1 year` is more often the name of a category.
+ */
+export function daysOfKnownTime(text: string): number {
+  const plain = daysOfTime(text)
+  if (!Number.isNaN(plain)) return plain
+  const [interval, years = 0, months = 0, rest] = withMonths.exec(text) ?? []
+  if (interval) return 365.25 * Number(years) + 30 * Number(months) + (rest ? daysOfTime(rest) : 0)
+  const [, time, hours, minutes = ':00'] = withZone.exec(text) ?? []
+  if (!time) return Number.NaN
+  const micros = Math.round((1 + daysOfTime(time) - daysOfTime(`${hours}${minutes}`)) * 86_400e6)
+  return daysAnd(0, micros % 86_400e6)
+}

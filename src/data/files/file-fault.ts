@@ -4,6 +4,7 @@ import { addressText } from '../../base/files/local-path.ts'
 import { isAddress, shownAddress } from '../../base/text/address.ts'
 import { DataError, TuttiError, messageOf } from '../../base/errors.ts'
 import { brief, shownText } from '../../base/text/fault-text.ts'
+import { placeInQuery } from './query-copies.ts'
 
 /** The parts of an error message about an invalid file. */
 export interface FileFault {
@@ -34,7 +35,9 @@ export function fileFault(fault: FileFault, cause?: unknown): DataError {
   if (isAddress(path)) return new DataError(addressText(area, path), { ...fault, path: shownAddress(path) })
   const where = line !== undefined ? ` line ${line}` : byte !== undefined ? ` byte ${byte}` : ''
   const found = cause !== undefined && engineMessage.test(got) ? 'damaged content' : brief(got)
-  const message = `${area}: ${path}${where}: ${brief(what)} — expected ${brief(expected)}, got ${found} (${brief(mend)})`
+  const inQuery = placeInQuery(path, line)
+  const place = inQuery === undefined ? `${area}: ${path}${where}` : `postgres: ${inQuery}`
+  const message = `${place}: ${brief(what)} — expected ${brief(expected)}, got ${found} (${brief(mend)})`
   return new DataError(shownText(message.replaceAll(/\s*[\r\n]+\s*/g, ' ')), { ...fault }, cause)
 }
 

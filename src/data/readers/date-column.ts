@@ -1,4 +1,4 @@
-import { type DateOrder, daysOf, isDate, likelyOrder, readDates } from '../dates/date-text.ts'
+import { type DateOrder, daysInColumn, daysOf, isDate, likelyOrder, readDates } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { excerpt } from '../files/file-fault.ts'
 import { cachedByValue } from './cached-by-value.ts'
@@ -32,10 +32,7 @@ export const hasTime = (text: string): boolean => text.includes(':') && Math.abs
 export function dateColumn(texts: readonly string[], options: TableOptions, name = ''): DateColumn {
   const { dates, detect } = options
   const found = readDates(texts, typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined)
-  if (found?.order === 'time') {
-    const [example, days] = [excerpt(texts[0]), Number(found.days[0].toPrecision(4))]
-    return { ...found, note: `has times: they are read as days, so ${example} is ${days}` }
-  }
+  if (found?.order === 'time') return { ...found, ...timeColumn(texts) }
   if (found && mayLackYears(texts))
     return { note: `has days or months such as ${excerpt(texts[0])}: it is read as text; write their years with four digits` }
   if (found) {
@@ -56,6 +53,12 @@ export function dateColumn(texts: readonly string[], options: TableOptions, name
   const example = excerpt(texts.find((text) => Number.isNaN(daysOf(text, 'year')))!)
   const way = "write them as 2024-12-31, or set the order with dates: 'day' or 'month'"
   return { note: `has ambiguous dates such as ${example}: it is read as text; ${way}` }
+}
+
+/** Describes a column of times or durations, which has at least one text. */
+export function timeColumn([first]: readonly string[]): DateColumn {
+  const days = Number(daysInColumn(first, 'time').toPrecision(4))
+  return { order: 'time', note: `has times: they are read as days, so ${excerpt(first)} is ${days}` }
 }
 
 function centuryOf(texts: readonly string[], days: Float64Array, name: string): { readonly firstYear: number; readonly note: string } {

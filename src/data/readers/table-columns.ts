@@ -7,7 +7,7 @@ import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { warn } from '../../base/warn.ts'
 import { truthOf } from '../spellings.ts'
-import { areMostlyDates, dateColumn, hasTime } from './date-column.ts'
+import { areMostlyDates, dateColumn, hasTime, timeColumn } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { longIntegers } from './long-integers.ts'
@@ -234,14 +234,15 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const roles = columns.map((texts, column): ColumnRole => {
     const type = types?.[column]
     const present = texts.filter((text) => !missing.has(text) && !isInfinite(type, text))
+    const times = type === 'time' && present.length > 0 ? timeColumn(present) : undefined
     if (column === label) {
       if (options.task !== 'regression' && staysText(column, present)) return 'label'
       const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
-      if (!isClass && areMostlyDates(present)) {
-        const { order, note: otherwise } = dateColumn(present, { ...options, zones: 'utc' }, names?.[column])
+      if (!isClass && (times || areMostlyDates(present))) {
+        const { order, note: otherwise } = times ?? dateColumn(present, { ...options, zones: 'utc' }, names?.[column])
         if (order) dates.set(column, order)
         const text = "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes"
-        note('dates', column, order ? text : otherwise)
+        note('dates', column, order && !times ? text : otherwise)
         return 'label'
       }
       if (!isClass && arePercents(column, present)) return 'label'
@@ -255,8 +256,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       return 'label'
     }
     if (ignored.has(column) || dropped.has(column) || needs?.[column] === 'nothing') return 'ignored'
-    const unseen = present.length === 0 && isTemporal(type) ? (type === 'time' ? type : 'year') : undefined
-    const typed = words.has(column) ? undefined : (days?.[column] ?? unseen)
+    const declared = type === 'time' ? type : type === 'date' && present.length === 0 ? 'year' : undefined
+    const typed = words.has(column) ? undefined : (days?.[column] ?? declared)
     const order = told?.shift() ?? typed
     const isText = needs?.[column] === 'text' || (!order && staysText(column, present))
     // The given categories also apply if this file has only those that look like numbers.
@@ -277,7 +278,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (order) {
       if (isFull) asNumbers(column, present, present.filter(isWord))
       dates.set(column, order)
-      if (!told && present.length > 0) note('dates', column, dateColumn(present, options).note)
+      if (!told && present.length > 0) note('dates', column, (times ?? dateColumn(present, options)).note)
       return 'numeric'
     }
     const unit = words.has(column) || numeric.has(column) || isClosed ? undefined : timeCount(present, names?.[column])

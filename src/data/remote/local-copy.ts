@@ -4,8 +4,10 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { shownAddress } from '../../base/text/address.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
 import { unwritable } from '../files/download.ts'
+import { queryCopies } from '../files/query-copies.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type CopyOptions, inNewFolder, type LocalCopy, withEnding } from './copy-folder.ts'
 import { remoteKind, remoteName } from './remote-source.ts'
@@ -31,11 +33,23 @@ export async function localCopy(source: string, options: CopyOptions): Promise<L
   if (kind === 'stdin' && process.stdin.isTTY)
     throw new ConfigError('data: standard input is a terminal — expected rows from a pipe, as in cat my.csv | tutti …')
   const rows = kind === 'stdin' ? process.stdin : (await import('./postgres.ts')).queryAsCsv(source, options.query!, options)
-  return await inNewFolder(scratchFolder(), 'TUTTI_SCRATCH', async (folder) => {
+  const copy = await inNewFolder(scratchFolder(), 'TUTTI_SCRATCH', async (folder) => {
     const path = join(folder.path, remoteName(source) + (kind === 'stdin' ? '' : '.csv'))
     if ((await write(rows, path, options)) > 0) return { path: await withEnding(path) }
     throw new DataError('data: standard input is empty — expected a table (check the command that writes to the pipe)')
   })
+  return kind === 'stdin' ? copy : namedInErrors(copy, source)
+}
+
+function namedInErrors(copy: LocalCopy, address: string): LocalCopy {
+  queryCopies.set(copy.path, shownAddress(address))
+  return {
+    path: copy.path,
+    [Symbol.dispose]() {
+      queryCopies.delete(copy.path)
+      copy[Symbol.dispose]()
+    },
+  }
 }
 
 /** @returns the number of bytes */

@@ -33,11 +33,11 @@ function commentEnd(query: string, start: number): number | undefined {
   return undefined
 }
 
-/** An interval stays as it is if it has only days and a time. Others become hours, with 30 days in a month and 365.25 in a year. */
+/** An interval stays as it is in the usual style of the server. Others become hours, with 30 days in a month and 365.25 in a year. */
 function duration(column: string): string {
   const epoch = `extract(epoch from ${column})`
   const seconds = `round(abs(${epoch})::numeric, 6)`
-  return `case when ${column}::text ~ '^(-?infinity|-?[0-9]+ days?|(-?[0-9]+ days? )?[-+]?[0-9]+:[0-9:.]+)$' then ${column}::text
+  return `case when ${column}::text ~ '^(-?infinity|([-+]?[0-9]+ (year|mon|day)s? ?)*([-+]?[0-9]+:[0-9:.]+)?)$' then ${column}::text
     else case when ${epoch} < 0 then '-' else '' end || div(${seconds}, 3600) || ':' || to_char(div(${seconds} % 3600, 60), 'FM00')
       || ':' || rtrim(to_char(${seconds} % 60, 'FM00.999999'), '.') end`
 }
@@ -70,7 +70,7 @@ const conversions: Readonly<Record<number, Conversion>> = {
   [timeIds.timestamp]: ['date'],
   [timeIds.timestamptz]: ['date', instant],
   [timeIds.time]: ['time'],
-  [timeIds.timetz]: ['time', (column) => `(${column} at time zone 'UTC')::time`],
+  [timeIds.timetz]: ['time'],
   [timeIds.interval]: ['time', duration],
 }
 

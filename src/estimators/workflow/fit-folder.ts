@@ -9,6 +9,7 @@ import { namesInFile } from '../../data/preprocessing/table.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
 import { withoutLogin } from '../../fabric/broker/broker-url.ts'
+import { olderReading } from '../../run/launch/same-rows.ts'
 import { notesOf, type RunEvent } from '../../run/options/events.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
 import type { SearchPlan } from '../automl/search-models.ts'
@@ -98,8 +99,9 @@ export class FitFolder {
     const changed = fitted.rows !== fingerprintOf(this.#table) ? 'rows' : script && script !== this.#script() ? 'options' : undefined
     if (changed === undefined) return { path: this.file.path, seconds: fitted.seconds }
     const what = changed === 'rows' ? 'the data has' : 'the options have'
+    const advice = changed === 'rows' ? olderReading(readConfig(this.#dir)) : ''
     throw new CheckpointError(
-      `resume: ${what} changed since ${this.#dir} was written — expected the same ${changed}, got others (start a new fit)`,
+      `resume: ${what} changed since ${this.#dir} was written — expected the same ${changed}, got others (start a new fit${advice})`,
     )
   }
 

@@ -24,9 +24,15 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
   if (first.givenHash === givenHashOf(data, ({ hash }) => hash).givenHash) return
   const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
   throw new CheckpointError(
-    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run)`,
+    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${olderReading(first)})`,
     { expected: first.givenHash, got: givenHash },
   )
+}
+
+/** A command repeats the reading of its first part, but a script reads its rows itself. */
+export function olderReading(first: RunConfig | undefined): string {
+  const hasGuessed = /^0\.[1-4]\./.test(first?.machine.versions['tutti'] ?? '')
+  return hasGuessed ? '; to read Parquet, Arrow or PostgreSQL as the older tutti did, set guessTypes: true' : ''
 }
 
 /** How the first part of a resumed run visited its rows. The second part must do the same to continue an epoch. */

@@ -12,7 +12,7 @@ import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText, digestOf, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
 import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
-import { readTable, type TableSource } from './read-table.ts'
+import { readTable, type TableSource, usualReading } from './read-table.ts'
 import { completeRules, type GivenRules, readRules, rulesPath } from './rules.ts'
 import { aborted } from './serve-site.ts'
 import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
@@ -62,10 +62,10 @@ const joinedAs = (name: string): ConfigError =>
 
 /** The first rules of a table. */
 async function usualRules(table: string, source: TableSource, leastRows: number, note: JoinOptions['note']) {
-  const file = await readTable(source)
+  const file = await readTable({ ...source, read: usualReading })
   const columns = usualColumns(file, note)
   note(shownText(`${table} has ${file.rows} rows, and offers the columns ${columns.join(', ')}`))
-  return { columns, ...usualPerson(file, [upTo(file.rows)], leastRows, note) }
+  return { columns, read: usualReading, ...usualPerson(file, [upTo(file.rows)], leastRows, note) }
 }
 
 /** Waits until the coordinator has admitted the site. @throws if the invitation is refused */

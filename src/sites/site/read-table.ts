@@ -15,6 +15,9 @@ export interface TableSource {
   readonly read?: object
 }
 
+/** The options of the reader for a table that is offered for the first time. */
+export const usualReading = { guessTypes: false }
+
 /** Reads all columns of a file as features. @throws {DataError} if they have no names, by which sites could match them */
 export async function readTable({ file, read, ...source }: TableSource, signal?: AbortSignal): Promise<Table> {
   const { query = source.query, ...options }: { query?: string | undefined; encoding?: string } = read ?? {}
@@ -23,7 +26,9 @@ export async function readTable({ file, read, ...source }: TableSource, signal?:
   const path = copy?.path ?? file
   const reader = await findReader(path)
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full' }
-  const table = tableOf(await readFile(path, { ...full, ...options, target: 'none' } as object))
+  // The rules of 0.4.0 lack this option. Other types would change the ids of their rows, and thus which rows are held out.
+  const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
+  const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
   if (table.isNamed) return table
   throw new DataError(shownText(`sites: ${shownAddress(file)} has no header — expected the names of the columns in its first line`))
 }

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parquetWriteFile } from 'hyparquet-writer'
 import { describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { upTo } from '../../base/up-to.ts'
@@ -8,6 +9,7 @@ import type { Selection } from '../shared/selection.ts'
 import { summarise } from '../shared/summary.ts'
 import { describeAtSite } from './describe-at-site.ts'
 import { OwnTable } from './own-table.ts'
+import { usualReading } from './read-table.ts'
 import { readRules, rulesPath } from './rules.ts'
 import { selectRows } from './select-rows.ts'
 import { convertedCsv } from './table-csv.ts'
@@ -29,6 +31,14 @@ async function siteWith(rows: readonly Row[], given: object = {}, more: object =
 
 const selection: Selection = { table: 't', columns: [], heldOut: 3, leastCount: 10 }
 const described = (site: Task, more = {}) => describeAtSite({ task: 'describe', table: 't', isPrivate: false, ...more }, site)
+
+it('gives the rows of Parquet their old ids under rules of 0.4.0, and keeps its texts under new rules', async () => {
+  const [file, doses] = [join(dir, 'rows.parquet'), ['1.5', '2', 'NA']]
+  parquetWriteFile({ filename: file, columnData: [{ name: 'dose', data: doses }] })
+  const rows = doses.map((dose) => ({ dose }))
+  expect((await siteWith(rows, { file })).table.ids).toEqual((await siteWith(rows)).table.ids)
+  expect((await siteWith(rows, { file, read: usualReading })).table.column('dose').words).toEqual(doses)
+})
 
 describe('the dictionary', () => {
   const rows = [
