@@ -54,6 +54,7 @@ const cases = [...classifiers, 'gpt2', 'bert embedding']
   .flatMap((kind) => ['whole', 'merged', 'adapter'].map((how) => `${kind} ${how}`))
   .filter((name) => !/^(vit|dino).* adapter/.test(name))
   .concat(['bert-classifier', 'distilbert', 'roberta', 'resnet'].map((kind) => `${kind} same-head adapter`))
+  .concat('distilbert pooler adapter')
 
 describe.skipIf(!python)('Python computes the same', () => {
   const ours: Record<string, number[]> = {}
@@ -64,7 +65,8 @@ describe.skipIf(!python)('Python computes the same', () => {
       const base = name.split(' ')[0]!
       const headed = (model: TrainedModel) => (/gpt2|embedding|same-head/.test(name) ? model : model.replaceHead(5))
       // Rank 9 is reduced in the narrow layers of the tiny models.
-      const file = await changed(name, (model) => (name.endsWith('whole') ? headed(model) : headed(model).adapt({ rank: 9 })), base)
+      const adapters = { rank: 9, ...(name.includes('pooler') && { layers: 'pooler' }) }
+      const file = await changed(name, (model) => (name.endsWith('whole') ? headed(model) : headed(model).adapt(adapters)), base)
       const { stdout, stderr } = await exported(file, name, base, ...(name.endsWith('adapter') ? ['--adapter'] : []))
       expect(stderr).toBe('')
       ours[name] = await outputsOf(loadModel(file))

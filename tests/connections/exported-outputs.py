@@ -2,7 +2,6 @@
 import gc
 import json
 import logging
-import os
 import sys
 
 # The imports create millions of objects, which the collector would visit again and again.
@@ -12,7 +11,7 @@ import peft
 import torch
 from PIL import Image
 from tokenizers import Tokenizer
-from transformers import AutoTokenizer, pipeline
+from transformers import AutoConfig, AutoTokenizer, pipeline
 from transformers.models.auto.image_processing_auto import AutoImageProcessor
 
 job = json.load(sys.stdin)
@@ -43,11 +42,16 @@ def other_models(model, folder):
     loader, task = {
         "SEQ_CLS": (peft.AutoPeftModelForSequenceClassification, "text-classification"),
         "CAUSAL_LM": (peft.AutoPeftModelForCausalLM, "text-generation"),
-        None: (peft.AutoPeftModel, "image-classification"),
+        None: (peft.AutoPeftModel, "image-classification" if "resnet" in folder else "text-classification"),
     }[model.active_peft_config.task_type]
-    if os.path.exists(f"{folder}/config.json"):
-        return [loader.from_pretrained(folder, num_labels=model.config.num_labels, ignore_mismatched_sizes=True, dtype="float32")]
-    return [pipeline(task, folder, dtype="float32").model]
+    # The programs of users read this file, whatever the head is.
+    labels = AutoConfig.from_pretrained(folder).id2label
+    has_same_head = "same-head" in folder or task == "text-generation"
+    head = {} if has_same_head else {"id2label": labels, "ignore_mismatched_sizes": True}
+    loaded = loader.from_pretrained(folder, dtype="float32", **head)
+    assert loaded.config.id2label == labels
+    reader = "image_processor" if task == "image-classification" else "tokenizer"
+    return [pipeline(task, loaded, **{reader: folder}).model]
 
 
 results = {}

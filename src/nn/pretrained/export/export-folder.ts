@@ -46,12 +46,12 @@ export async function exportFolder(
   const python = await pythonModel(trained, from, context)
   const { tensors, settings } = adapter ? adapterTensors(trained, python) : { tensors: await modelTensors(python), settings: undefined }
   const [name, revision] = from.startsWith('hf:') ? from.slice(3).split('@') : [resolve(from)]
-  // Python looks for the pretrained model only if the folder has no config.json. But new classes would then get the old names.
-  const hasConfig = !adapter || (python.task !== 'sentences' && hasNewHead(trained, python))
+  // sentence-transformers looks for an adapter only in a folder without config.json. So does `pipeline`, but the printed lines need the file.
+  const hasConfig = !adapter || python.task !== 'sentences'
   const files: Files = {
     [adapter ? 'adapter_model.safetensors' : 'model.safetensors']: tensorFile(tensors),
     ...(settings && {
-      'adapter_config.json': { peft_type: 'LORA', base_model_name_or_path: name, revision, ...peftTask(python), ...settings },
+      'adapter_config.json': { peft_type: 'LORA', base_model_name_or_path: name, revision, ...settings },
     }),
     ...(hasConfig && { 'config.json': await keepingFloats(configOf(trained, python), python) }),
     ...(await inputFiles(trained, python)),
@@ -74,13 +74,6 @@ function hubName({ origin }: TrainedModel): string {
 
 const tensorFile = (tensors: Readonly<Record<string, StoredTensor>>): Uint8Array =>
   encodeSafetensors(tensors as Record<string, NamedTensor>, { format: 'pt' })
-
-/** Tells the `AutoPeftModel` classes what to load. peft has no task for images, so their class is named. */
-function peftTask({ task, className }: PythonModel): object {
-  if (task === 'ImageClassification')
-    return { task_type: null, auto_mapping: { base_model_class: className, parent_library: 'transformers' } }
-  return { task_type: { SequenceClassification: 'SEQ_CLS', CausalLM: 'CAUSAL_LM', sentences: 'FEATURE_EXTRACTION' }[task] }
-}
 
 function hasNewHead({ classes }: TrainedModel, { base, head }: PythonModel): boolean {
   return head !== undefined && (head.bias.shape[0] !== base.values['head.bias']?.length || String(classes) !== String(base.table.classes))
@@ -192,8 +185,6 @@ function loadingLines({ task, head }: PythonModel, dir: string, files: Files, ba
       ...(head ? [`scores = model.encode(["a text"])${'classes.json' in files ? '  # before the softmax; see classes.json' : ''}`] : []),
     ]
   if (!base) return [`from transformers import ${auto}`, `model = ${auto}.from_pretrained(${folder})`]
-  const loader = task === 'ImageClassification' ? 'AutoPeftModel' : `AutoPeftModelFor${task}`
-  if (!('config.json' in files)) return [`from peft import ${loader}`, `model = ${loader}.from_pretrained(${folder}, dtype="float32")`]
   return [
     'from peft import PeftModel',
     `from transformers import AutoConfig, ${auto}`,

@@ -78,10 +78,11 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   )
   if (changed) throw refuse('the adapters belong to other weights', 'those of the pretrained model', `another ${changed[0]}`)
 
-  const { tensors, modules } = wholeModules(python)
   const adapted = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
+  // With a task, peft stores the classifier whole, so no adapter would be left.
+  const hasNoTask = adapted.every((layer) => nameOf(`${layer}.weight`).includes('classifier'))
+  const { tensors, modules } = wholeModules(python, hasNoTask)
   const layers = adapted.filter((layer) => !(peftPrefix + nameOf(`${layer}.weight`) in tensors))
-  if (layers.length === 0) throw refuse('only the classifier has adapters', 'adapters in the encoder', 'none')
   const [ranks, alphas]: [Record<string, number>, Record<string, number>] = [{}, {}]
   for (const [module, parts] of groupedBy(layers, (layer) => nameOf(`${layer}.weight`).replace(/\.weight$/, ''))) {
     if (module.endsWith('c_attn') && parts.length < 3)
@@ -96,17 +97,25 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   const [r, alpha] = [Object.values(ranks)[0]!, Object.values(alphas)[0]!]
   const others = (all: Record<string, number>) => Object.fromEntries(Object.entries(all).filter(([module]) => ranks[module] !== r))
   const layout = { target_modules: Object.keys(ranks), modules_to_save: modules, fan_in_fan_out: task === 'CausalLM' }
-  return { tensors, settings: { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas), ...layout } }
+  const sizes = { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas) }
+  return { tensors, settings: { ...peftTask(python, hasNoTask), ...sizes, ...layout } }
+}
+
+/** Tells the `AutoPeftModel` classes what to load. peft has no task for images, so their class is named. */
+function peftTask({ task, className }: PythonModel, hasNoTask: boolean): object {
+  if (hasNoTask || task === 'ImageClassification')
+    return { task_type: null, auto_mapping: { base_model_class: className, parent_library: 'transformers' } }
+  return { task_type: { SequenceClassification: 'SEQ_CLS', CausalLM: 'CAUSAL_LM', sentences: 'FEATURE_EXTRACTION' }[task] }
 }
 
 const peftPrefix = 'base_model.model.'
 
 /** peft stores a classifier whole. In DistilBERT and RoBERTa, that includes the layer before the head, whose adapter is therefore merged. */
-function wholeModules(python: PythonModel): { readonly tensors: Tensors; readonly modules: readonly string[] | null } {
+function wholeModules(python: PythonModel, hasNoTask: boolean): { readonly tensors: Tensors; readonly modules: readonly string[] | null } {
   const { task, head, nameOf, plain } = python
   const tensors = headTensors(python, peftPrefix)
   if (!head || task === 'sentences') return { tensors, modules: null }
-  if (task !== 'SequenceClassification') return { tensors, modules: [nameOf('head.weight').replace(/\.weight$/, '')] }
+  if (hasNoTask || task !== 'SequenceClassification') return { tensors, modules: [nameOf('head.weight').replace(/\.weight$/, '')] }
   const ofPooler = ['pooler.weight', 'pooler.bias'].filter((name) => nameOf(name).includes('classifier'))
   for (const name of ofPooler) tensors[peftPrefix + nameOf(name)] = stacked(plain, [name])
   return { tensors, modules: [...new Set(['head.weight', ...ofPooler].map((name) => nameOf(name).split('.')[0]!))] }
