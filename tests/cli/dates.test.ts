@@ -1,8 +1,9 @@
 /** Dates keep their meaning from the training file to every kind of new rows. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { expect, it } from 'vitest'
+import { data, DecisionTreeRegressor, Pipeline } from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -60,4 +61,31 @@ it('keeps the time between two zones', async () => {
   const notes = await fitted('flights', 'from,to,y', (n) => `${time(n, n % 7, 0)},${time(n, 20, zoneOf(n))},${20 - zoneOf(n) - (n % 7)}`)
   expect(notes).toContain('--zones local keeps the local hours')
   await expectPrediction('flights', { from: time(0, 3, 0), to: time(0, 20, 9) }, 8)
+})
+
+/** With `isSpelledOut`, the years have the four digits that tutti 0.4.0 assumed. */
+function olderTable(isSpelledOut = false): string {
+  const rows = Array.from({ length: 60 }, (_, n) => {
+    const year = 40 + n + (isSpelledOut ? (n < 29 ? 2000 : 1900) : 0)
+    return [time(n, n % 24, zoneOf(n)), `15-Jun-${year}`, ['Jan-20', 'Feb-20', 'Mar-21'][n % 3], n + 0.5]
+  })
+  return write('older.csv', ['at,joined,month,y', ...rows].join('\n'))
+}
+
+it('resumes a run of tutti 0.4.0 with the dates of its start', async () => {
+  const out = join(home, 'older')
+  const asThen = ['--zones', 'utc', '--categorical', 'month']
+  await tutti('run', '--data', olderTable(true), ...asThen, '--model', 'mlp:2', '--steps', '1', '--out', out)
+  const saved = JSON.parse(readFileSync(join(out, 'command.json'), 'utf8'))
+  write('older/command.json', JSON.stringify({ ...saved, zones: undefined, categorical: undefined, isUntyped: undefined }))
+  olderTable()
+  const { exitCode, stderr } = await tutti('run', '--resume', out, '--steps', '2')
+  expect(exitCode, stderr).toBe(0)
+})
+
+it('gives a model of tutti 0.4.0 the dates of its training', async () => {
+  const older = await data.readFile(olderTable(), { olderDates: true })
+  expect(older.dates).toEqual(['year', 'year', null])
+  const model = await new Pipeline(['auto', new DecisionTreeRegressor()]).fit(older)
+  expect(model.predict(await data.readFile(olderTable()))).toEqual(model.predict(older))
 })

@@ -55,7 +55,7 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly unlabelled?: 'drop' | 'keep'
   /** Whether tutti 0.3.0 or older started this run. Its checkpoint needs the same numbers, so `detect` stays `basic`. */
   readonly isLegacy?: boolean
-  /** Whether tutti 0.4.0 or older started this run. It guessed the types of all sources, and its checkpoint needs the same rows. */
+  /** Whether tutti 0.4.0 or older started this run. Its checkpoint needs the same rows: guessed types, `olderDates`, and times in UTC. */
   readonly isUntyped?: boolean
   /** The columns that keep their exact texts. */
   readonly keys?: readonly string[] | undefined
@@ -92,6 +92,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
     ...readerOptions(settings),
     ...present({ detect }),
     ...(settings.isUntyped && (id === 'parquet' || id === 'arrow') && { guessTypes: true }),
+    ...(settings.isUntyped && 'olderDates' in known && id !== 'numpy' && { olderDates: true }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }
@@ -111,7 +112,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
 /** Reads a table whose times become features. If their offsets differ, it is read again, because people act by their local hour. */
 export async function readFeatures(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const inUtc = await readUserFile(source, settings, output, check)
-  if (!inUtc.dates) return inUtc
+  if (!inUtc.dates || settings.isUntyped) return inUtc
   const { hasSeveralZones, keepsDurations } = await import('../../data/preprocessing/local-times.ts')
   if (!hasSeveralZones(inUtc)) return inUtc
   const local = await readUserFile(source, { ...settings, zones: 'local', isRepeated: true }, output)

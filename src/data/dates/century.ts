@@ -41,8 +41,8 @@ export function firstYearOf(years: readonly number[], name: string, now = new Da
 export function centuryShift(own: DateOrder | undefined, trained: DateOrder | undefined): ((days: number) => number) | undefined {
   if (!own || !trained) return undefined
   const [from, to] = [rulesOf(own).firstYear, rulesOf(trained).firstYear]
-  // Dates such as 1945-06-15 have their century, and say nothing about that of other dates.
-  if (from === to || own === 'year' || trained === 'year') return undefined
+  // Dates such as 1945-06-15 have their century, and say nothing about that of 6/15/45. But 15-Jun-45 has their order, and may be as in training.
+  if (from === to || own === 'year' || (trained === 'year' && rulesOf(own).order !== 'year')) return undefined
   return (days) => {
     const date = new Date(Math.floor(days) * 86_400_000)
     const year = date.getUTCFullYear()

@@ -6,6 +6,7 @@ import { fromRecords } from '../convert/from-records.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { readColumns } from '../preprocessing/read-columns.ts'
 import { RowNotes } from '../preprocessing/row-notes.ts'
+import { dateColumn } from './date-column.ts'
 import { matchColumns, tableOf } from '../preprocessing/table.ts'
 import { readFile } from './read-file.ts'
 
@@ -54,4 +55,10 @@ test.each([
 ])('the numbers of %s, %j, may be %s', (name, cells, unit) => {
   const note = read(name, cells).assumed?.find(({ kind }) => kind === 'dates')
   expect(note?.text.match(/may be (.*?):/)?.[1]).toBe(unit)
+})
+
+test('olderDates keeps only the newer forms of months as text', () => {
+  const isRead = (text: string): boolean => dateColumn([text], { olderDates: true }).order !== undefined
+  expect(['Jan-20', "Jan '20", 'März2020', '2020 Jan', '2020/01', '2020M01', '1/2020'].filter(isRead)).toEqual([])
+  expect(['Jan 2020', 'Jan.2020', '2020-01', '15-Jan-20', '2020-Jan-15', '08:15'].every(isRead)).toBe(true)
 })

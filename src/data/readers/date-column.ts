@@ -18,10 +18,15 @@ export interface DateColumn {
   readonly note: string
 }
 
+/** The forms of months that `olderDates` keeps as text: `Jan-20`, `Jan2020`, `2020 Jan`, `2020/01`, `2020M01` and `01/2020`. */
+const newerMonth = /^(\D+\d\d|[\p{L}\p{M}]+\d{4}|\d{4}\D+|\d{4}(\/|[- ]?M)\d\d?|\d\d?[-/]\d{4})$/iu
+
+const isExcluded = (text: string, { olderDates = false }: TableOptions): boolean => olderDates && newerMonth.test(text)
+
 /** Whether more than half of some texts are dates. */
-export function areMostlyDates(texts: readonly string[]): boolean {
+export function areMostlyDates(texts: readonly string[], options: TableOptions): boolean {
   let others = 0
-  const isKnownDate = cachedByValue(isDate)
+  const isKnownDate = cachedByValue((text: string) => isDate(text) && !isExcluded(text, options))
   return texts.length > 0 && texts.every((text) => isKnownDate(text) || 2 * ++others < texts.length)
 }
 
@@ -31,12 +36,15 @@ export const hasTime = (text: string): boolean => text.includes(':') && Math.abs
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */
 export function dateColumn(texts: readonly string[], options: TableOptions, name = ''): DateColumn {
   const { dates, detect } = options
-  const found = readDates(texts, typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined)
+  const told = typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined
+  const excluded = texts.find((text) => isExcluded(text, options))
+  const found = excluded === undefined ? readDates(texts, told) : undefined
   if (found?.order === 'time') return { ...found, ...timeColumn(texts) }
   if (found && mayLackYears(texts))
     return { note: `has days or months such as ${excerpt(texts[0])}: it is read as text; write their years with four digits` }
   if (found) {
-    const [century, zones] = [centuryOf(texts, found.days, name), zonesOf(texts, options)]
+    const century = options.olderDates ? { firstYear: usualFirstYear, note: '' } : centuryOf(texts, found.days, name)
+    const zones = zonesOf(texts, options)
     const order = withRules(found.order, { firstYear: century.firstYear, isLocal: zones.isLocal })
     const days = order === found.order ? found.days : Float64Array.from(texts, (text) => daysOf(text, order))
     const isOther = typeof dates === 'string' && found.order !== 'year' && found.order !== dates
@@ -47,7 +55,7 @@ export function dateColumn(texts: readonly string[], options: TableOptions, name
     return { order, days, latest, note: `has dates${first}: they are read as days since 1970-01-01${zones.note}${guess}${century.note}` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
-  const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))
+  const other = excluded ?? texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))
   if (other !== undefined)
     return { note: `has dates, but also ${excerpt(other)}: it is read as text; list values that are not dates in missingValues` }
   const example = excerpt(texts.find((text) => Number.isNaN(daysOf(text, 'year')))!)

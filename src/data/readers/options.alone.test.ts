@@ -105,6 +105,7 @@ const ofTables: Cases = {
   keys: [{ value: ['x'] }, { value: ['town'], rejected: 'unknown column' }],
   guessTypes: { value: true, result: fileResult('digits.arrow', tableToIPC(tableFromArrays({ x: ['1', '2'], y: [0, 1] }), {})!) },
   zones: { value: 'local', result: fileResult('zones.csv', 'at,y\n2024-01-31T08:15+01:00,0\n2024-01-31T08:15-08:00,1\n') },
+  olderDates: { value: true, result: fileResult('months.csv', 'at,y\nJan-20,0\nFeb-20,1\n') },
   detect: { value: 'full', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
 }
 const ofSheets: Cases = {
@@ -183,6 +184,7 @@ it('numpy', async () => {
       detect: { value: 'full', rejected: unused },
       categories: { value: [['1', '9']], rejected: unused },
       zones: { value: 'local', rejected: unused },
+      olderDates: { value: true, rejected: unused },
       dates: { value: 'day', rejected: unused },
       unlabelled: { value: 'keep', with: { target: 0, unlabelled: 'drop' }, result: alone },
       stripLabel: { value: '1', rejected: 'cannot be applied' },

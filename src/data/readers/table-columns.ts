@@ -224,7 +224,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (literals.has(column)) return true
     if (types?.[column] !== 'text' || options.guessTypes || isClosed || numeric.has(column)) return false
     const isOpen = !words.has(column)
-    if (isOpen && (long[column] === 'dates' || areMostlyDates(present))) return false
+    if (isOpen && (long[column] === 'dates' || areMostlyDates(present, options))) return false
     literals.set(column, isOpen && present.length === 0 ? 'late text' : 'text')
     const measure = isOpen ? measureAmong(present) : undefined
     if (measure)
@@ -238,7 +238,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (column === label) {
       if (options.task !== 'regression' && staysText(column, present)) return 'label'
       const isClass = options.classes !== undefined || options.task === 'classification' || words.has(column)
-      if (!isClass && (times || areMostlyDates(present))) {
+      if (!isClass && (times || areMostlyDates(present, options))) {
         const { order, note: otherwise } = times ?? dateColumn(present, { ...options, zones: 'utc' }, names?.[column])
         if (order) dates.set(column, order)
         const text = "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes"
@@ -273,7 +273,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
       strays.set(column, 'text')
       return 'numeric'
     }
-    if (isMixed && long[column] !== 'dates' && !areMostlyDates(present))
+    if (isMixed && long[column] !== 'dates' && !areMostlyDates(present, options))
       return present.length > 0 ? asCodes(column, 'texts in later rows') : 'categorical'
     if (order) {
       if (isFull) asNumbers(column, present, present.filter(isWord))
@@ -286,7 +286,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (present.every(isFlag)) flags.add(column)
     // Most columns are like this, and one test is cheaper than all that follow.
     if (!words.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return asNumbers(column, present)
-    if (!told && !words.has(column) && areMostlyDates(present)) {
+    if (!told && !words.has(column) && areMostlyDates(present, options)) {
       perhapsDates.add(column)
       if (isFull && !isMixed) asNumbers(column, present, present.filter(isWord))
       return 'categorical'

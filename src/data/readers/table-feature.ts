@@ -101,7 +101,7 @@ export function factsOf(
   const texts = codes?.texts
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const isLate = literals.get(column) === 'late text' || options.mixed?.includes(column)
-  const areDates = perhapsDates.has(column) || (isLate && areMostlyDates(texts))
+  const areDates = perhapsDates.has(column) || (isLate && areMostlyDates(texts, options))
   const found = areDates ? dateColumn(texts, options, names?.[column]) : undefined
   const example = found?.latest && { example: found.latest }
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}`, ...example }] : []
