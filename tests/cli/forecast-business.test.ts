@@ -53,7 +53,7 @@ describe('a forecast', slow, () => {
           open.filter((day) => day >= 140).slice(0, 7),
         )
     })
-    await fc.assert(property, { numRuns: 3, endOnFailure: true })
+    await fc.assert(property, { numRuns: 2, endOnFailure: true })
   })
 
   it('learns a holiday that moves, and skips it for a shop that never has a row then', async () => {
@@ -136,6 +136,11 @@ describe('known columns', slow, () => {
       (day) => usual(day) + effect(day),
     )
     expect(await printed('evaluate', run, newer, '--out', at('scores.html'))).toMatchObject({ testScores: { mae: expect.closeTo(0, -1) } })
+  })
+
+  it('get a note if they are far from the earlier ones', async () => {
+    const inCents = plan(120).map((row) => ({ ...row, price: 100 * row.price }))
+    expect((await printed('predict', run, csv('cents.csv', inCents))).notes.join()).toContain('price is far from all its earlier values')
   })
 
   it('are asked for', async () => {

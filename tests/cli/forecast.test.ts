@@ -91,7 +91,7 @@ describe('the commands', slow, () => {
 describe('autofit', slow, () => {
   function fitTo(values: readonly number[], timeOf: (at: number) => string | number = dayOf, more: Partial<ForecastOptions> = {}) {
     const rows = values.map((y, row) => ({ t: timeOf(row), y }))
-    return autofit(data.fromRecords(rows, { target: 'y' }), { time: 't', horizon: 3, ...more })
+    return autofit(data.fromRecords(rows, { target: 'y' }), { time: 't', horizon: 3, trials: 1, ...more })
   }
 
   it('chooses the model without the tested windows', async () => {

@@ -4,14 +4,14 @@ import { groupBy } from '../../base/group-by.ts'
 import { sumOf } from '../../base/sums.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
-import { ownGrid } from './find-grid.ts'
+import { ownGrid, shifted, withEarlierWeekday } from './find-grid.ts'
 import { withOpenTimes } from './open-times.ts'
 import { idOf, nameOf, type Point, pointsIn, type Series, seriesOf, slotsWithValue } from './points.ts'
 import { noteClosed, type SeriesOptions } from './regular-series.ts'
 import type { Group, SeriesRows } from './series-rows.ts'
 import { distinct } from './spacing.ts'
 import { firstUsual, lastUsual } from './stray-times.ts'
-import { isOpen, lastPositionAt, positionUpTo, slotOf, type Timeline, timeAt } from './timeline.ts'
+import { isOpen, lastPositionAt, positionUpTo, slotOf, type Timeline, timeAt, timeOfSlot } from './timeline.ts'
 
 export interface Extension {
   /** The timeline of most saved values. */
@@ -35,12 +35,13 @@ export function extendSeries(
   const zerosUntil = rules.gaps === 'zero' ? last : undefined
   const [unseen, empty, steps]: [string[], string[], { missing: number; isLate: boolean }[]] = [[], [], []]
   for (const group of rows.groups.map((each) => rows.between({ ...each, key: savedKey(each.key) }, first, last))) {
-    const older = all.get(idOf(group))
+    const found = all.get(idOf(group))
+    const older = found && rules.gaps ? onNewWeekday(found, rows.timesOf([group])) : found
     const usual = older?.timeline ?? firstTimeline(group, rows, rules)
     const newer = rows.pointsOf(group, usual)
     const points = older ? joined(pointsIn(older), newer) : newer
     const timeline = currentTimeline(usual, points, slotsWithValue(newer), rules)
-    noteClosed(rows, { timeline, points: newer })
+    noteClosed(rows, { key: group.key, timeline, points: newer })
     const open = slotsWithValue(newer).filter((slot) => isOpen(timeline, slot))
     if (!older) (open.length > 0 ? unseen : empty).push(nameOf(group))
     if (!older && open.length === 0) continue
@@ -78,8 +79,21 @@ function usualRange(saved: readonly Series[], rows: SeriesRows, timeline: Timeli
   throw new DataError('forecast: the new rows are over a million steps from the saved series — expected times that continue them')
 }
 
+/** A weekly series follows its newer rows to another weekday. */
+function onNewWeekday(series: Series, times: readonly number[]): Series {
+  const { timeline: saved, start, values } = series
+  const end = endTime(series)
+  const later = times.filter((time) => time > end)
+  if (later.length < 3 || saved.open) return series
+  const grid = shifted({ ...saved, earlier: undefined }, later)
+  if (grid.origin === saved.origin) return series
+  const timeline = withEarlierWeekday(grid, [...Array.from(values, (_, at) => timeOfSlot(saved, start + at)), ...later])
+  return timeline.earlier ? { ...series, timeline, start: slotOf(timeline, end) + 1 - values.length } : series
+}
+
 /** A new series starts with the step and the open times of the others. */
-function firstTimeline(group: Group, rows: SeriesRows, { timeline, gaps }: Extension): Timeline {
+function firstTimeline(group: Group, rows: SeriesRows, { timeline: usual, gaps }: Extension): Timeline {
+  const timeline = { ...usual, earlier: undefined }
   const times = rows.timesOf([group])
   return gaps && times.length > 0 ? ownGrid(times, timeline, timeline.unit === 'number' ? 'numbers' : 'dates', false) : timeline
 }

@@ -2,6 +2,7 @@
 import { mean } from '../../base/statistics.ts'
 import { datePart } from '../dates/date-parts.ts'
 import { findMonthDays, monthOf } from './month-days.ts'
+import { cycleOf } from './open-times.ts'
 import { distinct, gapsOf, middleOf, modulo, mostFrequent, offStep, shareOf } from './spacing.ts'
 import { dateOf, daySeconds, type Step, slotOf, stepDays, type Timeline, timeOfSlot } from './timeline.ts'
 
@@ -16,7 +17,11 @@ const monthDays = 365.2425 / 12
 /** The grid that suits most rows of some series. At least one must have two times. */
 export function findGrid(series: readonly Times[], kind: TimeKind, given?: Step): Timeline {
   const found = kind === 'numbers' ? gridOfNumbers(series) : areWholeDays(series) ? gridOfDays(series, kind) : gridOfSeconds(series)
-  if (!given || (hasStep(found, given) && shareOf(series, (times) => fitOf(shifted(found, times), times) > 0.9) > 0.9)) return found
+  if (
+    !given ||
+    (hasStep(found, given) && shareOf(series, (times) => fitOf(withEarlierWeekday(shifted(found, times), times), times) > 0.9) > 0.9)
+  )
+    return found
   // Weeks start on Monday, which day 4 is.
   return { ...given, origin: given.unit === 'second' ? 4 * daySeconds : 0, snap: 'start' }
 }
@@ -27,14 +32,26 @@ export function ownGrid(times: Times, usual: Timeline, kind: TimeKind, isStepGiv
   const isUsual = times.slice(-9).every((time, at, { length }) => time === timeOfSlot(usual, last + 1 - length + at))
   if (isUsual || usual.snap === 'start') return usual
   const own = times.length > 2 ? { ...findGrid([times], kind), ...(usual.isTime && { isTime: true }), format: usual.format } : usual
-  if (!hasStep(own, usual) && !isStepGiven && times.length > 6 && fitOf(own, times) > 0.9) {
+  if (!hasStep(own, usual) && !isStepGiven && times.length > 6 && fitOf(withEarlierWeekday(own, times), times) > 0.9) {
     const gaps = gapsOf(times.map((time) => slotOf(own, time)))
     if (shareOf(gaps, (gap) => gap === 1) > 0.7) return own
   }
   const recent = times.slice(-24)
   const offBy = (grid: Timeline): number => mean(recent.map((time) => Math.abs(time - timeOfSlot(grid, slotOf(grid, time)))))
   const other = hasStep(own, usual) && own !== usual ? own : shifted(usual, times)
-  return offBy(other) < offBy(usual) - 1e-9 ? other : usual
+  return offBy(withEarlierWeekday(other, times)) < offBy(usual) - 1e-9 ? other : usual
+}
+
+/** If a weekly series has changed its weekday, its rows before the change keep their dates, and each keeps its own step. */
+export function withEarlierWeekday(grid: Timeline, times: Times): Timeline {
+  if (grid.unit !== 'second' || grid.snap === 'start' || stepDays(grid) % 7 !== 0) return grid
+  const moves = times.map((time) => Math.round(movedBy(grid, time) * stepDays(grid)))
+  const last = moves.findLastIndex((move, at) => move !== 0 && move === moves[at - 1] && move === moves[at - 2])
+  if (last < 0 || moves[last + 1] !== 0) return grid
+  const gap = Math.round(times[last + 1] - times[last])
+  const shift = gap < stepDays(grid) ? gap - stepDays(grid) : gap % stepDays(grid)
+  const changed = { ...grid, earlier: { until: dateOf(times[last]), shift } }
+  return fitOf(changed, times) > fitOf(grid, times) ? changed : grid
 }
 
 /** The distance of a time from its slot, in steps. */
@@ -53,7 +70,7 @@ const hasStep = (grid: Timeline, { unit, step, days }: Step & Partial<Timeline>)
   grid.unit === unit && Math.abs(grid.step / step - 1) < 0.01 && (grid.days?.length ?? 1) === (days?.length ?? 1)
 
 /** Moves a grid of weeks or several days to the weekday of some times. */
-function shifted(grid: Timeline, times: Times): Timeline {
+export function shifted(grid: Timeline, times: Times): Timeline {
   if (grid.unit !== 'second' || grid.step <= daySeconds) return grid
   const days = mostFrequent(times.slice(-5).map((time) => Math.round(movedBy(grid, time) * stepDays(grid))))
   return { ...grid, origin: grid.origin + days * daySeconds }
@@ -110,8 +127,11 @@ function gridOfDays(series: readonly Times[], kind: TimeKind): Timeline {
   const snap = !mayCross && ({ snap: 'date' } as const)
   const found = usualGap(dates.map((each) => gapsOf(each).map((gap) => Math.max(1, gap))))
   const monthly = gridOfMonths(dates, found)
-  if (monthly) return { ...monthly, day: (monthly.day ?? 1) + clock, ...snap }
-  const step = wholeStep(found)
+  // Fiscal months of 4, 4 and 5 weeks move through the calendar.
+  const isCycle = found.uneven > 0 && found.gaps.every((gap) => gap % 7 === 0) && dates.some(cycleOf)
+  if (monthly && (!isCycle || dates.flat().every((date) => movedBy(monthly, date) === 0)))
+    return { ...monthly, day: (monthly.day ?? 1) + clock, ...snap }
+  const step = isCycle ? 7 : wholeStep(found)
   return { unit: 'second', step: step * daySeconds, origin: Math.round((originOf(dates, step) + clock) * daySeconds), ...snap }
 }
 

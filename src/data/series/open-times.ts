@@ -29,14 +29,21 @@ export function withOpenTimes(grid: Timeline, slots: readonly number[], usual?: 
   return { ...grid, open: { steps, perDay: sizes.length === 1 ? sizes[0] : 1 } }
 }
 
-/** Whole weekdays and daily hours show sooner than the hours of one weekday. This needs values on ten dates. */
+/** This needs values on ten dates. @param rare - The weeks that a weekday with only rare values must miss */
+export const closedWeekdays = (dates: readonly number[], rare: number): ((date: number) => boolean) =>
+  dates.length < 10 ? () => false : closedIn(dates, 7, { never: 1, stopped: 3, rare })
+
+/** Whole weekdays and daily hours show sooner than the hours of one weekday. */
 function closedInWeek(grid: Timeline, slots: readonly number[]): (slot: number) => boolean {
   const perDay = daySeconds / grid.step
   const dateAt = (slot: number): number => dateOf(timeOfSlot(grid, slot))
   const dates = distinct(slots.map(dateAt))
-  const onWeekday = dates.length < 10 ? () => false : closedIn(dates, 7, { never: 1, stopped: 3 })
+  // A single recent Sunday stays in the series, because it may start a pattern.
+  const onWeekday = closedWeekdays(dates, 3)
   if (perDay === 1) return (slot) => onWeekday(dateAt(slot))
-  const atClock = closedIn(slots, perDay, { never: 3, stopped: 7, rare: 7 })
+  const closedBefore = new Map(dates.map((date, at) => [date, date - dates[0] - at]))
+  const onOpenDates = slots.map((slot) => slot - perDay * closedBefore.get(dateAt(slot))!)
+  const atClock = closedIn(onOpenDates, perDay, { never: 3, stopped: 7, rare: 7 })
   const inWeek = closedIn(slots, 7 * perDay, { never: 2, stopped: 3 })
   // An hour that began within the last week also counts for the weekdays that have not had it yet.
   const last = slots.at(-1)!
@@ -82,7 +89,7 @@ function presenceIn(slots: readonly number[], period: number): number[][] {
 }
 
 /** Finds gaps that repeat exactly, such as four days of work and four days off. */
-function cycleOf(slots: readonly number[]): Required<NonNullable<Timeline['open']>> | undefined {
+export function cycleOf(slots: readonly number[]): Required<NonNullable<Timeline['open']>> | undefined {
   const gaps = gapsOf(slots)
   if (gaps.length < 12 || gaps.every((gap) => gap === gaps[0])) return undefined
   for (let length = 2; length <= Math.min(100, gaps.length / 3); length++) {

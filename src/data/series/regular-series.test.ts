@@ -4,8 +4,10 @@ import { upTo } from '../../base/up-to.ts'
 import { fromRecords } from '../convert/from-records.ts'
 import { calendarOf } from './calendar.ts'
 import { closedDates } from './closed-dates.ts'
+import { extendSeries } from './extend-series.ts'
 import type { Series } from './points.ts'
 import { regularSeries, type SeriesOptions } from './regular-series.ts'
+import { SeriesRows } from './series-rows.ts'
 import { positionOf, seasonsOf, stepText, textAt, timeAt } from './timeline.ts'
 
 type Times = readonly (string | number)[]
@@ -82,6 +84,7 @@ describe('regular series', () => {
     ['business day', upTo(48).flatMap((i) => (i % 8 < 4 ? day(i) : [])), [4], day(48)],
     ['day', upTo(140).map((i) => minute(1440 * i + (u(1, 0, i, 0) < 0.6 ? 450 : 1260) + (i % 9))), [7, 364], day(140)],
     ['hour', every(24, 20).flatMap((i) => [hour(i + 8), hour(i + 18)]), [2, 14], hour(488)],
+    ['fiscal period', upTo(39).map((i) => day(28 * i + 7 * Math.floor(i / 3))), [12, 3], day(13 * 91)],
     ['year', ['2021-07-01', '2022-07-01', '2023-07-01'], [], '2024-07-01'],
     ['step', [1952, 1957, 1962], [], '1967'],
     ['step', [0.1, 0.2, 0.3, 0.4], [], '0.5'],
@@ -159,6 +162,48 @@ describe('regular series', () => {
     const [own] = seriesOf(upTo(5).flatMap((year) => upTo(year < 4 ? 90 : count).map((i) => date(2019 + year, 11, 1 + i)))).series
     expect(nextOf(own)).toBe(date(2023, 11, 1 + count))
     expect([0, 50, 150].map((step) => closedDates(own)(own.start + own.values.length + step))).toEqual([false, false, true])
+  })
+
+  it.each([-6, -4, -1, 1, 4, 6])('keeps the dates of a weekly series whose weekday changes by %i days', (shift) => {
+    const times = every(7, 20).map((i) => day(i < 112 ? i : i + shift))
+    for (const others of [[], [upTo(140).map(day)], upTo(3).map(() => every(7, 20).map(day))]) {
+      const { series, notes } = shopsOf([times, ...others])
+      const { timeline, start, values } = series.find(({ key }) => key[0] === '0')!
+      expect(upTo(values.length + 1).map((i) => textAt(timeline, start + i))).toEqual([...times, day(140 + shift)])
+      expect(notes.filter((note) => !note.includes('own pattern'))).toEqual([])
+    }
+    const { series, timeline } = seriesOf(times.slice(0, 16))
+    const newer = fromRecords(times.slice(16).map((time) => ({ time, units: 0.5 })))
+    const rows = new SeriesRows(newer, [1, 2, 3, 4], { time: 'time', by: [] }, { timeline, dates: 'year' })
+    const {
+      series: [longer],
+      notes,
+    } = extendSeries(series, rows, { timeline, horizon: 1, gaps: 'unknown' })
+    expect([longer.values.length, nextOf(longer), notes]).toEqual([20, day(140 + shift), []])
+  })
+
+  it.each<[string, (i: number) => boolean]>([
+    ['one recent Sunday', (i) => i % 7 < 6 || i === 188],
+    ['first Sundays', (i) => i % 7 < 6 || day(i).slice(8) < '08'],
+    ['last Sundays', (i) => i % 7 < 6 || day(i + 7).slice(8) < '08'],
+    ['first Sundays, and then all', (i) => i % 7 < 6 || day(i).slice(8) < '08' || i > 190],
+    ['days 1 to 19', (i) => day(i).slice(8) < '20'],
+  ])('keeps all rows and continues the open days: %s', (_, isOpen) => {
+    const times = upTo(200).filter(isOpen).map(day)
+    const [own] = seriesOf(times).series
+    expect(own.values.filter(Number.isFinite)).toHaveLength(times.length)
+    const [next, isClosed] = [upTo(40).map((i) => 200 + i), closedDates(own)]
+    expect(next.filter((i) => !isClosed(own.start + i))).toEqual(next.filter(isOpen))
+  })
+
+  it('follows new opening hours after seven open days', () => {
+    const times = businessDays(37).flatMap((i) => upTo(5).map((at) => hour(24 * i + at + (i < 28 ? 9 : 10))))
+    expect(nextOf(seriesOf(times).series[0])).toBe(hour(24 * 37 + 10))
+  })
+
+  it('scales up the sum of a last day that ends early', () => {
+    const { series, notes } = shopsOf([upTo(24 * 21 + 9).map(hour)], { step: 'day', duplicates: 'sum' })
+    expect([new Set(series[0].values), notes]).toEqual([new Set([60]), [expect.stringContaining('scaled up')]])
   })
 
   it('asks for the step of single sales, and sums them', () => {

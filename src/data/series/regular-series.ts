@@ -7,17 +7,17 @@ import { sumOf } from '../../base/sums.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { counted, formatCount } from '../../base/text/format.ts'
 import type { Dataset } from '../dataset.ts'
-import { findGrid, isFar, movedBy, ownGrid } from './find-grid.ts'
+import { findGrid, isFar, movedBy, ownGrid, withEarlierWeekday } from './find-grid.ts'
 import type { KnownColumn } from './known-columns.ts'
 import { withOpenTimes } from './open-times.ts'
 import { nameOf, type Point, type Series, seriesOf, slotsWithValue } from './points.ts'
 import { targetValues } from './series-columns.ts'
-import { type Group, SeriesRows } from './series-rows.ts'
-import { distinct, gapsOf, modulo, shareOf } from './spacing.ts'
+import { type Group, type SeriesColumns, SeriesRows } from './series-rows.ts'
+import { distinct, gapsOf, middleOf, modulo, shareOf } from './spacing.ts'
 import { firstUsual, lastUsual } from './stray-times.ts'
 import { timeCodes } from './time-codes.ts'
-import type { TimeColumn } from './time-column.ts'
-import { dateOf, isOpen, parseStep, positionUpTo, stepDays, stepText, type Timeline, timeOfSlot } from './timeline.ts'
+import { refuseTimes, type TimeColumn } from './time-column.ts'
+import { dateOf, daySeconds, isOpen, parseStep, positionUpTo, stepDays, stepText, type Timeline, timeOfSlot } from './timeline.ts'
 
 /** The columns that make series of a table. */
 export interface SeriesOptions {
@@ -60,7 +60,11 @@ type Placed = Group & Readonly<{ timeline: Timeline; points: readonly Point[] }>
 /** The most steps that series may have per row. This limits their memory. */
 const maxStepsPerRow = 50
 
-export function regularSeries(dataset: Dataset, options: SeriesOptions, knownColumns: readonly KnownColumn[] = []): RegularSeries {
+export function regularSeries(
+  dataset: Dataset,
+  options: SeriesOptions & Pick<SeriesColumns, 'onDoubt'>,
+  knownColumns: readonly KnownColumn[] = [],
+): RegularSeries {
   const rows = new SeriesRows(dataset, targetValues(dataset), { ...options, by: [options.by ?? []].flat(), knownColumns })
   const isDated = rows.time.date !== undefined
   const last = lastUsual(rows.timesOf(rows.groups), isDated)
@@ -73,7 +77,13 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions, knownCol
   const alike = groupBy(placed, ({ timeline }) => patternOf(timeline))
   const sizes = alike.map((some) => sumOf(some.map(({ points }) => points.length)))
   const [{ timeline }] = alike[sizes.indexOf(Math.max(...sizes))]
-  requireRegular(placed, times, timeline, options)
+  const doubt = doubtAbout(placed, times, timeline, options)
+  if (doubt) {
+    const { onDoubt = refuseTimes, step } = options
+    if (doubt.isTooLong && step !== undefined) refuseTimes(doubt.text)
+    onDoubt(doubt.text)
+    if (doubt.isTooLong) return regularSeries(dataset, { ...options, step: medianStep(times, isDated) }, knownColumns)
+  }
   for (const each of placed) noteClosed(rows, each)
   const series = placed.map((each) => seriesOf(each.key, each.timeline, each.points, options.gaps === 'zero' ? last : undefined))
   const others = placed.filter((each) => patternOf(each.timeline) !== patternOf(timeline)).map(nameOf)
@@ -89,9 +99,9 @@ export function regularSeries(dataset: Dataset, options: SeriesOptions, knownCol
   return { timeline, series, notes: notes.filter((note) => typeof note === 'string') }
 }
 
-export function noteClosed(rows: SeriesRows, { timeline, points }: Pick<Placed, 'timeline' | 'points'>): void {
-  for (const slot of slotsWithValue(points))
-    if (!isOpen(timeline, slot)) rows.repair('did not use ROWS at times that are closed now', timeOfSlot(timeline, slot))
+export function noteClosed(rows: SeriesRows, { key, timeline, points }: Omit<Placed, 'rows'>): void {
+  for (const slot of slotsWithValue(points).reverse())
+    if (!isOpen(timeline, slot)) rows.repair('did not use ROWS at times that are closed now', timeOfSlot(timeline, slot), nameOf({ key }))
 }
 
 /** Equal grids become one object. */
@@ -111,7 +121,7 @@ function gridsOf(times: readonly (readonly number[])[], { name, date, format }: 
     // In most tables, all series have the same times.
     if (times.length > 1 && !isDeepStrictEqual(own, times[at - 1])) grid = ownGrid(own, usual, kind, given !== undefined)
     const near = grid.unit === usual.unit ? usual.origin : 0
-    return shared({ ...grid, origin: near + modulo(grid.origin - near, grid.step) })
+    return shared({ ...withEarlierWeekday(grid, own), origin: near + modulo(grid.origin - near, grid.step) })
   })
 }
 
@@ -138,24 +148,41 @@ function withPatterns(all: readonly Placed[]): Placed[] {
 
 /** Describes a timeline without its time of day. */
 function patternOf(timeline: Timeline): string {
-  const date = timeline.unit !== 'number' && stepDays(timeline) > 1 && dateOf(timeOfSlot(timeline, 0))
+  const date = timeline.unit !== 'number' && stepDays(timeline) > 1 && dateOf(timeOfSlot({ ...timeline, earlier: undefined }, 0))
   return JSON.stringify([stepText(timeline), date, timeline.days, timeline.open])
 }
 
 const positionsOf = ({ timeline, points }: Placed): number[] =>
   points.filter(({ slot }) => isOpen(timeline, slot)).map(({ slot }) => positionUpTo(timeline, slot))
 
-/** @throws {DataError} if the step was a bad guess, or if the series would consist of gaps */
-function requireRegular(all: readonly Placed[], times: readonly (readonly number[])[], usual: Timeline, options: SeriesOptions): void {
-  const fault = (got: string): DataError => {
-    const fix = `correct wrong times, or set the step, as in step: '${usual.unit === 'number' ? 10 : stepDays(usual) < 1 ? 'day' : 'month'}'`
-    return new DataError(faultText(`time: column ${options.time} is not regular`, `a value every ${stepText(usual)}`, got, fix))
-  }
+function medianStep(times: readonly (readonly number[])[], isDated: boolean): string | number {
+  const gap = middleOf(times.flatMap(gapsOf))
+  if (!isDated) return gap
+  return gap < 1 ? `${Math.ceil(gap * daySeconds)} seconds` : `${Math.round(gap)} days`
+}
+
+function stepAdvice(usual: Timeline): string {
+  if (usual.unit === 'month') return "write fiscal months like 2024-01, or set step: 'month' for calendar months"
+  const longer = stepDays(usual) < 1 ? 'day' : stepDays(usual) <= 7 ? 'week' : 'month'
+  return `correct wrong times, or set the step, as in step: '${usual.unit === 'number' ? 10 : longer}'`
+}
+
+/** Says whether the step was a bad guess. With `isTooLong`, the series would consist of gaps. */
+function doubtAbout(
+  all: readonly Placed[],
+  times: readonly (readonly number[])[],
+  usual: Timeline,
+  options: SeriesOptions,
+): { text: string; isTooLong?: boolean } | undefined {
+  const fault = (got: string): string =>
+    faultText(`time: column ${options.time} is not regular`, `a value every ${stepText(usual)}`, got, stepAdvice(usual))
   const gaps = all.flatMap((each) => gapsOf(positionsOf(each)))
   const [count, steps] = [gaps.length + all.length, sumOf(gaps) + all.length]
   const areEvents = options.step === undefined && stepDays(usual) < 1 / 24 && shareOf(gaps, (gap) => gap === 1) < 0.5
-  if (areEvents || steps > maxStepsPerRow * count + 1000) throw fault(`${counted(count, 'value')} in ${counted(steps, 'step')}`)
+  const isTooLong = steps > maxStepsPerRow * count + 1000
+  if (areEvents || isTooLong) return { text: fault(`${counted(count, 'value')} in ${counted(steps, 'step')}`), isTooLong }
   const moves = all.map(({ timeline }, at) => times[at].map((time) => movedBy(timeline, time)))
   // If neighbours move alike, the step is right, and the series has only changed its weekday or its clock.
-  if (shareOf(moves.flat(), isFar) >= 0.5 && shareOf(moves.flatMap(gapsOf), isFar) > 0.2) throw fault('most rows between two steps')
+  const isOff = shareOf(moves.flat(), isFar) >= 0.5 && shareOf(moves.flatMap(gapsOf), isFar) > 0.2
+  return isOff ? { text: fault('most rows between two steps') } : undefined
 }

@@ -1,4 +1,5 @@
 import { groupBy } from '../../base/group-by.ts'
+import { mean } from '../../base/statistics.ts'
 import { counted } from '../../base/text/format.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../dataset.ts'
@@ -17,6 +18,8 @@ export interface SeriesColumns {
   readonly by: readonly string[]
   readonly knownColumns?: readonly KnownColumn[] | undefined
   readonly duplicates?: 'mean' | 'sum' | undefined
+  /** Receives the problem if the step of the times is unclear (default: it is an error). */
+  readonly onDoubt?: ((text: string) => void) | undefined
 }
 
 /** The rows of one series, ordered by time. */
@@ -33,13 +36,14 @@ export class SeriesRows {
   readonly #channels: readonly Float64Array[]
   readonly #duplicates: SeriesColumns['duplicates']
   readonly #notes: string[] = []
-  readonly #repairs = new Map<string, { count: number; readonly time: number }>()
+  readonly #repairs = new Map<string, { count: number; readonly time: number; readonly series: string }>()
   #dates: readonly number[] | undefined
+  #lastDay: ReturnType<typeof lastDayOf> | undefined
 
   /** For a model with known columns, a row without a target has their future values. */
   constructor(dataset: Dataset, targets: ArrayLike<number>, columns: SeriesColumns, trained?: TrainedTimes) {
     const table = tableOf(dataset)
-    this.time = timeColumn(dataset, columns.time, trained)
+    this.time = timeColumn(dataset, columns.time, trained, columns.onDoubt)
     this.#targets = targets
     this.#duplicates = columns.duplicates
     this.#channels = readChannels(table, columns.knownColumns ?? [], this.#notes)
@@ -88,33 +92,57 @@ export class SeriesRows {
   }
 
   /** Counts one row for a note, in which `ROWS` stands for their number. */
-  repair(text: string, time: number): void {
+  repair(text: string, time: number, series = ''): void {
     const found = this.#repairs.get(text)
     if (found) found.count++
-    else this.#repairs.set(text, { count: 1, time })
+    else this.#repairs.set(text, { count: 1, time, series })
   }
 
   notes(): string[] {
     const repairs = [...this.#repairs].map(
-      ([text, { count, time }]) => `${text.replace('ROWS', counted(count, 'row'))}, for example at ${cellText(this.time, time)}`,
+      ([text, { count, time, series }]) =>
+        `${text.replace('ROWS', counted(count, 'row'))}, for example at ${cellText(this.time, time)}${series && ` in ${series}`}`,
     )
     return [...this.#notes, ...repairs]
   }
 
-  /** Daily rows may begin or end within a week or a month, whose sum would then look like a collapse. */
+  /** The rows may begin or end within a step, whose sum would then look like a collapse. */
   #coveredShare(grid: Timeline, slot: number): number {
-    if (grid.snap !== 'start' || grid.unit === 'number' || stepDays(grid) < 2) return 1
+    if (grid.snap !== 'start' || grid.unit === 'number' || stepDays(grid) < 1) return 1
+    const start = timeOfSlot(grid, slot)
+    const share = stepDays(grid) < 2 ? this.#shareOfDay(start) : this.#shareOfDates(start, timeOfSlot(grid, slot + 1))
+    if (share < 1) this.repair(`scaled up the sum of each ${stepText(grid)} that the rows cover only in part`, start)
+    return share
+  }
+
+  #shareOfDay(date: number): number {
+    this.#lastDay ??= lastDayOf(this.timesOf(this.groups))
+    return date === this.#lastDay.date ? this.#lastDay.share : 1
+  }
+
+  #shareOfDates(start: number, end: number): number {
     this.#dates ??= distinct(this.timesOf(this.groups).map(dateOf))
     const dates = this.#dates
-    const [first, last, start, end] = [dates[0], dates.at(-1)!, timeOfSlot(grid, slot), timeOfSlot(grid, slot + 1)]
+    const [first, last] = [dates[0], dates.at(-1)!]
     const areDaily = 2 * dates.length > last - first && this.groups.some(({ rows }) => rows.length > 1)
     if (!areDaily || (first <= start && last >= end - 1)) return 1
     const weekdays = new Set(last - first < 4 ? upTo(7) : dates.map(weekdayOf))
     const open = Array.from({ length: end - start }, (_, at) => dateOf(start) + at).filter((date) => weekdays.has(weekdayOf(date)))
-    const share = shareOf(open, (date) => date >= first && date <= last) || 1
-    if (share < 1) this.repair(`scaled up the sum of each ${stepText(grid)} that the rows cover only in part`, start)
-    return share
+    return shareOf(open, (date) => date >= first && date <= last) || 1
   }
+}
+
+/** The share of the last day that the times cover. It is below 1 if that weekday always had at least five later times. */
+function lastDayOf(times: readonly number[]): { date: number; share: number } {
+  const last = times.at(-1)!
+  const date = dateOf(last)
+  const days = groupBy(
+    times.filter((time) => weekdayOf(dateOf(time)) === weekdayOf(date)),
+    dateOf,
+  ).slice(-5)
+  const { length: seen } = days.pop()!
+  const later = days.map((day) => day.filter((time) => time - dateOf(time) > last - date + 1e-6).length)
+  return { date, share: later.length > 1 && Math.min(...later) >= 5 ? seen / (seen + mean(later)) : 1 }
 }
 
 const sumAt = (values: ArrayLike<number>, rows: readonly number[]): number => rows.reduce((sum, row) => sum + values[row], 0)

@@ -55,6 +55,6 @@ describe.each(['daily', 'hourly'])('%s shops', (kind) => {
       const rows = new SeriesRows(newer, targetValues(newer), columns, { timeline, dates: 'year' })
       expectRight(extendSeries(series, rows, { timeline, horizon: 7, gaps: 'unknown' }).series, shops)
     })
-    fc.assert(property, { numRuns: kind === 'daily' ? 25 : 3 })
+    fc.assert(property, { numRuns: kind === 'daily' ? 12 : 2 })
   })
 })

@@ -1,5 +1,4 @@
 /** Numbers that encode a calendar, such as the week 202352 or seconds since 1970. */
-import { DataError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { daysOf, daysOfDigits } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
@@ -95,8 +94,8 @@ export const timeCodes = {
 
 export type CodeName = keyof typeof timeCodes
 
-/** @param values - Distinct and ascending @throws {DataError} if they count other periods of years than ISO weeks */
-export function findCode(name: string, values: readonly number[]): CodeName | undefined {
+/** @param values - Distinct and ascending @param onDoubt - Called if they count other periods of years than ISO weeks */
+export function findCode(name: string, values: readonly number[], onDoubt: (text: string) => void): CodeName | undefined {
   const gaps = gapsOf(values)
   const usual = middleOf(gaps)
   const hasJump = gaps.some((gap) => gap > 5 * usual)
@@ -107,5 +106,6 @@ export function findCode(name: string, values: readonly number[]): CodeName | un
   if (!arePeriods || (code && values.some((value) => value % 100 > 26))) return code
   const got = values.find((value) => Number.isNaN(week.daysOf(value))) ?? 'fewer periods in each year'
   const what = `time: column ${name} counts the periods of each year`
-  throw new DataError(faultText(what, 'months or ISO weeks', got, 'write the first date of each period instead'))
+  onDoubt(faultText(what, 'months or ISO weeks', got, 'write the first date of each period instead'))
+  return undefined
 }

@@ -31,12 +31,21 @@ export function timeNames(table: Table, time: string): string[] {
   return columnPlaces(table.columns, [{ name: time }])[0] >= 0 ? [time] : time.split(',').map((name) => name.trim())
 }
 
-export function timeColumn(dataset: Dataset, time: string, trained?: TrainedTimes): TimeColumn {
+/** The default answer to times whose step is unclear. */
+export function refuseTimes(text: string): void {
+  throw new DataError(text)
+}
+
+export function timeColumn(dataset: Dataset, time: string, trained?: TrainedTimes, onDoubt = refuseTimes): TimeColumn {
   const table = tableOf(dataset)
   const parts = timeNames(table, time).map((name) => withNumbers(exactColumn(table, 'time', name)))
   const first = parts[0].words ? ofWords(parts[0], trained) : parts[0].date ? ofDates(dataset, parts[0], trained) : parts[0]
   const column =
-    parts.length > 1 ? joined(time, first.date ? first : ofNumbers(first), parts.slice(1)) : first.date ? first : ofNumbers(first, trained)
+    parts.length > 1
+      ? joined(time, first.date ? first : ofNumbers(first), parts.slice(1))
+      : first.date
+        ? first
+        : ofNumbers(first, trained, onDoubt)
   if (trained && (trained.timeline.unit === 'number') !== !column.date && column.values.some(Number.isFinite))
     throw new DataError(`time: column ${time} has another type than in the training rows — expected ${column.date ? 'numbers' : 'dates'}`)
   const { format }: TimeColumn = column
@@ -73,13 +82,15 @@ function ofWords({ name, words = [], values, date: order }: Column, trained?: Tr
   const row = values.findIndex((code) => Number.isNaN(days[code]))
   if (row < 0) return { name, date, values: values.map((code) => days[code]), format: formatOf(words[0], date) }
   const expected = 'numbers or dates such as 2024-12-31, 2024-W05 or 2024-Q1'
-  const fix = trained ? 'write it as in training' : "correct it, or set the order with dates: 'day' or 'month'"
+  const mayNeedOrder = /^\d+\D\d+\D\d+/.test(words[values[row]])
+  const other = mayNeedOrder ? "set the order with dates: 'day' or 'month'" : 'write the first date of each period'
+  const fix = trained ? 'write it as in training' : `correct it, or ${other}`
   throw cellFault(row, name, `time: column ${name} has text`, expected, `'${brief(words[values[row]])}'`, fix)
 }
 
 const daysOfPeriod = (value: number): number => daysOfDigits(value < 1e6 ? `${value}01` : String(value))
 
-function ofNumbers(column: Column, trained?: TrainedTimes): TimeColumn {
+function ofNumbers(column: Column, trained?: TrainedTimes, onDoubt = refuseTimes): TimeColumn {
   const { name, values } = column
   if (trained ? trained.timeline.unit === 'number' : column.declared === 'numeric') return column
   const numbers = distinct(values.filter(Number.isFinite))
@@ -87,7 +98,7 @@ function ofNumbers(column: Column, trained?: TrainedTimes): TimeColumn {
   const trainedCode = trained?.timeline.format?.code
   if (!trainedCode && numbers.every((value) => !Number.isNaN(daysOfPeriod(value))))
     return { name, date: 'year', values: values.map(daysOfPeriod), format }
-  const code = trained ? trainedCode : findCode(name, numbers)
+  const code = trained ? trainedCode : findCode(name, numbers, onDoubt)
   if (!code) return column
   const days = values.map((value) => timeCodes[code].daysOf(value))
   const row = values.findIndex((value, at) => Number.isFinite(value) && Number.isNaN(days[at]))

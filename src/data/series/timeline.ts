@@ -27,6 +27,8 @@ export interface Timeline {
   readonly snap?: 'date' | 'start'
   /** The open slots of each `period` (default: a week). `perDay` is their number on each open day, or 1 if it varies. */
   readonly open?: { readonly steps: readonly number[]; readonly perDay: number; readonly period?: number } | undefined
+  /** For a series that has changed its weekday: its dates up to `until` are `shift` days before those of the grid. */
+  readonly earlier?: { readonly until: number; readonly shift: number } | undefined
   /** Whether the times have no date, such as `08:15`. */
   readonly isTime?: boolean
   /** The format of the times in the table. The timeline counts in its zone. */
@@ -41,15 +43,23 @@ export const dateOf = (time: number): number => Math.floor(time + 1e-9)
 const periodOf = ({ open, step }: Timeline): number => open?.period ?? (7 * daySeconds) / step
 
 /** The time of a slot: days since 1970-01-01, or a plain number. */
-export function timeOfSlot({ unit, origin, step, day = 1, days }: Timeline, slot: number): number {
+export function timeOfSlot({ unit, origin, step, day = 1, days, earlier }: Timeline, slot: number): number {
   if (days) return dateIn(origin + step * Math.floor(slot / days.length), days[modulo(slot, days.length)]) + (day % 1)
   const count = origin + step * slot
   if (unit === 'number') return Number.isInteger(count) ? count : Number(count.toPrecision(13))
-  return unit === 'second' ? count / daySeconds : dateIn(count, { day: Math.floor(day) }) + (day % 1)
+  if (unit === 'month') return dateIn(count, { day: Math.floor(day) }) + (day % 1)
+  const time = count / daySeconds
+  return earlier && dateOf(time) - earlier.shift <= earlier.until ? time - earlier.shift : time
+}
+
+function onCurrentWeekday({ earlier }: Timeline, time: number): number {
+  if (!earlier) return time
+  return dateOf(time) <= earlier.until ? time + earlier.shift : Math.max(time, earlier.until + earlier.shift)
 }
 
 /** The slot that a row with this time belongs to. */
-export function slotOf(timeline: Timeline, time: number): number {
+export function slotOf(timeline: Timeline, given: number): number {
+  const time = onCurrentWeekday(timeline, given)
   const { unit, origin, step, day = 1, days, snap } = timeline
   const whole = (steps: number): number => Math.floor(steps + (snap === 'start' ? tiny : 0.5))
   if (unit === 'number') return whole((time - origin) / step)
@@ -129,10 +139,14 @@ const unitLengths = {
 
 export type Step = Pick<Timeline, 'unit' | 'step'>
 
+/** Whether the steps divide quarters of 13 weeks, such as months of 4, 4 and 5 weeks. */
+const isFiscal = ({ step, open }: Pick<Timeline, 'step' | 'open'>): boolean => step === 7 * daySeconds && open?.period === 13
+
 /** The name of a step, such as `day` or `15 minutes`. */
 export function stepText({ unit, step, open, days = [] }: Timeline): string {
   if (unit === 'number') return 'step'
   if (days.length > 1) return `1/${days.length} month`
+  if (isFiscal({ step, open })) return 'fiscal period'
   if (open && step === daySeconds) return 'business day'
   const [name, length] = Object.entries(unitLengths[unit]).find(([, each]) => step % each === 0) ?? ['millisecond', 0.001]
   return step === length ? name : counted(Math.round(step / length), name)
@@ -155,5 +169,6 @@ export function seasonsOf({ unit, step, open, days }: Timeline): number[] {
   const [perMonth, seconds] = [days?.length ?? 1, step < 60 ? [60, 3600] : [1, 7, 364].map((count) => count * daySeconds)]
   const lengths = { number: [], month: [perMonth, 12 * perMonth], second: seconds }[unit]
   const seasons = open ? [open.perDay, open.steps.length] : lengths.map((length) => length / step)
+  if (isFiscal({ step, open })) seasons.unshift(4 * open!.steps.length)
   return [...new Set(seasons)].filter((season) => season > 1 && Number.isInteger(season)).slice(0, 2)
 }

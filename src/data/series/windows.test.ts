@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { u } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { fromRecords } from '../convert/from-records.ts'
@@ -17,6 +17,17 @@ function rowOf({ values, shape }: Tensor, row: number): number[] {
 }
 
 describe('windows', () => {
+  it.each<[string, (i: number) => string | number]>([
+    ["step: 'week'", (i) => day(7 * i + Math.floor(3 * u(1, 0, i, 0)))],
+    ['set the step', (i) => 1000 * i + Math.floor(900 * u(1, 0, i, 0))],
+    ['first date of each period', (i) => 202001 + 100 * Math.floor(i / 13) + (i % 13)],
+  ])('only warns about irregular times: %s', (fix, timeAt) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    const { notes } = windows(tableOf(upTo(60).map((i) => ({ day: timeAt(i), units: i + 0.5 }))), { ...options, test: 0 })
+    expect(notes[0]).toContain(fix)
+    expect(warn).toHaveBeenCalledWith(notes[0], 'TuttiWarning')
+  })
+
   it('has past values as features, and the next ones as targets', () => {
     const { train, next } = windows(line, { ...options, scale: false, calendar: false })
     expect([...train.features.values]).toEqual([0, 10, 20, 10, 20, 30, 20, 30, 40])

@@ -7,7 +7,7 @@ import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { calendarOf } from './calendar.ts'
 import type { Series } from './points.ts'
-import { regularSeries, type SeriesOptions, seriesChecks } from './regular-series.ts'
+import { type RegularSeries, regularSeries, type SeriesOptions, seriesChecks } from './regular-series.ts'
 import { lastPositionAt, seasonsOf, textAt, timeAt } from './timeline.ts'
 
 /** Options of {@link windows}. */
@@ -49,7 +49,7 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
   requireKind('data.windows', 'dataset', required({ expected: 'a dataset', fits: isDataset }), dataset)
   requireOptions('data.windows', options ?? {}, { ...seriesChecks, ...windowChecks })
   if (dataset.test) throw new ConfigError(`data.windows: ${dataset.name} is already split (pass all rows, and set the option test)`)
-  const { timeline, series, notes } = regularSeries(dataset, options)
+  const { timeline, series, notes } = seriesDespiteDoubts(dataset, options)
   const { horizon, length = 2 * Math.max(4, horizon, seasonsOf(timeline)[0] ?? 0), test = 0.2, scale = true } = options
   const calendarFor = (own = timeline) => (options.calendar === false ? { names: [], at: () => [] } : calendarOf(own, timeline))
   const channels = ['value', ...calendarFor().names]
@@ -85,6 +85,14 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
   }
   const train = makeDataset({ ...rowsOf('train'), name: dataset.name, test: test > 0 ? makeDataset(rowsOf('test')) : undefined })
   return { train, next: makeDataset(rowsOf('next')), channels, notes, restore }
+}
+
+/** Programs for tutti 0.4.0 may pass irregular times, so these give a warning instead of an error. */
+function seriesDespiteDoubts(dataset: Dataset, options: SeriesOptions): RegularSeries {
+  const doubts = new Set<string>()
+  const found = regularSeries(dataset, { ...options, onDoubt: (text) => void doubts.add(text) })
+  for (const text of doubts) process.emitWarning(text, 'TuttiWarning')
+  return { ...found, notes: [...doubts, ...found.notes] }
 }
 
 /** Fills each gap with the last value before it. Interpolation would reveal the value after the gap. */

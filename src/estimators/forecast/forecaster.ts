@@ -21,7 +21,7 @@ import { type Window, windowAt } from './windows.ts'
 import { type Answerer, answerer, type SeriesInputs } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
-import { openSteps, requirePlans } from './future-steps.ts'
+import { noteWildPlans, openSteps, requirePlans } from './future-steps.ts'
 import { hasNumberTimes, seriesInputs, withNewRows } from './new-rows.ts'
 import { wildNotes } from './notes.ts'
 import { endText, latestOf } from './read-table.ts'
@@ -54,8 +54,7 @@ const anyRows: Kind = {
   fits: (rows) => isDataset(rows) || (Array.isArray(rows) && rows.length > 0),
 }
 
-/** A forecast, with the steps from 0 at which its series is open. */
-type Future = Continued & { readonly open: readonly number[] }
+type Future = Required<Continued>
 
 /** Continues time series. `autofit` with `time` and `horizon` fits one, and `load` opens a saved one. It contains its series. */
 export class Forecaster {
@@ -107,6 +106,7 @@ export class Forecaster {
     const all = future ? withNewRows(known, this.#planOf(future, onNote), this.setup, onNote, true) : known
     const open = openSteps(all, horizon, this.setup, onNote)
     requirePlans(all, open, this.setup, onNote)
+    noteWildPlans(all, open, this.setup, onNote)
     return (await this.assumed(all, horizon, level)).map((each, at) => ({ ...each, open: open[at] }))
   }
 

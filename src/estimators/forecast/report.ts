@@ -23,6 +23,8 @@ export interface Continued {
   readonly series: Series
   readonly origin: number
   readonly bands: readonly Band[]
+  /** The steps from 0 at which the series is open (default: all). */
+  readonly open?: readonly number[]
 }
 
 const mostCharts = 12
@@ -56,7 +58,7 @@ export function largestOf<Each extends Pick<Series, 'values'>>(all: readonly Eac
 /** One chart for each of the largest series. */
 function chartsOf(all: readonly Continued[], setup: Setup, level: number): string[] {
   const { target, time } = setup
-  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands }) => {
+  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands, open }) => {
     const { key, start, timeline, seasons } = series
     // A wild value would flatten the rest of the chart.
     const wild = wildOf(series, setup)
@@ -65,7 +67,7 @@ function chartsOf(all: readonly Continued[], setup: Setup, level: number): strin
     const known = values.subarray(first - start, last - start + 1)
     const line = (part: keyof Band): number[] => [
       wild.has(origin - start) ? bands[0].forecast : values[origin - start],
-      ...bands.map((band) => band[part]),
+      ...bands.map((band, step) => (open?.includes(step) === false ? Number.NaN : band[part])),
     ]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
     return plot({

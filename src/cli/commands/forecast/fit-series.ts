@@ -62,7 +62,9 @@ export async function fitSeries(flags: FitFlags, command: Command, { output, int
   progress.close()
   const copy = save === undefined ? undefined : new FittedFile(save)
   copy?.save(result.model)
-  printResult({ ...result, notes: result.notes.map(withTableFlags) }, { dir, path: file!.path, saved: copy?.path }, output)
+  const mayHavePlans = table.assumed?.some(({ kind }) => kind === 'unlabelled') && existsSync(flags.data)
+  const plans = mayHavePlans ? flags.data : 'FUTURE-VALUES.csv'
+  printResult({ ...result, notes: result.notes.map(withTableFlags) }, { dir, path: file!.path, saved: copy?.path, plans }, output)
   FittedFile.requireSaved(copy ? [file!, copy] : [file!])
 }
 
@@ -97,15 +99,18 @@ async function readSeries(source: string, { by = [], time }: ForecastOptions, gi
     { dtype: 'float64', ...settings, ...inUtc, ...(keys.length > 0 && { keys }), task: 'values' },
     output,
   )
-  // The fit says itself how it reads numbers as times.
-  const assumed = table.assumed?.filter(({ text }) => !(text.includes(`(${time})`) && text.includes('stay numbers'))) ?? []
+  // The fit says itself how it reads numbers as times, and its dates do not become numbers.
+  const assumed =
+    table.assumed?.filter(
+      ({ text }) => !(text.includes(`(${time})`) && /stay numbers|has dates: they are read as days since 1970-01-01$/.test(text)),
+    ) ?? []
   await noteAssumptions({ ...table, assumed }, 'values', output)
   return table
 }
 
-type Paths = Readonly<{ dir: string; path: string; saved: string | undefined }>
+type Paths = Readonly<{ dir: string; path: string; saved: string | undefined; plans: string }>
 
-function printResult({ model, ...facts }: ForecastResult, { dir, path, saved }: Paths, output: Output): void {
+function printResult({ model, ...facts }: ForecastResult, { dir, path, saved, plans }: Paths, output: Output): void {
   for (const note of facts.notes) output.note(shownText(note))
   const { target, time, by, horizon, seasons, timeline, known } = model.setup
   const step = stepText(timeline)
@@ -120,7 +125,7 @@ function printResult({ model, ...facts }: ForecastResult, { dir, path, saved }: 
     ...(facts.leaderboard[0]!.isChosen ? [] : [whyNotFirst]),
     ...facts.skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
     `\n${facts.verdict.headline}\n${facts.verdict.text.replaceAll('. ', '.\n')}\n`,
-    ...Object.entries({ ...files, ...present({ saved }), next: `tutti predict ${dir}${known ? ' FUTURE-VALUES.csv' : ''}` }).map(
+    ...Object.entries({ ...files, ...present({ saved }), next: `tutti predict ${dir}${known ? ` ${plans}` : ''}` }).map(
       ([name, text]) => name.padEnd(10) + text,
     ),
   ]
