@@ -68,6 +68,14 @@ describe('a forecast', slow, () => {
     await expect(fitTo(rows, { holidays: 'DE-XX' })).rejects.toThrow(/unknown place 'DE-XX'.*DE-BY/)
   })
 
+  it('continues on the next open day after a season, or with 0 if no row means 0', async () => {
+    const januaries = upTo(762).filter((day) => dayOf(day).includes('-01-'))
+    const rows = januaries.map((day) => ({ day: dayOf(day), units: sold(day) }))
+    const next = async (gaps: 'zero' | 'unknown') => (await fitTo(rows, { gaps, horizon: 3 })).model.predictRows([], { onNote() {} })
+    expectNear(await next('unknown'), [1096, 1097, 1098])
+    expect(await next('zero')).toMatchObject([762, 763, 764].map((day) => ({ time: dayOf(day), forecast: 0, upper: 0 })))
+  })
+
   it('stays within its bounds', async () => {
     const { model } = await fitTo(
       upTo(50).map((day) => ({ day, units: 2 * day + 0.5 })),

@@ -30,7 +30,7 @@ export function closedDates({ timeline, start, values }: Series, holidays: Holid
     return wereClosed([1, 2, 3, 4, 5].map((years) => dateIn(month - 12 * years, { day })).filter(couldHaveValue), 2)
   }
   // A season that is longer than ever before may continue.
-  const keepsItsYear = !isClosedYearly(dates.at(-1)!)
+  const keepsItsYear = valued.length > 0 && !isClosedYearly(valued.at(-1)!)
   const pastHolidays = dates.filter((date) => holidays[date] && couldHaveValue(date))
   const isClosedHoliday = (date: number): boolean => {
     if (!(date in holidays)) return false

@@ -16,7 +16,6 @@ import { isOpen, lastPositionAt, positionUpTo, slotOf, type Timeline, timeAt, ti
 export interface Extension {
   /** The timeline of most saved values. */
   readonly timeline: Timeline
-  readonly horizon: number
   /** Absent in the models of tutti 0.4.0, whose series all have `timeline` for ever. */
   readonly gaps?: SeriesOptions['gaps']
 }
@@ -45,7 +44,7 @@ export function extendSeries(
     const open = slotsWithValue(newer).filter((slot) => isOpen(timeline, slot))
     if (!older) (open.length > 0 ? unseen : empty).push(nameOf(group))
     if (!older && open.length === 0) continue
-    all.set(idOf(group), seriesOf(group.key, timeline, points, zerosUntil, rules.horizon))
+    all.set(idOf(group), seriesOf(group.key, timeline, points, zerosUntil))
     if (open.length === 0) continue
     const [from, to] = [open[0], open.at(-1)!].map((slot) => positionUpTo(timeline, slot))
     steps.push({
@@ -55,7 +54,7 @@ export function extendSeries(
   }
   const isBehind = (each: Series): boolean => lastPositionAt(each.timeline, zerosUntil ?? -Infinity) >= each.start + each.values.length
   const silent = [...all.values()].filter(isBehind)
-  for (const each of silent) all.set(idOf(each), seriesOf(each.key, each.timeline, pointsIn(each), zerosUntil, rules.horizon))
+  for (const each of silent) all.set(idOf(each), seriesOf(each.key, each.timeline, pointsIn(each), zerosUntil))
   const gaps = sumOf(steps.map(({ missing }) => missing))
   const notes = [
     ...rows.notes(),

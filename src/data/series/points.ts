@@ -20,17 +20,20 @@ export type Point = Readonly<{ slot: number; value: number; known: readonly numb
 export const slotsWithValue = (points: readonly Point[]): number[] =>
   points.filter(({ value }) => !Number.isNaN(value)).map(({ slot }) => slot)
 
+/** This limits the memory for a known value with a stray date. It covers a year of quarter hours. */
+const mostPlannedSteps = 40_000
+
 /**
  * Leaves out the points at closed times.
  * @param zerosUntil - If it is set, each step without a value up to this time is 0
- * @param ahead - The steps after the last value for which the known columns are kept
  */
-export function seriesOf(key: readonly string[], timeline: Timeline, all: readonly Point[], zerosUntil?: number, ahead = 0): Series {
+export function seriesOf(key: readonly string[], timeline: Timeline, all: readonly Point[], zerosUntil?: number): Series {
   const points = all.filter(({ slot }) => isOpen(timeline, slot))
   const slots = slotsWithValue(points)
   const start = positionUpTo(timeline, slots[0])
   const end = Math.max(positionUpTo(timeline, slots.at(-1)!), lastPositionAt(timeline, zerosUntil ?? -Infinity))
   const values = new Float64Array(end - start + 1).fill(zerosUntil === undefined ? Number.NaN : 0)
+  const ahead = Math.min(mostPlannedSteps, Math.max(0, positionUpTo(timeline, points.at(-1)!.slot) - end))
   const known = points[0].known.map(() => new Float64Array(values.length + ahead).fill(Number.NaN))
   for (const point of points) {
     const at = positionUpTo(timeline, point.slot) - start

@@ -178,7 +178,7 @@ describe('regular series', () => {
     const {
       series: [longer],
       notes,
-    } = extendSeries(series, rows, { timeline, horizon: 1, gaps: 'unknown' })
+    } = extendSeries(series, rows, { timeline, gaps: 'unknown' })
     expect([longer.values.length, nextOf(longer), notes]).toEqual([20, day(140 + shift), []])
   })
 

@@ -53,7 +53,7 @@ describe.each(['daily', 'hourly'])('%s shops', (kind) => {
       expectRight(regularSeries(between(0, end), columns).series, shops)
       const [{ series, timeline }, newer] = [regularSeries(between(0, change), columns), between(change, end)]
       const rows = new SeriesRows(newer, targetValues(newer), columns, { timeline, dates: 'year' })
-      expectRight(extendSeries(series, rows, { timeline, horizon: 7, gaps: 'unknown' }).series, shops)
+      expectRight(extendSeries(series, rows, { timeline, gaps: 'unknown' }).series, shops)
     })
     fc.assert(property, { numRuns: kind === 'daily' ? 12 : 2 })
   })

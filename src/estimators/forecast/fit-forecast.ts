@@ -13,13 +13,13 @@ import { Contest, type ContestOptions, type Ranked } from './choose.ts'
 import { type ForecastOptions, forecastChecks, requireConsistent } from './forecast-options.ts'
 import { ForecastRecord } from './forecast-record.ts'
 import { Forecaster } from './forecaster.ts'
-import { openSteps } from './future-steps.ts'
+import { nextSteps } from './future-steps.ts'
 import { calibrate, usualLevel } from './intervals.ts'
 import { averaged, type Member } from './members.ts'
 import { effectNotes, wildNotes } from './notes.ts'
 import { detectSeasons, meanOver } from './past.ts'
 import { readTable, type SeriesTable } from './read-table.ts'
-import { type Continued, forecastImage, largestOf, reportOf } from './report.ts'
+import { forecastImage, largestOf, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { forModels } from './setup.ts'
 import { rollingFolds } from './windows.ts'
@@ -61,7 +61,8 @@ export async function fitForecast(
     if (!model) throw failure
     const { facts, setup, tested } = judged
     if (!folder) return { result: { model, ...facts } }
-    const [future, count] = [await chartedFuture(model, parts), parts.given.length]
+    const charted = nextSteps(largestOf(parts.given), setup.horizon, setup, () => {})
+    const [future, count] = [await model.assumed(charted.all, charted.open), parts.given.length]
     record?.finish(facts.testScores[facts.metric])
     folder.finishWith({
       'leaderboard.json': `${JSON.stringify(facts, undefined, 2)}\n`,
@@ -76,11 +77,6 @@ export async function fitForecast(
 }
 
 type Parts = ReturnType<typeof divided>
-
-async function chartedFuture(model: Forecaster, { given, open }: Parts): Promise<Continued[]> {
-  const largest = largestOf(given)
-  return (await model.assumed(largest)).map((each, at) => ({ ...each, open: open[given.indexOf(largest[at])] }))
-}
 
 /** Divides the series into the windows of the choice and those of the test. */
 function divided(table: SeriesTable, options: Options) {
@@ -100,8 +96,7 @@ function divided(table: SeriesTable, options: Options) {
     short && `these series are short, so their forecasts and intervals are rough: ${short}`,
     steps < horizon ? `the history is short, so only the first ${counted(steps, 'step')} of ${horizon} could be tested` : '',
   ]
-  const open = openSteps(table.series, horizon, frame, (text) => notes.push(text))
-  return { given: table.series, open, series, frame, choice, test, earlier, later, metric, notes: notes.filter(Boolean) }
+  return { given: table.series, series, frame, choice, test, earlier, later, metric, notes: notes.filter(Boolean) }
 }
 
 /** If the calendar has no season, the values before the test decide. */

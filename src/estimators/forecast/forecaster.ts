@@ -21,7 +21,7 @@ import { type Window, windowAt } from './windows.ts'
 import { type Answerer, answerer, type SeriesInputs } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
-import { noteWildPlans, openSteps, requirePlans } from './future-steps.ts'
+import { nextSteps, noteWildPlans, requirePlans, type Steps } from './future-steps.ts'
 import { hasNumberTimes, seriesInputs, withNewRows } from './new-rows.ts'
 import { wildNotes } from './notes.ts'
 import { endText, latestOf } from './read-table.ts'
@@ -103,19 +103,20 @@ export class Forecaster {
         faultText('forecast: the horizon is too long', `at most ${this.setup.horizon}`, horizon, 'fit with a longer one'),
       )
     const known = history ? this.#extended(history, onNote) : this.#series
-    const all = future ? withNewRows(known, this.#planOf(future, onNote), this.setup, onNote, true) : known
-    const open = openSteps(all, horizon, this.setup, onNote)
+    const planned = future ? withNewRows(known, this.#planOf(future, onNote), this.setup, onNote, true) : known
+    const { all, open } = nextSteps(planned, horizon, this.setup, onNote)
     requirePlans(all, open, this.setup, onNote)
     noteWildPlans(all, open, this.setup, onNote)
-    return (await this.assumed(all, horizon, level)).map((each, at) => ({ ...each, open: open[at] }))
+    return this.assumed(all, open, horizon, level)
   }
 
-  /** The forecasts of all steps. A known column has its usual value wherever it is not given. @internal */
-  async assumed(given = this.#series, horizon = this.setup.horizon, level?: number): Promise<Continued[]> {
+  /** The forecasts of the `open` steps. A known column has its usual value wherever it is not given. @internal */
+  async assumed(given: readonly Series[], open: Steps, horizon = this.setup.horizon, level?: number): Promise<Future[]> {
     const all = given.map((series) => forModels(series, this.setup))
     const pasts = all.map((series) => pastOf(series, endOf(series)))
     const bands = (await this.#paths(pasts)).map((path, at) => bandsOf(pasts[at], path.slice(0, horizon), this.setup, level))
-    return all.map((series, at) => ({ series, origin: endOf(series), bands: bands[at] }))
+    const future = all.map((series, at) => ({ series, origin: endOf(series), bands: bands[at], open: open[at] }))
+    return this.setup.gaps === 'zero' ? future.map((each) => withZeros(each, this.setup)) : future
   }
 
   /** Scores the rows that are later than the saved series, one horizon after the other. `report` is an HTML page. */
@@ -221,6 +222,13 @@ export class Forecaster {
     for (const line of notes.lines()) onNote(line)
     return plan
   }
+}
+
+/** If no row means 0, so does a closed day. */
+function withZeros(future: Future, { bounds: { min = 0, max = Infinity } = {} }: Setup): Future {
+  const zero = Math.min(max, Math.max(min, 0))
+  const bands = future.bands.map((band, step) => (future.open.includes(step) ? band : { forecast: zero, lower: zero, upper: zero }))
+  return { ...future, bands, open: [...bands.keys()] }
 }
 
 /** The metadata of a saved forecaster. */

@@ -10,37 +10,37 @@ import { stepDays, textAt } from '../../data/series/timeline.ts'
 import type { Setup } from './setup.ts'
 
 /** The steps after the last value of a series count from 0. */
-type Steps = readonly (readonly number[])[]
+export type Steps = readonly (readonly number[])[]
 
-/** The steps of each series that get a forecast. */
-export function openSteps(
-  all: readonly Series[],
-  horizon: number,
-  { holidays, gaps }: Pick<Setup, 'holidays' | 'gaps'>,
-  onNote: (text: string) => void,
-): Steps {
-  const closed = all.map((series) => {
-    const isClosed = gaps ? closedDates(series, holidays) : () => false
-    return upTo(horizon).filter((step) => isClosed(series.start + series.values.length + step))
-  })
-  const shut = all.filter((_, at) => closed[at].length === horizon)
-  const partly = closed.map((steps) => (steps.length < horizon ? steps : []))
-  if (shut.length > 0) onNote(offSeasonNote(shut, holidays))
-  if (partly.flat().length > 0)
-    onNote(`there is no forecast for ${described(all, partly)}, because the series is usually closed on such days`)
+type Rules = Pick<Setup, 'holidays' | 'gaps'>
+
+/** The steps to forecast. `all` has the series, of which those that are off season end with a gap up to their next open day. */
+export function nextSteps(given: readonly Series[], horizon: number, rules: Rules, onNote: (text: string) => void): { all: Series[]; open: Steps } {
+  const { holidays, gaps } = rules
+  const tests = given.map((series) => closedTest(series, rules))
+  const all = given.map((series, at) => (gaps === 'zero' ? series : afterPause(series, horizon, tests[at])))
+  const closed = all.map(({ start, values }, at) => upTo(horizon).filter((step) => tests[at](start + values.length + step)))
+  const paused = all.filter((series, at) => series !== given[at]).map((series) => stepName(series, 0))
+  if (paused.length > 0) onNote(`the whole horizon is usually closed, so the forecast starts later, where it is untested and rough: ${listed(paused)}`)
+  const result = gaps === 'zero' ? 'the forecast is 0' : 'there is no forecast'
+  if (closed.flat().length > 0) onNote(`${result} for ${described(all, closed)}, because the series is usually closed on such days`)
   const lastHoliday = holidays ? Math.max(...Object.keys(holidays).map(Number)) : Infinity
   if (all.some((series) => endTime(series) > lastHoliday)) onNote('the model has no holidays for these years (fit it again)')
-  return closed.map((steps) => upTo(horizon).filter((step) => !steps.includes(step)))
+  return { all, open: closed.map((steps) => upTo(horizon).filter((step) => !steps.includes(step))) }
 }
 
-function offSeasonNote(shut: readonly Series[], holidays: Setup['holidays']): string {
-  const [{ timeline, start, values }] = shut
-  const [isClosed, next] = [closedDates(shut[0], holidays), start + values.length]
+/** If gaps became zeros, these show the closed days. */
+function closedTest(series: Series, { holidays, gaps }: Rules): (position: number) => boolean {
+  if (!gaps) return () => false
+  return closedDates(gaps === 'zero' ? { ...series, values: series.values.map((value) => value || Number.NaN) } : series, holidays)
+}
+
+function afterPause(series: Series, horizon: number, isClosed: (position: number) => boolean): Series {
+  const { timeline, start, values } = series
   let steps = 0
-  while (steps * stepDays(timeline) < 366 && isClosed(next + steps)) steps++
-  const names = shut[0].key.length > 0 ? ` for ${listed(shut.map(nameOf))}` : ''
-  const reason = `${nameOf(shut[0]) || 'the series'} is usually closed until ${textAt(timeline, next + steps)}`
-  return `there is no forecast${names}, because ${reason} (fit with a --horizon above ${steps}, or with --gaps zero to count closed days as 0)`
+  while (steps * stepDays(timeline) < 366 && isClosed(start + values.length + steps)) steps++
+  if (steps < horizon) return series
+  return { ...series, values: Float64Array.from({ length: values.length + steps }, (_, at) => values[at] ?? Number.NaN) }
 }
 
 /** Notes future values that are far from all earlier ones of their series, such as a price in cents. */
@@ -76,7 +76,8 @@ export function requirePlans(
 
 function described(all: readonly Series[], steps: Steps): string {
   const at = steps.findIndex(({ length }) => length > 0)
-  const { timeline, start, values } = all[at]
-  const example = `${nameOf(all[at])} ${textAt(timeline, start + values.length + steps[at][0])}`.trim()
-  return `${counted(steps.flat().length, 'step')}, such as ${example}`
+  return `${counted(steps.flat().length, 'step')}, such as ${stepName(all[at], steps[at][0])}`
 }
+
+const stepName = ({ key, timeline, start, values }: Series, step: number): string =>
+  `${nameOf({ key })} ${textAt(timeline, start + values.length + step)}`.trim()

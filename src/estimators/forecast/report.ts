@@ -48,7 +48,7 @@ function timeAxis(first: number, last: number, own: Timeline, time: string): Axi
 
 /** The series that get a chart, by the size of their latest values. */
 export function largestOf<Each extends Pick<Series, 'values'>>(all: readonly Each[]): Each[] {
-  const sized = all.map((each) => ({ each, size: meanOver(28, (ago) => Math.abs(each.values[each.values.length - 1 - ago])) }))
+  const sized = all.map((each) => ({ each, size: meanOver(28, (ago) => Math.abs(each.values[each.values.length - 1 - ago])) || 0 }))
   return sized
     .sort((a, b) => b.size - a.size)
     .slice(0, mostCharts)
@@ -58,16 +58,16 @@ export function largestOf<Each extends Pick<Series, 'values'>>(all: readonly Eac
 /** One chart for each of the largest series. */
 function chartsOf(all: readonly Continued[], setup: Setup, level: number): string[] {
   const { target, time } = setup
-  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands, open }) => {
+  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands, open = [...bands.keys()] }) => {
     const { key, start, timeline, seasons } = series
     // A wild value would flatten the rest of the chart.
     const wild = wildOf(series, setup)
     const values = series.values.map((value, at) => (wild.has(at) ? Number.NaN : value))
-    const [first, last] = [Math.max(start, origin - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)), origin + bands.length]
+    const [first, last] = [Math.max(start, Math.min(origin, start + values.findLastIndex(Number.isFinite)) - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)), origin + bands.length]
     const known = values.subarray(first - start, last - start + 1)
     const line = (part: keyof Band): number[] => [
-      wild.has(origin - start) ? bands[0].forecast : values[origin - start],
-      ...bands.map((band, step) => (open?.includes(step) === false ? Number.NaN : band[part])),
+      Number.isNaN(values[origin - start]) ? bands[0].forecast : values[origin - start],
+      ...open.map((step) => bands[step][part]),
     ]
     const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
     return plot({
@@ -76,7 +76,7 @@ function chartsOf(all: readonly Continued[], setup: Setup, level: number): strin
       y: { label: shortened(target), range: rangeOf(known, ...band) },
       series: [
         { name: 'True values', x: known.map((_, at) => first + at), y: known },
-        { name: `Forecast with ${formatShare(level)} interval`, x: y.map((_, at) => origin + at), y, band },
+        { name: `Forecast with ${formatShare(level)} interval`, x: [origin, ...open.map((step) => origin + 1 + step)], y, band },
       ],
     })
   })
