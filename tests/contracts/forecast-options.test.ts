@@ -19,7 +19,7 @@ function sales(days: number, unitsOn = noisy) {
   return data.fromRecords(rows, { target: 'units' })
 }
 
-const fitWith = (options: Options, table = sales(50)) => autofit(table, { time: 'day', horizon: 3, trials: 1, ...options })
+const fitWith = (options: Options, table = sales(36)) => autofit(table, { time: 'day', horizon: 3, trials: 1, ...options })
 
 async function result(options: Options) {
   const { model, leaderboard, metric } = await fitWith(options)
@@ -84,10 +84,10 @@ describe('forecasts', slow, () => {
   it.each(['forecast', 'chart'] as const)('use each option of %s', async (method) => {
     const { model } = await fitWith({ by: 'shop' })
     const cases = {
-      history: { value: sales(52) },
+      history: { value: sales(38) },
       horizon: { value: 1 },
       level: { value: 0.95 },
-      future: { value: sales(52), rejected: 'no known columns' },
+      future: { value: sales(38), rejected: 'no known columns' },
     }
     await expectOptionsMatter({ result: (options) => model[method](options), cases })
   })

@@ -63,9 +63,13 @@ function monthlyRules(
 ): ((date: number) => boolean)[] {
   const months = new Set(valued.map(monthOf))
   const inOpenMonths = dates.filter((date) => months.has(monthOf(date)))
+  const withValue = new Set(valued)
+  const missing = shareOf(inOpenMonths, (date) => !withValue.has(date))
+  // Long random gaps may cover the same days of a few months.
+  const areClosed = (same: number[]): boolean => missing ** same.length < 0.01 && wereClosed(same)
   return placesInMonth.flatMap((placeOf) => {
     const byPlace = new Map(groupBy(inOpenMonths, placeOf).map((same) => [placeOf(same[0]), same]))
-    const isClosed = (date: number): boolean => wereClosed(byPlace.get(placeOf(date))?.filter((each) => each < date) ?? [])
+    const isClosed = (date: number): boolean => areClosed(byPlace.get(placeOf(date))?.filter((each) => each < date) ?? [])
     return valued.slice(-7).some(isClosed) ? [] : [isClosed]
   })
 }

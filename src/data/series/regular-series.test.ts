@@ -196,6 +196,17 @@ describe('regular series', () => {
     expect(next.filter((i) => !isClosed(own.start + i))).toEqual(next.filter(isOpen))
   })
 
+  it.each([1, 6])('hardly ever takes random gaps of %i days for closed days', (run) => {
+    const timeline = { unit: 'second', step: 86_400, origin: 0 } as const
+    const closed = upTo(30).flatMap((seed) => {
+      const values = Float64Array.from({ length: 240 }, (_, i) => (u(seed, 0, Math.floor(i / run), 0) < (seed + 1) / 31 ? 1 : Number.NaN))
+      return upTo(30)
+        .map((i) => 240 + i)
+        .filter(closedDates({ key: [], timeline, start: 0, values, known: [] }))
+    })
+    expect(closed.length / 900).toBeLessThan(0.02)
+  })
+
   it('follows new opening hours after seven open days', () => {
     const times = businessDays(37).flatMap((i) => upTo(5).map((at) => hour(24 * i + at + (i < 28 ? 9 : 10))))
     expect(nextOf(seriesOf(times).series[0])).toBe(hour(24 * 37 + 10))

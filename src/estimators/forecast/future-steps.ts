@@ -15,13 +15,19 @@ export type Steps = readonly (readonly number[])[]
 type Rules = Pick<Setup, 'holidays' | 'gaps'>
 
 /** The steps to forecast. `all` has the series, of which those that are off season end with a gap up to their next open day. */
-export function nextSteps(given: readonly Series[], horizon: number, rules: Rules, onNote: (text: string) => void): { all: Series[]; open: Steps } {
+export function nextSteps(
+  given: readonly Series[],
+  horizon: number,
+  rules: Rules,
+  onNote: (text: string) => void,
+): { all: Series[]; open: Steps } {
   const { holidays, gaps } = rules
   const tests = given.map((series) => closedTest(series, rules))
   const all = given.map((series, at) => (gaps === 'zero' ? series : afterPause(series, horizon, tests[at])))
   const closed = all.map(({ start, values }, at) => upTo(horizon).filter((step) => tests[at](start + values.length + step)))
   const paused = all.filter((series, at) => series !== given[at]).map((series) => stepName(series, 0))
-  if (paused.length > 0) onNote(`the whole horizon is usually closed, so the forecast starts later, where it is untested and rough: ${listed(paused)}`)
+  if (paused.length > 0)
+    onNote(`the whole horizon is usually closed, so the forecast starts later, where it is untested and rough: ${listed(paused)}`)
   const result = gaps === 'zero' ? 'the forecast is 0' : 'there is no forecast'
   if (closed.flat().length > 0) onNote(`${result} for ${described(all, closed)}, because the series is usually closed on such days`)
   const lastHoliday = holidays ? Math.max(...Object.keys(holidays).map(Number)) : Infinity

@@ -58,28 +58,33 @@ export function largestOf<Each extends Pick<Series, 'values'>>(all: readonly Eac
 /** One chart for each of the largest series. */
 function chartsOf(all: readonly Continued[], setup: Setup, level: number): string[] {
   const { target, time } = setup
-  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(({ series, origin, bands, open = [...bands.keys()] }) => {
-    const { key, start, timeline, seasons } = series
-    // A wild value would flatten the rest of the chart.
-    const wild = wildOf(series, setup)
-    const values = series.values.map((value, at) => (wild.has(at) ? Number.NaN : value))
-    const [first, last] = [Math.max(start, Math.min(origin, start + values.findLastIndex(Number.isFinite)) - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)), origin + bands.length]
-    const known = values.subarray(first - start, last - start + 1)
-    const line = (part: keyof Band): number[] => [
-      Number.isNaN(values[origin - start]) ? bands[0].forecast : values[origin - start],
-      ...open.map((step) => bands[step][part]),
-    ]
-    const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
-    return plot({
-      title: shortened(key.join(', ') || target),
-      x: timeAxis(first, last, timeline, time),
-      y: { label: shortened(target), range: rangeOf(known, ...band) },
-      series: [
-        { name: 'True values', x: known.map((_, at) => first + at), y: known },
-        { name: `Forecast with ${formatShare(level)} interval`, x: [origin, ...open.map((step) => origin + 1 + step)], y, band },
-      ],
-    })
-  })
+  return largestOf(all.map((each) => ({ ...each, values: each.series.values }))).map(
+    ({ series, origin, bands, open = [...bands.keys()] }) => {
+      const { key, start, timeline, seasons } = series
+      // A wild value would flatten the rest of the chart.
+      const wild = wildOf(series, setup)
+      const values = series.values.map((value, at) => (wild.has(at) ? Number.NaN : value))
+      const [first, last] = [
+        Math.max(start, Math.min(origin, start + values.findLastIndex(Number.isFinite)) - 3 * Math.max(bands.length, seasons[0] ?? 0, 8)),
+        origin + bands.length,
+      ]
+      const known = values.subarray(first - start, last - start + 1)
+      const line = (part: keyof Band): number[] => [
+        Number.isNaN(values[origin - start]) ? bands[0].forecast : values[origin - start],
+        ...open.map((step) => bands[step][part]),
+      ]
+      const [y, band] = [line('forecast'), [line('lower'), line('upper')] as const]
+      return plot({
+        title: shortened(key.join(', ') || target),
+        x: timeAxis(first, last, timeline, time),
+        y: { label: shortened(target), range: rangeOf(known, ...band) },
+        series: [
+          { name: 'True values', x: known.map((_, at) => first + at), y: known },
+          { name: `Forecast with ${formatShare(level)} interval`, x: [origin, ...open.map((step) => origin + 1 + step)], y, band },
+        ],
+      })
+    },
+  )
 }
 
 const someOf = (count: number): string => (count > mostCharts ? ` (${mostCharts} largest of ${count} series)` : '')
