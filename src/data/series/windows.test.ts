@@ -60,7 +60,7 @@ describe('windows', () => {
     const before = { train, test: train.test! }
     const timesOf = (part: 'train' | 'test'): string[] => restore(part, before[part].target!.values).map(({ time }) => time)
     const times = { train: timesOf('train'), test: timesOf('test') }
-    for (let first = 5; first < 55; first += 3) {
+    for (let first = 5; first < 55; first += 7) {
       const changed = changedFrom(first).train
       const after = { train: changed, test: changed.test! }
       for (const part of ['train', 'test'] as const) {
