@@ -1,5 +1,6 @@
 /** The places in the calendar at which something may return. */
 import { datePart } from '../../../data/dates/date-parts.ts'
+import { weekdayOf } from '../../../data/series/month-days.ts'
 import type { Frame } from '../past.ts'
 
 /** A day with the open days before and after it, all in days since 1970. */
@@ -7,13 +8,14 @@ export type OpenDay = readonly [previous: number, day: number, next: number]
 
 const labelsByDay = new Map<string, string[]>()
 
-/** The places of a day in its month and its year. */
-export function dateLabels(openDay: OpenDay): string[] {
-  const key = openDay.join()
+function cached(key: string, compute: () => string[]): string[] {
   if (labelsByDay.size > 50_000) labelsByDay.clear()
-  if (!labelsByDay.has(key)) labelsByDay.set(key, labelsOf(openDay))
+  if (!labelsByDay.has(key)) labelsByDay.set(key, compute())
   return labelsByDay.get(key)!
 }
+
+/** The places of a day in its month and its year. */
+export const dateLabels = (openDay: OpenDay): string[] => cached(openDay.join(), () => labelsOf(openDay))
 
 function labelsOf([previous, day, next]: OpenDay): string[] {
   const [month, date, weekday] = (['month', 'day', 'weekday'] as const).map((part) => datePart(day, part))
@@ -27,6 +29,25 @@ function labelsOf([previous, day, next]: OpenDay): string[] {
     ...(isOutside(next) ? ['last open day'] : []),
   ]
   return [...monthly, ...monthly.map((label) => `${label} in month ${month}`)]
+}
+
+/** The days of the month that a business day stands for, because a payday on a weekend or a holiday moves to the day before or after. */
+export function paydayLabels(day: number, { holidays }: Frame): string[] {
+  const isFree = (other: number): boolean => weekdayOf(other) > 4 || Boolean(holidays?.[other])
+  if (isFree(day)) return []
+  let [first, last] = [day, day]
+  while (isFree(first - 1)) first--
+  while (isFree(last + 1)) last++
+  return cached(`payday ${first} ${day} ${last}`, () => [
+    ...datesBetween(day, last).map((date) => `last business day up to ${date}`),
+    ...datesBetween(first, day).map((date) => `first business day from ${date}`),
+  ])
+}
+
+/** The days of the month, counted from 0. Every month counts as 31 days, so its last day also stands for those that it lacks. */
+function datesBetween(first: number, last: number): number[] {
+  const [start, end] = [datePart(first, 'day'), datePart(last + 1, 'day')]
+  return Array.from({ length: (end - start + 31) % 31 }, (_, at) => (start + at) % 31)
 }
 
 /** The dates within the week from a day. */

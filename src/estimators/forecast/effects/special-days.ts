@@ -4,7 +4,7 @@ import { median } from '../../../base/quantile.ts'
 import { sumOf } from '../../../base/sums.ts'
 import { stepDays, timeAt } from '../../../data/series/timeline.ts'
 import { type Frame, meanOver, noiseOver, type Past, quantileOver, weekOf } from '../past.ts'
-import { anyHoliday, dateLabels, holidayLabels, type OpenDay, weekLabels } from './day-labels.ts'
+import { anyHoliday, dateLabels, holidayLabels, type OpenDay, paydayLabels, weekLabels } from './day-labels.ts'
 import type { ColumnEffects } from './known-columns.ts'
 
 /** The value of a special day is its usual value × `factor` + `shift`. */
@@ -67,7 +67,7 @@ function daysOf(past: Past, { factors, shifts }: ColumnEffects, length: number, 
   const steps = Array.from({ length: length - first }, (_, at) => first + at)
   const days = groupBy(steps, dayAt).map((indices): Day => {
     const day: OpenDay = [dayAt(indices[0] - 1), dayAt(indices[0]), dayAt(indices.at(-1)! + 1)]
-    const dates = isDaily ? dateLabels(day) : stepDays(timeline) === 7 ? weekLabels(day[1]) : []
+    const dates = isDaily ? [...dateLabels(day), ...paydayLabels(day[1], frame)] : stepDays(timeline) === 7 ? weekLabels(day[1]) : []
     const labels = [...holidayLabels(day, isDaily ? 1 : day[2] - day[1], frame), ...dates]
     const known = indices.filter((at) => Number.isFinite(plain[at]))
     const usual = meanOver(known.length, (at) => usualAt(known[at]))
@@ -86,10 +86,10 @@ function noiseOf(days: readonly Day[]): number {
   const isSparse = days.filter(({ value }) => value === 0).length > days.length / 4
   if (isSparse) return 2 * Math.sqrt(meanOver(days.length, (at) => surprises[at] ** 2)) || Number.MIN_VALUE
   const least = 0.005 * quantileOver(days.length, 0.5, (at) => Math.abs(days[at].value))
-  return Math.max(
-    least,
-    noiseOver(days.length - 1, (at) => surprises[at + 1] - surprises[at]),
-  )
+  const noise = noiseOver(days.length - 1, (at) => surprises[at + 1] - surprises[at])
+  // Paydays that move to Fridays can be too frequent for that estimate, so the median limits it.
+  const most = 6 * quantileOver(days.length, 0.5, (at) => Math.abs(surprises[at]) || Number.NaN) || Infinity
+  return Math.max(least, Math.min(most, noise))
 }
 
 const errorOf = ({ value, usual }: Day, { factor, shift } = { factor: 1, shift: 0 }): number => value - usual * factor - shift
