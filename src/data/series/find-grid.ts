@@ -2,8 +2,7 @@
 import { mean } from '../../base/statistics.ts'
 import { datePart } from '../dates/date-parts.ts'
 import { findMonthDays, monthOf } from './month-days.ts'
-import { cycleOf } from './open-times.ts'
-import { distinct, gapsOf, middleOf, modulo, mostFrequent, offStep, shareOf } from './spacing.ts'
+import { cycleOf, distinct, gapsOf, middleOf, modulo, mostFrequent, offStep, shareOf } from './spacing.ts'
 import { dateOf, daySeconds, type Step, slotOf, stepDays, type Timeline, timeOfSlot } from './timeline.ts'
 
 /** Distinct times in ascending order. */

@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { sumOf } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
-import { distinct, gapsOf, modulo } from './spacing.ts'
+import { cycleOf, distinct, modulo } from './spacing.ts'
 import { dateOf, daySeconds, isOpen, type Timeline, timeOfSlot } from './timeline.ts'
 
 /**
@@ -50,7 +50,11 @@ function closedInWeek(grid: Timeline, slots: readonly number[]): (slot: number) 
   const byClock = groupBy(slots, (slot) => modulo(slot, perDay)).filter(({ length }) => length > 1)
   const since = new Map(byClock.map(([first]) => [modulo(first, perDay), first]))
   const isNew = (slot: number): boolean => (since.get(modulo(slot, perDay)) ?? -Infinity) > last - modulo(last - slot, 7 * perDay)
-  return (slot) => onWeekday(dateAt(slot)) || atClock(slot) || (inWeek(slot) && !isNew(slot))
+  // The hours of a rare weekday stay as long as that weekday does.
+  const isPaused = closedWeekdays(dates, 1)
+  const paused = new Set(slots.filter((slot) => isPaused(dateAt(slot))).map((slot) => modulo(slot, 7 * perDay)))
+  const isClosedHour = (slot: number): boolean => atClock(slot) || (inWeek(slot) && !isNew(slot))
+  return (slot) => onWeekday(dateAt(slot)) || (isClosedHour(slot) && !paused.has(modulo(slot, 7 * perDay)))
 }
 
 /** The periods in a row that a place must miss, if it `never` had a value, has `stopped`, or had only `rare` ones (default: 1). */
@@ -86,17 +90,4 @@ function presenceIn(slots: readonly number[], period: number): number[][] {
     places[modulo(slot, period)].push(1)
   }
   return places
-}
-
-/** Finds gaps that repeat exactly, such as four days of work and four days off. */
-export function cycleOf(slots: readonly number[]): Required<NonNullable<Timeline['open']>> | undefined {
-  const gaps = gapsOf(slots)
-  if (gaps.length < 12 || gaps.every((gap) => gap === gaps[0])) return undefined
-  for (let length = 2; length <= Math.min(100, gaps.length / 3); length++) {
-    if (!gaps.every((gap, at) => gap === gaps[at % length])) continue
-    const period = slots[length] - slots[0]
-    // A year of days is no fixed cycle, because of leap years.
-    return period === 365 ? undefined : { steps: distinct(slots.slice(0, length).map((slot) => modulo(slot, period))), perDay: 1, period }
-  }
-  return undefined
 }

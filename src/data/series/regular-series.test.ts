@@ -123,6 +123,8 @@ describe('regular series', () => {
 
   it.each<[string, number[], string]>([
     ['ISO weeks', upTo(154).map((i) => 202101 + 100 * Math.floor(i / 52) + (i % 52)), '202351 202352 202401'],
+    ['half-years', [20102, 20111, 20112, 20121], '20122 20131 20132'],
+    ['half-years', [2010.1, 2010.2, 2011.1], '2011.2 2012.1 2012.2'],
     ['quarters', [20223, 20224, 20231, 20232], '20233 20234 20241'],
     ['months', [2022.11, 2022.12, ...upTo(10).map((i) => (202301 + i) / 100)], '2023.11 2023.12 2024.01'],
     ['days of the year', [2023362, 2023363, 2023364], '2023365 2024001 2024002'],
@@ -205,6 +207,24 @@ describe('regular series', () => {
         .filter(closedDates({ key: [], timeline, start: 0, values, known: [] }))
     })
     expect(closed.length / 900).toBeLessThan(0.02)
+  })
+
+  it.each([1, 8])('keeps a rare Sunday with %i rows until three are missing, but does not continue it', (perDay) => {
+    for (const missed of [1, 2, 3]) {
+      const dates = upTo(73 + 7 * missed).filter((i) => i % 7 < 6 || i === 69)
+      const [own] = seriesOf(dates.flatMap((i) => upTo(perDay).map((at) => hour(24 * i + 9 + at)))).series
+      expect(own.values.filter(Number.isFinite)).toHaveLength(perDay * (dates.length - Number(missed === 3)))
+      const isClosed = closedDates(own)
+      const next = upTo(7 * perDay).map((i) => own.start + own.values.length + i)
+      expect(next.filter((at) => !isClosed(at) && textAt(own.timeline, at).startsWith(day(76 + 7 * missed)))).toEqual([])
+    }
+  })
+
+  it('continues 13 periods a year once they have repeated, and names them before that', () => {
+    const periods = upTo(51).map((i) => 202001 + 100 * Math.floor(i / 13) + (i % 13))
+    const { series, timeline } = seriesOf(periods)
+    expect([nextOf(series[0], 3), seasonsOf(timeline)]).toEqual(['202313 202401 202402', [13]])
+    expect(() => seriesOf(periods.slice(0, 20))).toThrow('got periods 1 to 13')
   })
 
   it('follows new opening hours after seven open days', () => {

@@ -27,3 +27,16 @@ export function byFrequency(values: Iterable<number>): number[] {
 }
 
 export const mostFrequent = (values: readonly number[]): number => byFrequency(values)[0]
+
+/** Finds gaps that repeat exactly, such as four days of work and four days off. */
+export function cycleOf(slots: readonly number[]): { steps: number[]; perDay: number; period: number } | undefined {
+  const gaps = gapsOf(slots)
+  if (gaps.length < 12 || gaps.every((gap) => gap === gaps[0])) return undefined
+  for (let length = 2; length <= Math.min(100, gaps.length / 3); length++) {
+    if (!gaps.every((gap, at) => gap === gaps[at % length])) continue
+    const period = slots[length] - slots[0]
+    // A year of days is no fixed cycle, because of leap years.
+    return period === 365 ? undefined : { steps: distinct(slots.slice(0, length).map((slot) => modulo(slot, period))), perDay: 1, period }
+  }
+  return undefined
+}

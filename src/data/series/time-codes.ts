@@ -2,7 +2,7 @@
 import { faultText } from '../../base/text/fault-text.ts'
 import { daysOf, daysOfDigits } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
-import { gapsOf, middleOf } from './spacing.ts'
+import { cycleOf, distinct, gapsOf } from './spacing.ts'
 import { firstDayOf, weekOf } from './time-format.ts'
 
 interface TimeCode {
@@ -46,21 +46,25 @@ const since = (title: string, perDay: number, first = 0): TimeCode => ({
   numberOf: (days) => Number(((days - first) * perDay).toPrecision(13)),
 })
 
-const periodIn = (value: number, pattern: RegExp, mark: string): number =>
-  pattern.test(String(value)) ? firstDayOf(String(value).replace(/^\d{4}/, `$&${mark}`)) : Number.NaN
-
 const week: TimeCode = {
   title: 'years and ISO weeks',
-  daysOf: (value) => periodIn(value, /^(19|20)\d{4}$/, 'W'),
+  daysOf: (value) => (/^(19|20)\d{4}$/.test(String(value)) ? firstDayOf(String(value).replace(/^\d{4}/, '$&W')) : Number.NaN),
   numberOf: (days) => 100 * weekOf(days).year + weekOf(days).week,
 }
 
-const quarter: TimeCode = {
-  title: 'years and quarters',
+/** A year and one digit, which counts periods of several months. */
+const partOfYear = (title: string, months: number): TimeCode => ({
+  title,
   needsJump: true,
-  daysOf: (value) => periodIn(value, /^(19|20)\d\d[1-4]$/, 'Q'),
-  numberOf: (days) => 10 * Number(digitsOf(days).slice(0, 4)) + Math.ceil(Number(digitsOf(days).slice(4, 6)) / 3),
-}
+  daysOf: (value) =>
+    /^(19|20)\d\d[1-4]$/.test(String(value))
+      ? daysOf(`${Math.floor(value / 10)}-${months * ((value % 10) - 1) + 1}-1`, 'year')
+      : Number.NaN,
+  numberOf: (days) => 10 * Number(digitsOf(days).slice(0, 4)) + Math.ceil(Number(digitsOf(days).slice(4, 6)) / months),
+})
+
+const halfYear = partOfYear('years and half-years', 6)
+const quarter = partOfYear('years and quarters', 3)
 
 const dayOfYear: TimeCode = {
   title: 'years and days of the year',
@@ -76,9 +80,11 @@ const dayOfYear: TimeCode = {
 export const timeCodes = {
   shortDate: someDigits('dates with two-digit years', 2, 8),
   week,
+  halfYear,
   quarter,
   dayOfYear,
   shortMonth: someDigits('years and months', 2, 6),
+  decimalHalfYear: decimal(halfYear, 10),
   decimalQuarter: decimal(quarter, 10),
   decimalMonth: decimal(someDigits('years and months', 0, 6), 100),
   decimalWeek: decimal(week, 100),
@@ -97,14 +103,18 @@ export type CodeName = keyof typeof timeCodes
 /** @param values - Distinct and ascending @param onDoubt - Called if they count other periods of years than ISO weeks */
 export function findCode(name: string, values: readonly number[], onDoubt: (text: string) => void): CodeName | undefined {
   const gaps = gapsOf(values)
-  const usual = middleOf(gaps)
+  // Every second gap of half-years is a jump, so the median may be one.
+  const usual = gaps.toSorted((a, b) => a - b)[Math.floor((gaps.length - 1) / 3)]
   const hasJump = gaps.some((gap) => gap > 5 * usual)
   const fits = ({ needsJump, daysOf }: TimeCode): boolean =>
     (hasJump || !needsJump) && values.every((value) => !Number.isNaN(daysOf(value)))
   const code = (Object.keys(timeCodes) as CodeName[]).find((each) => fits(timeCodes[each]))
   const arePeriods = hasJump && values.every((value) => /^(19|20)\d\d([0-4]\d|5[0-4])$/.test(String(value)))
   if (!arePeriods || (code && values.some((value) => value % 100 > 26))) return code
-  const got = values.find((value) => Number.isNaN(week.daysOf(value))) ?? 'fewer periods in each year'
+  // Plain numbers continue an exact cycle, such as 13 periods in each year.
+  if (cycleOf(values)?.period === 100) return undefined
+  const periods = distinct(values.map((value) => value % 100))
+  const got = values.find((value) => Number.isNaN(week.daysOf(value))) ?? `periods ${periods[0]} to ${periods.at(-1)}`
   const what = `time: column ${name} counts the periods of each year`
   onDoubt(faultText(what, 'months or ISO weeks', got, 'write the first date of each period instead'))
   return undefined

@@ -20,7 +20,7 @@ describe('windows', () => {
   it.each<[string, (i: number) => string | number]>([
     ["step: 'week'", (i) => day(7 * i + Math.floor(3 * u(1, 0, i, 0)))],
     ['set the step', (i) => 1000 * i + Math.floor(900 * u(1, 0, i, 0))],
-    ['first date of each period', (i) => 202001 + 100 * Math.floor(i / 13) + (i % 13)],
+    ['first date of each period', (i) => 202001 + 100 * Math.floor(i / 26) + (i % 26)],
   ])('only warns about irregular times: %s', (fix, timeAt) => {
     using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
     const { notes } = windows(tableOf(upTo(60).map((i) => ({ day: timeAt(i), units: i + 0.5 }))), { ...options, test: 0 })
