@@ -32,7 +32,9 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
 /** A command repeats the reading of its first part, but a script reads its rows itself. */
 export function olderReading(first: RunConfig | undefined): string {
   const hasGuessed = /^0\.[1-4]\./.test(first?.machine.versions['tutti'] ?? '')
-  return hasGuessed ? '; to read Parquet, Arrow or PostgreSQL as the older tutti did, set guessTypes: true' : ''
+  return hasGuessed
+    ? '; to read as the older tutti did, set guessTypes: true for Parquet, Arrow or PostgreSQL, and olderDates: true for dates such as 6/15/45 or Jan-24'
+    : ''
 }
 
 /** How the first part of a resumed run visited its rows. The second part must do the same to continue an epoch. */

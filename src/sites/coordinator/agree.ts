@@ -92,7 +92,7 @@ function agreedDates(dates: readonly DateOrder[]): DateOrder {
   const rules = dates.map(rulesOf)
   // With the order `year`, a model refuses to guess what 01/12/1930 means.
   const order = rules.every((each) => each.order === rules[0]!.order) ? rules[0]!.order : 'year'
-  return withRules(order, { firstYear: Math.min(...rules.map(({ firstYear }) => firstYear)), isLocal: dates.some(isLocal) })
+  return withRules(order, { isLocal: dates.some(isLocal) })
 }
 
 /** The words that most sites have named, in sorted order. Each has the case of the first site. */

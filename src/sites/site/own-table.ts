@@ -16,7 +16,7 @@ import { agreedDataset } from '../shared/agreed-dataset.ts'
 import type { AgreedColumn, Selection } from '../shared/selection.ts'
 import { Dictionary, ruleError } from './dictionary.ts'
 import { firstIds } from './first-ids.ts'
-import { readTable } from './read-table.ts'
+import { centuryWarnings, readTable } from './read-table.ts'
 import { personHashes, rowIds } from './row-hashes.ts'
 import { Refusal, refuseUnless, type TableRules } from './rules.ts'
 import { likelyPerson, personAdvice } from './usual-columns.ts'
@@ -84,7 +84,8 @@ export class OwnTable {
     this.columns = this.#places.map((at) => ({ ...dictionary.column(at), range: ranges.get(at) }))
     this.ids = rowIds(file)
     this.persons = person && personHashes(person)
-    this.warnings = [...dictionary.warnings, ...personWarnings(file, person)].map((text) => shownText(`warning: ${text}`))
+    const warnings = [...dictionary.warnings, ...personWarnings(file, person), ...centuryWarnings(this.columns)]
+    this.warnings = warnings.map((text) => shownText(`warning: ${text}`))
   }
 
   /** The name may differ in case. @throws {Refusal} unless the column is offered */

@@ -1,6 +1,8 @@
 import { DataError } from '../../base/errors.ts'
 import { shownAddress } from '../../base/text/address.ts'
 import { shownText } from '../../base/text/fault-text.ts'
+import { rulesOf, usualFirstYear } from '../../data/dates/date-order.ts'
+import { datePart } from '../../data/dates/date-parts.ts'
 import { type Column, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { readFile } from '../../data/readers/read-file.ts'
@@ -25,12 +27,35 @@ export async function readTable({ file, read, ...source }: TableSource, signal?:
   using copy = remoteKind(file) && (await localCopy(file, { query, encoding: options.encoding, ...(signal && { signal }) }))
   const path = copy?.path ?? file
   const reader = await findReader(path)
-  const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full' }
+  // A century that depends on the rows could differ between sites and between exports. Months as dates would change the ids of 0.4.0.
+  const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', olderDates: true }
   // The rules of 0.4.0 lack this option. Other types would change the ids of their rows, and thus which rows are held out.
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
   const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
+  requireUsualCentury(table)
   if (table.isNamed) return table
   throw new DataError(shownText(`sites: ${shownAddress(file)} has no header — expected the names of the columns in its first line`))
+}
+
+const centuryRule = `a site reads two-digit years as ${usualFirstYear} to ${usualFirstYear + 99}`
+
+/** With `olderDates: false`, the reader may choose another century. */
+function requireUsualCentury({ columns }: Table): void {
+  const odd = columns.find(({ date }) => date && rulesOf(date).firstYear !== usualFirstYear)
+  if (!odd) return
+  const fix = 'write its years with four digits, or remove olderDates from the rules'
+  throw new DataError(shownText(`sites: the column ${odd.name} may need another century, but ${centuryRule} (${fix})`))
+}
+
+/** Warnings for the owner about dates more than ten years ahead, which may be a century too late. */
+export function centuryWarnings(columns: readonly Column[]): string[] {
+  return columns.flatMap(({ name, date, values }) => {
+    if (!date || date === 'time') return []
+    const latest = values.reduce((most, days) => (days > most ? days : most), 0)
+    const year = datePart(latest, 'year')
+    if (year <= new Date().getUTCFullYear() + 10 || year > usualFirstYear + 99) return []
+    return `the column ${name} has dates in ${year}; if you mean ${year - 100}, write four digits, because ${centuryRule}`
+  })
 }
 
 /** A column with the values of all rows. */

@@ -40,6 +40,18 @@ it('gives the rows of Parquet their old ids under rules of 0.4.0, and keeps its 
   expect((await siteWith(rows, { file, read: usualReading })).table.column('dose').words).toEqual(doses)
 })
 
+it.each([undefined, usualReading])('reads dates by the fixed rules of 0.4.0 with %o', async (read) => {
+  const rowsWith = (...births: string[]) => births.map((born, at) => ({ born, month: `Jan-${98 + at}`, dose: 0.5 }))
+  const [short, long] = [rowsWith('6/15/68', '6/15/80'), rowsWith('2068-06-15', '1980-06-15')]
+  const { table } = await siteWith(short, { read })
+  expect(table.ids).toEqual((await siteWith(long)).table.ids)
+  expect(table.columns).toMatchObject([{ date: 'month' }, { words: ['Jan-98', 'Jan-99'] }, {}])
+  expect(table.warnings).toEqual([expect.stringContaining('born has dates in 2068; if you mean 1968')])
+  const newer = { read: { ...read, olderDates: false } }
+  expect((await siteWith(long, newer)).table.column('month').date).toBe('year')
+  await expect(siteWith(short, newer)).rejects.toThrow('born may need another century')
+})
+
 describe('the dictionary', () => {
   const rows = [
     { DAYS: 730, sex: '1.0', ill: 'Ja', dose: 0.1 },
