@@ -59,6 +59,12 @@ export class TextPool {
     return values.subarray(0, 4 * internTexts(this.#state.byteOffset, values.byteOffset, values.byteOffset + values.length, column))
   }
 
+  /** The text without trimming and normalising. */
+  unchanged(id: number): string {
+    const start = this.#entries[3 * (id - firstPooled)] >>> 0
+    return this.#memory.toString(undefined, start, start + this.#entries[3 * (id - firstPooled) + 1])
+  }
+
   /** The text with this id, trimmed and normalised to NFC. */
   at(id: number): string {
     const start = this.#entries[3 * (id - firstPooled)] >>> 0

@@ -6,6 +6,7 @@ import type { DateOrder } from '../dates/date-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { fileFault, noRows } from '../files/file-fault.ts'
 import { fewRows } from '../row-id.ts'
+import { MergedTexts } from './merged-texts.ts'
 import type { Parts } from './parts.ts'
 import { cachedByValue } from './cached-by-value.ts'
 import {
@@ -104,7 +105,7 @@ export function firstValues({ columns, cells, texts, rows }: Omit<ColumnBlock, '
   const [column, first] = [columns[c], c * (cells?.columnStep ?? 0)]
   if (column) for (let r = 0; r < values.length; r++) values[r] = column[r]
   else if (cells!.pooled?.has(c)) {
-    const textAt = cachedByValue((id: number) => (id > 0 ? texts!.at(id) : Number.NaN))
+    const textAt = cachedByValue((id: number) => (id > 0 ? texts!.unchanged(id) : Number.NaN))
     for (let r = 0; r < values.length; r++) values[r] = textAt(cells!.words[2 * (first + r)])
   } else return numbersIn(cells!.cells.subarray(first, first + values.length))
   return values
@@ -216,6 +217,7 @@ export class ColumnReader {
     // A target of dates is a regression target, so it need not be converted to text.
     const task = days?.[label] && found.dates.has(label) ? { task: 'regression' as const } : {}
     const table = new Table(found, { ...options, ...task }, (number) => cells.textAt(number), rows)
+    table.merged = new MergedTexts(found, (number) => cells.sourceText(number))
     this.wanted.skip = options.skipRows ?? 0
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
     this.wanted.mayRound = new Set(found.names?.filter((_, c) => /numeric|ignored/.test(found.roles[c]) && !refusesNumbers(found, c)))
@@ -240,8 +242,10 @@ class ValueCells {
   /** The cell buffer for sources that do not provide one. */
   #own: CellBlock | undefined
   readonly texts: string[] = ['']
+  /** The same texts as the source has them. */
+  readonly #sourceTexts: (string | null)[] = [null]
   /** The index in `texts` of each raw value. Different raw values may have equal texts. */
-  readonly #numbers = new Map<unknown, number>([['', 0]])
+  readonly #numbers = new Map<unknown, number>()
   readonly #table: TableColumns
   readonly #days: ColumnFacts['days']
   #pool: TextPool | undefined
@@ -254,6 +258,10 @@ class ValueCells {
 
   textAt(number: number): string {
     return number < firstPooled ? this.texts[number] : this.#pool!.at(number)
+  }
+
+  sourceText(number: number): string | null {
+    return number < firstPooled ? this.#sourceTexts[number] : this.#pool!.unchanged(number)
   }
 
   /** Takes the pool of the next block, and returns whether its ids have changed their meaning. */
@@ -269,7 +277,7 @@ class ValueCells {
     if (this.texts.length < manyTexts) return false
     this.texts.length = 1
     this.#numbers.clear()
-    this.#numbers.set('', 0)
+    this.#sourceTexts.length = 1
     return true
   }
 
@@ -308,6 +316,7 @@ class ValueCells {
     const text = textOf(value)
     if (text === undefined) return isNested(value) ? undefined : 0
     this.#numbers.set(value, this.texts.length)
+    this.#sourceTexts.push(typeof value === 'string' ? value : text)
     return this.texts.push(text) - 1
   }
 

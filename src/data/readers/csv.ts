@@ -13,6 +13,8 @@ import type { CsvLayout } from './detected.ts'
 import { type CsvOptions, csvOptions } from './csv-options.ts'
 import { csvRecords } from './csv-records.ts'
 import { extrapolate } from './estimate-lines.ts'
+import { MergedTexts } from './merged-texts.ts'
+import { emptyRowField } from './source-types.ts'
 import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { Table } from './table.ts'
@@ -67,6 +69,7 @@ export async function readTable(
     if (!table) {
       const rows = await expectedRows(parts.files, layout, options)
       table = new Table(columns, options, (number) => texts!.at(number), rows)
+      table.merged = new MergedTexts(columns, (number) => queryText(texts!.unchanged(number)))
       settled = { ...layout, sample: [], assumed: [] }
       assumed = [...layout.assumed, ...columns.assumed]
       requireRows(path, rows, table.width, options, 1.5)
@@ -100,6 +103,9 @@ export async function readTable(
   parts.settled = { columns: table.settle(dataset), layout: settled! }
   return dataset
 }
+
+/** The parser does not tell the empty text of a query from NULL. */
+const queryText = (field: string): string | null => (field === '' || field === emptyRowField ? null : field)
 
 /**
  * Estimates the number of rows from the first records, with a small margin. These records may be shorter than the rest, so the caller

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
 import { readFile } from './read-file.ts'
+import { queryMark } from './source-types.ts'
 
 type Columns = Record<string, (string | null)[]>
 
@@ -39,6 +40,14 @@ describe.each(Object.entries({ arrow, parquet }))('the text of %s', (ending, wri
     expect(Array.from(rows.target!.values, (label) => rows.classes![label] ?? null)).toEqual(texts)
   })
 
+  it.each([1, 1500])('gets a note for values that are read as one, after %i rows', async (rows) => {
+    const start = many('a').slice(0, rows)
+    const columns = { gaps: [...start, '', null], clean: [...start, ' b', ''], y: [...start, 'a ', 'b'] }
+    const { assumed, missingValues } = await readFile(saved(`d.${ending}`, write(columns)), { target: 'y' })
+    expect(assumed!.map(({ text }) => text).join()).toMatch(/gaps.* has both "" and NULL.* has both "a" and "a "/)
+    expect([assumed!.length, missingValues]).toEqual([2, 3])
+  })
+
   it('becomes numbers or missing values on request', async () => {
     const path = saved(`b.${ending}`, write({ x: ['1.5', 'NA'], y: ['0.5', '2'] }))
     expect((await readFile(path, { target: 'y' })).assumed![0].text).toContain("numeric: ['x'] reads numbers")
@@ -53,6 +62,12 @@ describe.each(Object.entries({ arrow, parquet }))('the text of %s', (ending, wri
     const path = saved(`c.${ending}`, write({ x: [...many(null).slice(0, gaps), '1970-01-03'] }))
     expect((await readFile(path, { target: 'none' })).features.values[gaps]).toBe(2)
   })
+})
+
+it('notes texts of a query that differ only in their outer spaces', async () => {
+  const path = saved('query.csv', `${queryMark} text text\nx,y\n"\r",\n,"7"\n"a"," 7"\n`)
+  const { assumed } = await readFile(path, { target: 'none' })
+  expect(assumed!.filter(({ kind }) => kind === 'encoding')).toMatchObject([{ column: 1, text: expect.stringContaining('"7" and " 7"') }])
 })
 
 it('takes the type of a column from the first part that has values', async () => {

@@ -28,6 +28,7 @@ import {
 } from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, roundingNotes, sortCodes, unusedOrder } from './table-feature.ts'
+import type { MergedTexts } from './merged-texts.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
@@ -42,6 +43,8 @@ export class Table {
   rows = 0
   /** The estimated total number of rows, which the reader may refine. */
   expectedRows: number
+  /** A reader of declared text sets this before the first record. */
+  merged: MergedTexts | undefined
   #columns: TableColumns
   /** The current file, for error messages. */
   #path: string
@@ -119,6 +122,7 @@ export class Table {
   forgetTexts(): void {
     this.#plan = { ...this.#plan }
     this.#targets.forget()
+    this.merged?.forget()
   }
 
   /**
@@ -128,6 +132,7 @@ export class Table {
   add(block: CellBlock, at: number, step: number, count: number, lineOf: (record: number) => number, limit = Infinity): void {
     const { width, rows: before } = this
     const label = at + this.labelColumn * block.columnStep
+    this.merged?.add(block, at, step, Math.min(count, limit - before))
     block.start(this.#plan, at, step, count)
     if (block.pooled?.size) this.#resolve(block, before + count <= limit)
     const isStrict = this.#options.missing === 'error' || this.#options.missing === 'drop'
@@ -188,6 +193,7 @@ export class Table {
       ...this.#unlabelled(labelled?.classes),
       ...alikeClasses(labelled?.classes).map((text): Assumption => ({ kind: 'numbers', column: this.labelColumn, text })),
       ...this.#strays.notes(this.#columns, textColumns),
+      ...(this.merged?.notes ?? []),
       ...facts.flatMap((each) => each.notes),
       ...unusedOrder(options, [...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
       ...ids.map(({ column }) => idNote(names, column)),

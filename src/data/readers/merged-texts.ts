@@ -1,0 +1,70 @@
+import type { CellBlock } from '../../base/kernels/cell-block.ts'
+import type { Assumption } from '../assumption.ts'
+import { nameOfColumn, type TableColumns } from './table-columns.ts'
+
+/** The text with this number as the source has it, or null for NULL. */
+type SourceText = (number: number) => string | null
+
+/** A column is no longer examined once it has this many different texts. */
+const mostTexts = 1000
+const cacheSize = 1024
+
+interface Examined {
+  /** The first source text of each trimmed text. */
+  readonly firsts: Map<string, string | null>
+  /** A cache of the text numbers that were examined. */
+  readonly seen: Int32Array
+}
+
+/** Finds values of declared text that differ in the source but are read as one. They must be, because new rows may come from a CSV file. */
+export class MergedTexts {
+  readonly notes: Assumption[] = []
+  readonly #names: TableColumns['names']
+  readonly #textAt: SourceText
+  readonly #open = new Map<number, Examined>()
+
+  constructor({ names, roles, literals }: TableColumns, textAt: SourceText) {
+    this.#names = names
+    this.#textAt = textAt
+    for (const [column, kind] of literals) {
+      const isText = kind !== 'key' && (roles[column] === 'categorical' || roles[column] === 'label')
+      if (isText) this.#open.set(column, { firsts: new Map(), seen: new Int32Array(cacheSize).fill(-1) })
+    }
+  }
+
+  /** Call this when the texts are renumbered. */
+  forget(): void {
+    for (const { seen } of this.#open.values()) seen.fill(-1)
+  }
+
+  /** Examines `count` records. The first begins at cell `at`, and each next one `step` cells later. */
+  add({ cells, words, columnStep }: CellBlock, at: number, step: number, count: number): void {
+    for (const [column, { firsts, seen }] of this.#open) {
+      for (let r = 0, cell = at + column * columnStep; r < count; r++, cell += step) {
+        const number = words[2 * cell]
+        const slot = number & (cacheSize - 1)
+        if (seen[slot] === number || !Number.isNaN(cells[cell])) continue
+        seen[slot] = number
+        this.#compare(column, firsts, this.#textAt(number))
+        if (!this.#open.has(column)) break
+      }
+    }
+  }
+
+  #compare(column: number, firsts: Examined['firsts'], own: string | null): void {
+    const trimmed = own?.trim() ?? ''
+    if (!firsts.has(trimmed)) firsts.set(trimmed, own)
+    const first = firsts.get(trimmed)!
+    if (first !== own || firsts.size >= mostTexts) this.#open.delete(column)
+    if (first === own) return
+    const both = `${nameOfColumn(this.#names, column)} has both ${shown(first)} and ${shown(own)}`
+    this.notes.push({
+      kind: 'encoding',
+      column,
+      text: `${both}: they are read as one value; to keep them apart, replace one in the source`,
+    })
+  }
+}
+
+const shown = (text: string | null): string =>
+  text === null ? 'NULL' : JSON.stringify(text.length > 40 ? `${text.slice(0, 20)}…${text.slice(-20)}` : text)
