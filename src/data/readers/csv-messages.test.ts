@@ -112,6 +112,7 @@ describe('csv', () => {
     expect(assumed?.map(({ kind, column }) => [kind, column])).toEqual([
       ['numbers', undefined],
       ['label', 3],
+      ['dates', 2],
       ['id', 0],
       ['precision', 2],
     ])
