@@ -65,9 +65,10 @@ function scoreOf(values: Float64Array, at: number, period: number): number {
     return isShared ? 0 : score
   }
   const excess = amongNeighbours((index) => values[index])
+  if (excess === 0) return 0
   // The only value at its point of the season may be a peak, unless it has another order of magnitude.
   const mayBeSeason = peers.length > 0 ? (values[at] - peers[0]) / excess < 0.75 : Math.abs(values[at]) < 10 * sizeAround(values, at)
-  return excess === 0 || (period > 1 && mayBeSeason) ? 0 : excess / noiseAround(values, at, 3, values[at] - excess)
+  return period > 1 && mayBeSeason ? 0 : excess / noiseAround(values, at, 3, values[at] - excess)
 }
 
 /** Up to `count` known values before an index, and as many after it. The nearest come first. */

@@ -16,12 +16,17 @@ export function minimise(costOf: (point: readonly number[]) => number, start: nu
     const cost = costOf(point)
     return { point, cost: Number.isNaN(cost) ? Infinity : cost }
   }
-  const along = (from: number[], to: number[], share: number): Corner => cornerAt(from.map((x, axis) => x + share * (to[axis] - x)))
+  const along = (from: number[], to: number[], share: number): Corner => {
+    const point = from.slice()
+    for (let axis = 0; axis < size; axis++) point[axis] += share * (to[axis] - from[axis])
+    return cornerAt(point)
+  }
   const byCost = (a: Corner, b: Corner): number => a.cost - b.cost
   let corners = [start, ...start.map((x, axis) => start.with(axis, x + firstStep))].map(cornerAt).sort(byCost)
   for (let round = 0; round < 20 * size && corners[size].cost - corners[0].cost > tolerance; round++) {
-    const [best, worst] = [corners[0], corners[size]]
-    const centre = start.map((_, axis) => corners.reduce((sum, { point }) => sum + point[axis], -worst.point[axis]) / size)
+    const best = corners[0]
+    const worst = corners[size]
+    const centre = centreWithout(worst, corners)
     let next = along(centre, worst.point, -1)
     if (next.cost < best.cost) {
       const further = along(centre, worst.point, -2)
@@ -31,6 +36,16 @@ export function minimise(costOf: (point: readonly number[]) => number, start: nu
     else corners = corners.map(({ point }) => along(best.point, point, 0.5)).sort(byCost)
   }
   return corners[0]
+}
+
+function centreWithout(worst: Corner, corners: readonly Corner[]): number[] {
+  const centre = worst.point.slice()
+  for (let axis = 0; axis < centre.length; axis++) {
+    let sum = -centre[axis]
+    for (const { point } of corners) sum += point[axis]
+    centre[axis] = sum / centre.length
+  }
+  return centre
 }
 
 function replaceWorst(sorted: Corner[], corner: Corner): void {

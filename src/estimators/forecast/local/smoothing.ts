@@ -75,11 +75,13 @@ const factorLead = 3
 /** The penalty of the corrected AIC. */
 const penalty = (parameters: number, count: number): number => (2 * parameters * count) / Math.max(1e-3, count - parameters - 1)
 
+const countKnown = (values: Float64Array): number => values.reduce((count, value) => count + Number(Number.isFinite(value)), 0)
+
 /** Chooses the form with a few fixed rates, because optimising each form would take several times as long. */
 export function formOf(values: Float64Array, periods: readonly number[]): Form {
   const kinds = values.some((value) => value <= 0) ? [false] : [false, true]
   const seasons = [noSeason, ...periods.flatMap((period) => kinds.map((isFactor) => seasonOf(values, period, isFactor)))]
-  const count = values.filter(Number.isFinite).length
+  const count = countKnown(values)
   const fits = seasons.flatMap((season) => {
     const plain = withoutSeason(values, season)
     const { slope } = lineOf(plain)
@@ -99,8 +101,8 @@ export function formOf(values: Float64Array, periods: readonly number[]): Form {
   return fits.reduce((a, b) => (b.aic < a.aic ? b : a)).form
 }
 
-function fitTrend(values: Float64Array, form: Form, trend: number): { parameters: Parameters; aic: number } {
-  const plain = withoutSeason(values, form)
+/** @param plain - The values without their season */
+function fitTrend(values: Float64Array, plain: Float64Array, form: Form, trend: number): { parameters: Parameters; aic: number } {
   const first = plain.subarray(0, 10)
   const line = trend === trends.none ? { level: meanOver(3, (at) => first[at]), slope: 0 } : lineOf(first)
   const slope = trend === trends.none ? 0 : lineOf(plain).slope
@@ -115,12 +117,13 @@ function fitTrend(values: Float64Array, form: Form, trend: number): { parameters
   })
   const start = [-0.3, 0, ...[-1.2, 0, 0.5].slice(0, trend), ...(hasSeason ? [-1.2] : [])]
   const { point, cost } = minimise((each) => smooth(values, form, parametersAt(each)), start)
-  return { parameters: parametersAt(point), aic: cost + penalty(2 + trend, values.filter(Number.isFinite).length) }
+  return { parameters: parametersAt(point), aic: cost + penalty(2 + trend, countKnown(values)) }
 }
 
 /** Fits a series whose first value is known, and continues it. */
 export function smoothing(values: Float64Array, form: Form, horizon: number): Smoothed {
-  const fits = Object.values(trends).map((trend) => fitTrend(values, form, trend))
+  const plain = withoutSeason(values, form)
+  const fits = Object.values(trends).map((trend) => fitTrend(values, plain, form, trend))
   const least = Math.min(...fits.map(({ aic }) => aic))
   const weights = fits.map(({ aic }) => Math.exp((least - aic) / 4))
   const average = { predicted: new Float64Array(values.length + horizon), alpha: 0, beta: 0 }
