@@ -16,7 +16,7 @@ interface Features {
 /** Limits outliers, and turns a missing value into the recent level. */
 const bounded = (value: number): number => Math.max(-12, Math.min(12, value)) || 0
 
-/** Undefined if the past is too short for lags, or has been constant of late. */
+/** Undefined if the past is too short for lags, has just restarted, or has been constant of late. */
 export function featuresOf(past: Past, frame: Frame): Features | undefined {
   const [{ values, origin }, { horizon }] = [past, frame]
   // All series need the same number of features.
@@ -28,6 +28,8 @@ export function featuresOf(past: Past, frame: Frame): Features | undefined {
   const memory = Math.min(values.length, Math.max(3 * span, 2 * horizon, 36))
   const scale = Math.sqrt(meanOver(memory, (ago) => (lag(ago) - level) ** 2))
   if (values.length <= span || !(scale > 1e-12 * Math.abs(level))) return undefined
+  // After a long gap, the first few values give no reliable level and spread.
+  if (frame.rules && Number.isNaN(mean(memory - span, span))) return undefined
   const recent = [lag(0), lag(1), lag(2), mean(Math.ceil(span / 2)), mean(2 * span), mean(4 * span), mean(12 * span)]
   const drift = (level - mean(span, memory - span)) / (memory - span)
   // The usual distance from the level, `step` steps after the same point of `count` earlier seasons.

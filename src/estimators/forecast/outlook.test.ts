@@ -1,9 +1,11 @@
 /** Generated shops, forecast by exponential smoothing with all effects. */
 import { describe, expect, it } from 'vitest'
 import { fc } from '../../../tests/property.ts'
+import { median } from '../../base/quantile.ts'
 import { u } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { wildOf } from './adjust.ts'
+import { trainingRows } from './features.ts'
 import { bandsOf, calibrate } from './intervals.ts'
 import { forecastWith } from './members.ts'
 import { effectNotes, wildNotes } from './notes.ts'
@@ -176,4 +178,37 @@ describe('scores', () => {
     expect(new Set([...choice, ...test].flatMap(({ windows }) => windows.map(({ series }) => series)))).toEqual(new Set(all.slice(3)))
     expect(test.map(({ cutoff }) => cutoff - firstDay)).toEqual([320, 359])
   })
+})
+
+it('busy and quiet days get intervals in proportion to their noise', () => {
+  const ratios = upTo(21).map((seed) => {
+    const series = shop(301, (day) => (day % 7 < 2 ? 1000 + 150 * normal(day, seed) : 20 + 2 * normal(day, seed)))
+    const { units } = outlookOf(pastUntil(series, Infinity), frame)
+    return units[1] / 150 / (units[2] / 2)
+  })
+  expect(Math.abs(median(ratios) - 1)).toBeLessThan(0.1)
+})
+
+describe('a shop that opens only in summer', () => {
+  const series = shop(853, (day) => (day % 365 < 123 ? usual(day) : Number.NaN))
+
+  it('gets shorter windows if the long ones are all in winter', () => {
+    const { choice, test, steps } = rollingFolds([series], 247)
+    expect([choice.length > 0, test.length > 0, steps]).toEqual([true, true, 62])
+  })
+
+  it('gives the regressors no huge targets from the first days of a summer', () => {
+    const { y } = trainingRows([pastUntil(series, Infinity)], frame)
+    expect(Math.max(...y.map(Math.abs))).toBeLessThan(3)
+  })
+})
+
+it.each([
+  ['opened', (day: number) => day < 180, 0],
+  ['closed', (day: number) => day > 180, 0],
+  ['opened long ago', (day: number) => day < 100, 1],
+  ['is missing once', (day: number) => day > 203, 1],
+])('regressors are trusted only with settled opening times: a weekday %s', (_, isClosed, trust) => {
+  const series = shop(210, (day) => (day % 7 === 6 && isClosed(day) ? Number.NaN : noisy(usual)(day)))
+  expect(outlookOf(pastUntil(series, Infinity), frame).trust[0]).toBe(trust)
 })

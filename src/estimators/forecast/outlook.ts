@@ -5,7 +5,7 @@
  */
 import { upTo } from '../../base/up-to.ts'
 import { type Adjusted, adjust, type Effects, effectsOf } from './adjust.ts'
-import { hasNewLevel } from './effects/changes.ts'
+import { hasNewLevel, hasNewTimes } from './effects/changes.ts'
 import { localFit } from './local/local-fit.ts'
 import { seasonalNaive } from './local/naive.ts'
 import { type Frame, meanOver, type Past, usualChange, weekOf } from './past.ts'
@@ -94,8 +94,9 @@ function effectAt(step: number, past: Past, { factors, shifts, days }: Effects, 
  * size for the whole season, which is too large for quiet times.
  */
 function trustIn(values: Float64Array, { seasons }: Past, loudness: readonly number[]): number[] {
-  if (hasNewLevel(values, seasons)) return loudness.map(() => 0)
   const [season = 1] = seasons
+  // New opening times move the mean of a season, from which a regressor measures all distances.
+  if (hasNewLevel(values, seasons) || hasNewTimes(values, season)) return loudness.map(() => 0)
   return loudness.map((share, step) => {
     const latest = values.length - season + (step % season)
     const gaps = meanOver(8, (cycle) => Number(Number.isNaN(values[latest - cycle * season])))

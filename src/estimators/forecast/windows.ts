@@ -32,13 +32,18 @@ const enoughWindows = 400
 /**
  * Divides about the last half of the time into up to five folds. The earlier ones choose the model, and the later ones test it. All series
  * are cut at the same times, because one series may reveal the future of another. Series that have ended get no windows.
+ * @param mostSteps - The upper limit for the length of a window
  * @returns also `steps`, the length of a window, which is below the horizon if the series are short
  */
-export function rollingFolds(all: readonly Series[], horizon: number): { choice: Fold[]; test: Fold[]; steps: number } {
+export function rollingFolds(
+  all: readonly Series[],
+  horizon: number,
+  mostSteps = horizon,
+): { choice: Fold[]; test: Fold[]; steps: number } {
   const long = all.filter(({ values }) => values.length >= fewestTimes)
   const current = goingOn(long, horizon)
   const times = usualTimes(current)
-  const steps = Math.min(horizon, Math.floor(times.length / 3))
+  const steps = Math.min(mostSteps, Math.floor(times.length / 3))
   const length = Math.max(steps, Math.floor(times.length / 10))
   const most = current.length < enoughWindows ? 5 : 3
   const count = times.length < fewestTimes ? 0 : Math.max(2, Math.min(most, Math.floor((0.6 * times.length) / length)))
@@ -54,6 +59,8 @@ export function rollingFolds(all: readonly Series[], horizon: number): { choice:
     return { cutoff: times[first], windows: windows.filter(({ values }) => values.length > Math.min(first, 5)) }
   }).filter(({ windows }) => windows.length > 0)
   if (folds.length < 2) {
+    // Long windows have few starting times, and each may be just before a gap.
+    if (steps > 1) return rollingFolds(all, horizon, Math.ceil(steps / 2))
     const longest = all.reduce((count, { values }) => Math.max(count, values.filter(Number.isFinite).length), 0)
     const got = longest < fewestTimes ? `at most ${longest}` : 'too many gaps'
     throw new DataError(faultText('forecast: the series are too short', `${fewestTimes} times in a row`, got, 'add more history'))

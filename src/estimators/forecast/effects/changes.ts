@@ -37,3 +37,13 @@ export function hasNewLevel(values: Float64Array, [period = 1, longer]: readonly
   }
   return false
 }
+
+/** Whether a point of the season has opened or closed within the last eight seasons, after eight seasons without such a change. */
+export function hasNewTimes(values: Float64Array, season: number): boolean {
+  if (season === 1 || values.length < 16 * season) return false
+  return values.subarray(-season).some((_, phase) => {
+    const isGap = (cycle: number): boolean => Number.isNaN(values[values.length - (cycle + 1) * season + phase])
+    const earlierGaps = meanOver(8, (cycle) => Number(isGap(8 + cycle)))
+    return earlierGaps === 1 ? !isGap(0) : earlierGaps === 0 && [0, 1, 2].every(isGap)
+  })
+}

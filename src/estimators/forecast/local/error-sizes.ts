@@ -1,4 +1,5 @@
 /** Learns from the errors of exponential smoothing how the noise of a series depends on its level and on the point of its season. */
+import { sumOf } from '../../../base/sums.ts'
 import { meanOver, quantileOver, usualChange } from '../past.ts'
 import type { Smoothed } from './smoothing.ts'
 
@@ -20,9 +21,10 @@ export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smo
   // A forecast that falls towards 0 does not become certain.
   const least = (at: number): number => (at < length ? 0 : predicted[length - period + ((at - length) % period)] / 2 || 0)
   const levels = predicted.map((value, at) => Math.max(value, least(at), 0.02))
-  const byLevel = values.some((value) => value < 0) ? levels.fill(1) : likeliestSizes(errors, levels)
+  const byLevel = values.some((value) => value < 0) ? levels.map(() => 1) : likeliestSizes(errors, levels)
   const factors = seasonFactors(
     errors.map((error, at) => error / byLevel[at]),
+    levels,
     period,
   )
   const sizes = byLevel.map((size, at) => size * factors[at % period])
@@ -62,14 +64,40 @@ function likeliestSizes(errors: Float64Array, levels: Float64Array): Float64Arra
 }
 
 /** The relative error at each point of the season. Differences that chance explains are shrunk away. */
-function seasonFactors(errors: Float64Array, period: number): number[] {
+function seasonFactors(errors: Float64Array, levels: Float64Array, period: number): number[] {
+  if (period === 1) return [1]
   const mean = meanOver(errors.length, (at) => errors[at])
   const points = Array.from({ length: period }, (_, phase) => {
     const own: number[] = []
     for (let at = phase; at < errors.length; at += period) if (!Number.isNaN(errors[at])) own.push(errors[at])
     const ratio = own.length < 3 ? Number.NaN : meanOver(own.length, (at) => own[at]) / mean
-    return { logarithm: Math.log(Math.max(0.01, ratio)), chance: 1 / (own.length - 1) }
+    const level = Math.log(meanOver((errors.length - phase) / period, (cycle) => levels[phase + cycle * period]))
+    return { logarithm: Math.log(Math.max(0.01, ratio)), chance: 1 / (own.length - 1), level }
   })
-  const real = meanOver(period, (phase) => points[phase].logarithm ** 2 - points[phase].chance)
-  return points.map(({ logarithm, chance }) => (real > 0 && Math.exp((logarithm * real) / (real + chance))) || 1)
+  const shared = sharedByLevel(points)
+  const real = meanOver(period, (phase) => (points[phase].logarithm - shared[phase]) ** 2 - points[phase].chance)
+  return points.map(({ logarithm, chance }, phase) => {
+    const kept = real > 0 ? real / (real + chance) : 0
+    return Math.exp(shared[phase] + kept * (logarithm - shared[phase])) || 1
+  })
+}
+
+/** A point of the season: the logarithm of its relative error, the variance of that logarithm, and the logarithm of its level. */
+interface Point {
+  readonly logarithm: number
+  readonly chance: number
+  readonly level: number
+}
+
+/** The powers of the level in {@link likeliestSizes} are 1/2 apart, so the true power may be about this far from the chosen one. */
+const powerDoubt = 0.25
+
+/** The part of each logarithm that its level explains. If busy times sell 50 times as much, even a slightly wrong power matters. */
+function sharedByLevel(points: readonly Point[]): number[] {
+  const seen = points.filter(({ logarithm }) => Number.isFinite(logarithm))
+  const total = (term: (point: Point) => number): number => sumOf(seen.map((point) => term(point) / point.chance))
+  const centre = total(({ level }) => level) / total(() => 1)
+  const precision = total(({ level }) => (level - centre) ** 2) + 1 / powerDoubt ** 2
+  const power = total(({ level, logarithm }) => (level - centre) * logarithm) / precision
+  return points.map(({ level }) => power * (level - centre))
 }
