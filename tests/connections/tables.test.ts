@@ -275,7 +275,7 @@ describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
     const query = `values ${texts.map((text) => `(${type} '${text}')`).join()}`
     const { stdout } = await tutti('predict', saved, address(), '--query', query, '--keep-all')
     expect(stdout.match(/^.*,is [^,]+/gm)).toEqual(texts.map((text) => `${text},is ${text}`))
-    expect([...(await tree.predict(await read(query)))]).toEqual([...(await tree.predict(rows))])
+    expect([...tree.predict(await read(query))]).toEqual([...tree.predict(rows)])
   })
 
   it('uses the time zone of the session', async () => {
