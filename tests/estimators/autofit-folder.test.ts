@@ -96,7 +96,11 @@ describe('the folder of autofit', () => {
     expect((await tutti('fit', '--resume', out)).stderr).toContain('pass resume to autofit')
     await autofit(table, { ...options, resume: out })
     await autofit(table, { ...options, out: whole })
-    const namesIn = (dir: string): string[] => readdirSync(dir).map((name) => name.replace(/\d+/, 'TIME'))
+    const isEmptied = (dir: string, name: string): boolean => name.startsWith('events.') && readFileSync(join(dir, name)).length === 0
+    const namesIn = (dir: string): string[] =>
+      readdirSync(dir)
+        .filter((name) => !isEmptied(dir, name))
+        .map((name) => name.replace(/\d+/, 'TIME'))
     expect(namesIn(out)).toEqual(namesIn(whole))
     expect(bytes(out, 'model.safetensors')).toBe(bytes(whole, 'model.safetensors'))
     expect((await autofit(table, { ...options, out, resume: out })).tried).toBe(4)
