@@ -49,6 +49,16 @@ export class RowSet {
     return new RowSet(bits)
   }
 
+  /** The number of rows in the set that come before a row of the dataset. */
+  countBefore(row: number): number {
+    const last = row >> 5
+    if (last >= this.bits.length) return this.size
+    let count = this.#before[Math.floor(last / indexWords)]
+    for (let at = last - (last % indexWords); at <= last; at++)
+      for (let word = this.bits[at] & (at < last ? -1 : ~(-1 << (row & 31))); word !== 0; word &= word - 1) count++
+    return count
+  }
+
   /** Converts positions `[start, end)` in the set to row numbers of the dataset. */
   numbers(start = 0, end = this.size, into = new Int32Array(end - start)): I32 {
     let [group, last] = [0, this.#before.length - 1]
