@@ -25,7 +25,7 @@ for (const print of process.listeners('warning')) {
 // A command says each warning once. The script of tutti exec makes its own calls.
 if (args[0] !== 'exec') warningScope()
 
-const exitCode = await runCli(args, { stdout, stderr: process.stderr, endNow })
+const exitCode = await runCli(args, { stdout, stderr: process.stderr, startedMs: 0, endNow })
 // An error of the last write arrives one turn of the event loop later.
 await new Promise((resolve) => setImmediate(resolve))
 process.exitCode = stdout.exitCodeAfter(exitCode)

@@ -64,6 +64,8 @@ Environment: TUTTI_DATA lists folders with datasets. TUTTI_DEBUG=1 prints the st
 export interface CliEnvironment {
   readonly stdout: TextSink
   readonly stderr: TextSink
+  /** When the command started, by `performance.now()` (default: now). */
+  readonly startedMs?: number
   /** Ends the process without waiting for native calls (a second Ctrl-C). */
   endNow(exitCode: number): void
 }
@@ -79,6 +81,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
   let exitCode: number = exitCodes.done
   const context: CommandContext = {
     output,
+    startedMs: environment.startedMs ?? performance.now(),
     interrupts() {
       const own = watchInterrupts(output, environment.endNow)
       return remote ? { ...own, signal: AbortSignal.any([own.signal, remote.lost]) } : own

@@ -5,6 +5,8 @@ import type { Output } from './output.ts'
 /** The services that every command receives. */
 export interface CommandContext {
   readonly output: Output
+  /** When the command started, by `performance.now()`. */
+  readonly startedMs?: number
   /** Handles Ctrl-C, for commands that have something to save. */
   interrupts(): Interrupts
   /** Sets the exit code of a command that does not throw (default: 0). */

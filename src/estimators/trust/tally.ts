@@ -2,8 +2,12 @@ import { r2Of } from '../../data/metrics/regression.ts'
 import type { Scores, ValueErrors } from './held-out-scores.ts'
 
 /** Scores predictions row by row, without storing them. */
-export interface Tally {
+export interface Tally<Sums = unknown> {
+  /** The whole state, as plain data. */
+  readonly sums: Sums
   add(predicted: number, right: number, weight: number): void
+  /** Adds the `sums` of other rows. */
+  merge(sums: Sums): void
   scores(): Scores
 }
 
@@ -60,39 +64,87 @@ class PairedErrors {
   }
 }
 
-/** Classes are positions in `classes`. @param usual - The class that the baseline predicts */
-export function classTally(classes: readonly string[], usual: number): Tally {
-  const { length } = classes
-  const counts = new Map<number, number>()
-  const [support, hits] = [classes.map(() => 0), classes.map(() => 0)]
-  let [rows, squares, disputed] = [0, 0, 0]
+/** The weights of the rows of one true class. */
+interface ClassSum {
+  support: number
+  /** The sums of the squared weights of the right and the wrong predictions. */
+  hitSquares: number
+  missSquares: number
+}
+
+/** The state of a {@link classTally}. */
+export interface ClassSums {
+  rows: number
+  squares: number
+  readonly cells: { readonly truth: number; readonly predicted: number; rows: number }[]
+  readonly byClass: ClassSum[]
+}
+
+interface ClassTally extends Tally<ClassSums> {
+  /** @param places - The position in this tally of each class of the other one (default: the same) */
+  merge(sums: ClassSums, places?: readonly number[]): void
+}
+
+/**
+ * @param classes - Rows refer to positions in this list, which may still grow
+ * @param usual - The class that the baseline predicts (default: the most frequent one of the scored rows)
+ */
+export function classTally(classes: readonly string[], usual?: number): ClassTally {
+  const sums: ClassSums = { rows: 0, squares: 0, cells: [], byClass: [] }
+  const cellPlaces: Map<number, number>[] = []
+  function sumOfClass(truth: number): ClassSum {
+    while (sums.byClass.length <= truth) sums.byClass.push({ support: 0, hitSquares: 0, missSquares: 0 })
+    return sums.byClass[truth]
+  }
+  function addToCell(truth: number, predicted: number, rows: number): void {
+    cellPlaces[truth] ??= new Map()
+    const at = cellPlaces[truth].get(predicted)
+    if (at === undefined) cellPlaces[truth].set(predicted, sums.cells.push({ truth, predicted, rows }) - 1)
+    else sums.cells[at].rows += rows
+  }
   return {
+    sums,
     add(predicted, right, weight) {
-      const cell = right * length + predicted
-      if (weight > 0) counts.set(cell, (counts.get(cell) ?? 0) + weight)
-      support[right] += weight
-      if (right === predicted) hits[right] += weight
-      if ((right === predicted) !== (right === usual)) disputed += weight ** 2
-      squares += weight ** 2
-      rows++
+      const own = sumOfClass(right)
+      if (weight > 0) addToCell(right, predicted, weight)
+      own.support += weight
+      if (right === predicted) own.hitSquares += weight * weight
+      else own.missSquares += weight * weight
+      sums.squares += weight * weight
+      sums.rows++
     },
-    scores() {
-      const cells = Array.from(counts, ([cell, count]) => ({ truth: Math.floor(cell / length), predicted: cell % length, rows: count }))
-      const [total, correct] = [support, hits].map((sums) => sums.reduce((a, b) => a + b, 0))
-      const accuracy = correct / total
-      // Rows with unequal weights are worth this many rows with equal weights.
-      const interval = shareInterval(accuracy, total ** 2 / squares)
-      // This is McNemar's test.
-      const lead = disputed && (correct - support[usual]) / Math.sqrt(disputed)
-      const baseline = { usual, accuracy: support[usual] / total }
-      return { task: 'classes', rows, classes, accuracy, cells, support, hits, interval, baseline, lead }
+    merge(other, places) {
+      const placeOf = (at: number): number => places?.[at] ?? at
+      for (const { truth, predicted, rows } of other.cells) addToCell(placeOf(truth), placeOf(predicted), rows)
+      for (const [truth, sum] of other.byClass.entries())
+        for (const key of ['support', 'hitSquares', 'missSquares'] as const) sumOfClass(placeOf(truth))[key] += sum[key]
+      sums.squares += other.squares
+      sums.rows += other.rows
     },
+    scores: () => classScores(sums, classes, usual),
   }
 }
 
-interface ValueTally extends Tally {
-  /** The whole state, so the tallies of several sites can be added. */
-  readonly sums: Float64Array<ArrayBuffer>
+/** The first position with the largest count. */
+export const mostFrequent = (counts: readonly number[]): number => counts.reduce((best, count, at) => (count > counts[best] ? at : best), 0)
+
+function classScores({ rows, squares, cells, byClass }: ClassSums, classes: readonly string[], given: number | undefined): Scores {
+  const support = classes.map((_, at) => byClass[at]?.support ?? 0)
+  const hits = classes.map(() => 0)
+  for (const cell of cells) if (cell.truth === cell.predicted) hits[cell.truth] = cell.rows
+  const usual = given ?? mostFrequent(support)
+  const [total, correct] = [support, hits].map((sums) => sums.reduce((a, b) => a + b, 0))
+  const accuracy = correct / total
+  // Rows with unequal weights are worth this many rows with equal weights.
+  const interval = shareInterval(accuracy, total ** 2 / squares)
+  // This is McNemar's test. It uses the rows for which either the model or the baseline is right, but not both.
+  const disputed = byClass.reduce((sum, own, at) => sum + (at === usual ? own.missSquares : own.hitSquares), 0)
+  const lead = disputed && (correct - support[usual]) / Math.sqrt(disputed)
+  const baseline = { usual, accuracy: support[usual] / total }
+  return { task: 'classes', rows, classes, accuracy, cells, support, hits, interval, baseline, lead }
+}
+
+interface ValueTally extends Tally<Float64Array<ArrayBuffer>> {
   /** Adds the `sums` of the rows of one person. Their errors depend on each other, so they count as one observation. */
   addPerson(sums: Float64Array): void
 }
@@ -123,6 +175,9 @@ export function valueTally(mean: number, usual: number): ValueTally {
       absolute.add(weight * Math.abs(right - predicted), weight * Math.abs(right - usual))
       sums[0]++
       sums[1] += weight
+    },
+    merge(other) {
+      for (const [at, sum] of other.entries()) sums[at] += sum
     },
     addPerson(own) {
       for (const [pair, at] of starts.entries()) pairs[pair].add(own[at], own[at + 1])
