@@ -17,7 +17,8 @@ import { nextSteps } from './future-steps.ts'
 import { calibrate, usualLevel } from './intervals.ts'
 import { averaged, type Member } from './members.ts'
 import { effectNotes, wildNotes } from './notes.ts'
-import { detectSeasons, meanOver } from './past.ts'
+import { detectSeasons, meanOver, pastUntil } from './past.ts'
+import { sharedWeek } from './local/shared-week.ts'
 import { readTable, type SeriesTable } from './read-table.ts'
 import { forecastImage, largestOf, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
@@ -80,10 +81,11 @@ type Parts = ReturnType<typeof divided>
 
 /** Divides the series into the windows of the choice and those of the test. */
 function divided(table: SeriesTable, options: Options) {
-  const frame = { ...table.frame, seasons: seasonsIn(table) }
-  const { horizon } = frame
-  const series = table.series.map((each) => forModels(each, frame))
+  const withSeasons = { ...table.frame, seasons: seasonsIn(table) }
+  const { horizon } = withSeasons
+  const series = table.series.map((each) => forModels(each, withSeasons))
   const { choice, test, steps } = rollingFolds(series, horizon)
+  const frame = { ...withSeasons, week: sharedWeek(series.map((each) => pastUntil(each, choice.at(-1)!.cutoff))) }
   if (horizon > 6 * steps)
     throw new ConfigError(`forecast: the horizon is too long for these series — expected at most ${6 * steps} steps, got ${horizon}`)
   const [earlier, later] = [choice.flatMap(({ windows }) => windows), test.flatMap(({ windows }) => windows)]

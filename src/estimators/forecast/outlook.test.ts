@@ -7,6 +7,7 @@ import { upTo } from '../../base/up-to.ts'
 import { wildOf } from './adjust.ts'
 import { trainingRows } from './features.ts'
 import { bandsOf, calibrate } from './intervals.ts'
+import { sharedWeek } from './local/shared-week.ts'
 import { forecastWith } from './members.ts'
 import { effectNotes, wildNotes } from './notes.ts'
 import { outlookOf } from './outlook.ts'
@@ -98,6 +99,20 @@ describe('wild values', () => {
     expect(wildIn(10, 20, 30, 40, 11, 3000, 31, 41, 12)).toEqual([5])
     expect(wildIn(...upTo(20).map((at) => (at === 11 || at === 19 ? 9000 : 100 + (at % 4))))).toEqual([11, 19])
     expect(wildIn(10, 11, 10, 100, 12, 13, 12, 125, 15, 16, 14, 160)).toEqual([])
+  })
+})
+
+describe('a new shop', () => {
+  const week = sharedWeek([1, 2, 3].map((seed) => pastUntil(shop(60 + seed, noisy(usual, seed)), Infinity)))
+
+  it.each([1, 3, 7, 13])('borrows the week of the others after %d days', async (days) => {
+    const sales: Sales = (day) => 2 * usual(day)
+    await expectNextWeek(shop(days, noisy(sales)), sales, 15, { ...frame, week })
+  })
+
+  it('borrows no week that its own values contradict', async () => {
+    const sales: Sales = () => 100
+    await expectNextWeek(shop(10, noisy(sales)), sales, 6, { ...frame, week })
   })
 })
 

@@ -8,6 +8,7 @@ import { type Adjusted, adjust, type Effects, effectsOf } from './adjust.ts'
 import { hasNewLevel, hasNewTimes } from './effects/changes.ts'
 import { localFit } from './local/local-fit.ts'
 import { seasonalNaive } from './local/naive.ts'
+import { fitWithSharedWeek } from './local/shared-week.ts'
 import { type Frame, meanOver, type Past, usualChange, weekOf } from './past.ts'
 import { releasedOutlook } from './released/outlook.ts'
 
@@ -46,15 +47,17 @@ export function outlookOf(past: Past, frame: Frame): Outlook {
 }
 
 /** Computes an outlook. The effects may come from an earlier part of the past. */
-export function lookAhead(past: Past, effects: Effects, { horizon, bounds }: Frame): Outlook {
+export function lookAhead(past: Past, effects: Effects, frame: Frame): Outlook {
+  const { horizon, bounds } = frame
   const [season = 1, longer = 1] = past.seasons
   // No model and no feature looks further back.
   const first = Math.max(0, past.values.findLastIndex(Number.isFinite) + 1 - Math.max(600, 12 * season, 9 * longer) - 2 * horizon)
   const adjusted = adjust(past, effects, first)
   const { values, wild } = adjusted
   const tame = past.values.subarray(first).map((value, at) => (wild.has(at) ? Number.NaN : value))
-  const fit = localFit(values, [...new Set([season, weekOf(past)])], horizon)
-  const trust = trustIn(values, past, fit.loudness)
+  const borrowed = fitWithSharedWeek(past, values, frame)
+  const fit = borrowed ?? localFit(values, [...new Set([season, weekOf(past)])], horizon)
+  const trust = borrowed ? fit.loudness.map(() => 0) : trustIn(values, past, fit.loudness)
   const steps = upTo(horizon).map((step) => effectAt(step, past, effects, adjusted))
   return {
     // A regressor starts from the mean of the last season, which a gap at a quiet or a busy time would move.

@@ -29,6 +29,8 @@ export interface Frame {
   readonly timeline: Timeline
   readonly seasons: readonly number[]
   readonly horizon: number
+  /** The share of each weekday in most daily series, from Monday on. Young series use it. */
+  readonly week?: readonly number[] | undefined
   /** The names of the known columns. */
   readonly known?: readonly string[] | undefined
   /** The names of the public holidays, by their day since 1970. */
