@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { createServer, type IncomingMessage, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { data } from '../../dist/index.js'
 import { RemoteFolder } from '../../src/engine/records/remote-folder.ts'
 import { tutti } from '../cli/run-command.ts'
@@ -22,6 +22,8 @@ process.env['XDG_CACHE_HOME'] = join(home, 'cache')
 const file = 'examples/customers.csv'
 const [header, ...lines] = readFileSync(file, 'utf8').trim().split('\n')
 const part = (start: number, end: number) => `${[header, ...lines.slice(start, end)].join('\n')}\n`
+/** Makes the proxy end the connection in the middle of an answer. */
+const breaks = Symbol('breaks')
 const refusal = (code: string) => `<Error><Code>${code}</Code><Message>refused</Message></Error>`
 
 describe.skipIf(!weed)('S3', () => {
@@ -44,16 +46,20 @@ describe.skipIf(!weed)('S3', () => {
   }
 
   /** Sends each request on to the store, unless `intercept` returns a text for its answer, or a status. */
-  async function throughProxy(intercept: (request: IncomingMessage) => Promise<string | number | undefined>): Promise<void> {
+  async function throughProxy(
+    intercept: (request: IncomingMessage) => Promise<string | number | typeof breaks | undefined>,
+  ): Promise<void> {
     const proxy = createServer(async (request, response) => {
       const own = await intercept(request)
       if (typeof own === 'number') return void response.writeHead(own).end()
-      if (own !== undefined) return void response.writeHead(own.startsWith('<Error>') ? 403 : 200).end(own)
+      if (typeof own === 'string') return void response.writeHead(own.startsWith('<Error>') ? 403 : 200).end(own)
       const { method, headers, url: path } = request
       request.pipe(
-        send({ host: '127.0.0.1', port: s3.port, method, headers, path }, (answer) =>
-          answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
-        ),
+        send({ host: '127.0.0.1', port: s3.port, method, headers, path }, (answer) => {
+          response.writeHead(answer.statusCode!, answer.headers)
+          if (own === breaks) answer.once('data', (bytes: Buffer) => response.write(bytes.subarray(0, 100), () => response.destroy()))
+          else answer.pipe(response)
+        }),
       )
     })
     await once(proxy.listen(0, '127.0.0.1'), 'listening')
@@ -148,6 +154,32 @@ describe.skipIf(!weed)('S3', () => {
   }
 
   describe('paths', () => testPaths(folderOf, data.readFile))
+
+  describe('a large table', () => {
+    beforeEach(() => void vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0'))
+
+    describe('paths', () => testPaths(folderOf, data.readFile))
+
+    it('is not downloaded for its first rows', async () => {
+      await s3.put('long.csv', `a,b\n${'1,2\n'.repeat(5_000_000)}`)
+      using relay = await throughRelay()
+      expect((await data.readFile('s3://lake/long.csv', { rows: 10 })).rows).toBe(10)
+      expect(relay.bytes).toBeLessThan(5e6)
+    })
+
+    it('is refused if it changes after the listing', async () => {
+      await s3.put('moving/part-1.csv', part(0, 10))
+      await throughProxy(async ({ headers }) => void (headers.range && (await s3.put('moving/part-1.csv', part(0, 20)))))
+      await expect(data.readFile('s3://lake/moving/')).rejects.toThrow(/s3:\/\/lake\/moving\/part-1.csv cannot be read.*has changed/)
+    })
+
+    it('is read in spite of a busy store and of answers that break', async () => {
+      let numRanges = 0
+      await throughProxy(async ({ headers }) => (headers.range && ([503, breaks, breaks] as const)[numRanges++]) || undefined)
+      expect((await data.readFile('s3://lake/sales')).hash).toBe((await data.readFile(file)).hash)
+      expect(numRanges).toBeGreaterThan(3)
+    })
+  })
 
   it('downloads only the files that it reads', async () => {
     const folder = await folderOf({ ...partitionedDelta, '_temporary/0/c.parquet': 'half', 'README.md': 'text' })

@@ -1,12 +1,11 @@
-import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { throwIfAborted } from '../../base/abort.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import type { ReadContext } from '../read-context.ts'
 import { largestDenseBytes } from '../sparse.ts'
 import { contentSample } from './content-sample.ts'
-import { fileFault, openFault } from './file-fault.ts'
-import { firstPackedBytes, type Packing, packingOf, unpacked } from './packing.ts'
+import { firstPackedBytes, packingOf, unpacked } from './packing.ts'
+import { openRawFile, type RawFile } from './raw-file.ts'
 import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 const chunkBytes = 1 << 18
@@ -34,23 +33,12 @@ export interface ByteStream extends AsyncIterable<Uint8Array> {
  * @throws {DataError} if the file cannot be opened or is empty; during reading, if compressed content is truncated or damaged
  */
 export async function openByteStream(path: string, context: ReadContext = {}): Promise<ByteStream> {
-  const file = await open(path, 'r').catch((error: unknown) => {
-    throw openFault(path, error)
-  })
-  let fileBytes: number
-  let packing: Packing | undefined
-  try {
-    const stats = await file.stat()
-    const refusal = (got: string, mend: string) => fileFault({ area: 'data', path, what: 'cannot be read', expected: 'a file', got, mend })
-    if (stats.isDirectory()) throw refusal('a folder', 'name a file in the folder')
-    // Pipes are rejected, because readers read the beginning more than once.
-    if (!stats.isFile()) throw refusal('a pipe or a device', 'save it as a file first, or pipe it into standard input and give the name -')
-    fileBytes = stats.size
-    packing = await packingOf(file, fileBytes)
-  } catch (error) {
+  const file = await openRawFile(path, context)
+  const fileBytes = file.sizeBytes
+  const packing = await packingOf(file).catch(async (error: unknown) => {
     await file.close()
     throw error
-  }
+  })
   const close = (): Promise<void> => file.close()
   const isPacked = packing !== undefined
   const cursor: Cursor = { byte: packing?.start ?? 0, chunks: undefined }
@@ -107,6 +95,11 @@ export function memoryStream(path: string, content: Uint8Array): ByteStream {
 
 /** Reads the first `limit` bytes of the content of a file. */
 export async function readHead(path: string, limit: number): Promise<Uint8Array> {
+  await using file = await openRawFile(path)
+  if (!(await packingOf(file))) {
+    const head = Buffer.alloc(Math.min(limit, file.sizeBytes))
+    return head.subarray(0, await file.read(head, 0))
+  }
   const pieces: Uint8Array[] = []
   let length = 0
   try {
@@ -165,7 +158,7 @@ interface Piece {
 }
 
 async function* rawChunks(
-  file: FileHandle,
+  file: RawFile,
   path: string,
   fileBytes: number,
   isPacked: boolean,
@@ -174,7 +167,7 @@ async function* rawChunks(
 ): AsyncGenerator<Uint8Array> {
   const name = basename(path)
   const read = async (chunk: Uint8Array, byte: number): Promise<Piece> => {
-    const { bytesRead } = await file.read(chunk, 0, Math.min(chunk.length, fileBytes - byte), byte)
+    const bytesRead = await file.read(chunk.subarray(0, Math.max(0, fileBytes - byte)), byte)
     return { byte, bytes: chunk.subarray(0, bytesRead) }
   }
   let ahead: Promise<Piece> | undefined

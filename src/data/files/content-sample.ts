@@ -1,6 +1,6 @@
-import { open } from 'node:fs/promises'
 import { constants, gunzipSync, inflateRawSync } from 'node:zlib'
 import { firstPackedBytes, type Packing, packingOf } from './packing.ts'
+import { openRawFile } from './raw-file.ts'
 
 /** The beginning of a file, unpacked. */
 export interface ContentSample {
@@ -13,17 +13,12 @@ const sampleBytes = 2 ** 19
 
 /** Reads the beginning of a file. A damaged file gives an empty sample, because its reader reports the damage. */
 export async function contentSample(path: string): Promise<ContentSample> {
-  const file = await open(path, 'r')
-  try {
-    const { size } = await file.stat()
-    const { kind, start, end } = (await packingOf(file, size)) ?? { kind: 'stored', start: 0, end: size }
-    const packed = Buffer.alloc(Math.min(sampleBytes, end - start))
-    await file.read(packed, 0, packed.length, start)
-    const [head, usedBytes] = await unpackSome(packed, kind).catch(() => [new Uint8Array(0), 0] as const)
-    return { head, contentBytes: Math.round(head.length * ((end - start) / Math.max(1, usedBytes))) }
-  } finally {
-    await file.close()
-  }
+  await using file = await openRawFile(path)
+  const { kind, start, end } = (await packingOf(file)) ?? { kind: 'stored', start: 0, end: file.sizeBytes }
+  const packed = Buffer.alloc(Math.min(sampleBytes, end - start))
+  await file.read(packed, start)
+  const [head, usedBytes] = await unpackSome(packed, kind).catch(() => [new Uint8Array(0), 0] as const)
+  return { head, contentBytes: Math.round(head.length * ((end - start) / Math.max(1, usedBytes))) }
 }
 
 async function unpackSome(packed: Uint8Array, kind: Packing['kind']): Promise<readonly [head: Uint8Array, usedBytes: number]> {

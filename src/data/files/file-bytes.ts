@@ -1,8 +1,7 @@
-import { readSync } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { setImmediate } from 'node:timers/promises'
 import type { ReadContext } from '../read-context.ts'
 import { openByteStream, readAll } from './byte-stream.ts'
+import { openRawFile } from './raw-file.ts'
 
 /** Up to this size, a read takes less time than handing it to another thread. */
 const shortBytes = 2 ** 21
@@ -24,7 +23,7 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
   const { isPacked, fileBytes, close } = await openByteStream(path)
   await close()
   const content = isPacked ? await readAll(path, { mend: 'unpack the file first' }, context) : undefined
-  const file = content ? undefined : await open(path, 'r')
+  const file = content ? undefined : await openRawFile(path, { signal: context.signal, blockingBytes: shortBytes })
   const byteLength = content?.length ?? fileBytes
   let numReads = 0
   const read = async (into: Uint8Array, byte: number): Promise<void> => {
@@ -32,13 +31,8 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
     // Short reads do not wait, so signals and timers get their turn here.
     if (numReads++ % 16 === 0) await setImmediate()
     if (content) into.set(content.subarray(byte, byte + into.length))
-    for (let done = 0; file && done < into.length; ) {
-      const rest = into.subarray(done)
-      const from = { position: byte + done }
-      const bytesRead = rest.length <= shortBytes ? readSync(file.fd, rest, from) : (await file.read(rest, from)).bytesRead
-      if (bytesRead === 0) throw new Error(`the end of the file at byte ${byte + done}`)
-      done += bytesRead
-    }
+    const done = file ? await file.read(into, byte) : into.length
+    if (done < into.length) throw new Error(`the end of the file at byte ${byte + done}`)
   }
   return {
     byteLength,

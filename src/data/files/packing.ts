@@ -1,7 +1,7 @@
-import type { FileHandle } from 'node:fs/promises'
 import { Readable, type Transform } from 'node:stream'
 import { createGunzip, createInflateRaw } from 'node:zlib'
 import { faultAt } from './file-fault.ts'
+import type { RawFile } from './raw-file.ts'
 import { onlyMember } from './zip-entries.ts'
 
 /** The compression of a file, and the byte range of its compressed content. */
@@ -16,13 +16,13 @@ const chunkBytes = 1 << 18
 export const firstPackedBytes = 1 << 12
 
 /** Detects the compression from the first bytes. A zip archive counts only if it has a single member that is not a NumPy array. */
-export async function packingOf(file: FileHandle, fileBytes: number): Promise<Packing | undefined> {
+export async function packingOf(file: Pick<RawFile, 'sizeBytes' | 'read'>): Promise<Packing | undefined> {
   const magic = Buffer.alloc(4)
-  await file.read(magic, 0, 4, 0)
-  if (magic.readUInt16BE() === 0x1f8b) return { kind: 'gzip', start: 0, end: fileBytes }
-  if (magic.readUInt32LE() === 0xfd2f_b528) return { kind: 'zstd', start: 0, end: fileBytes }
+  await file.read(magic, 0)
+  if (magic.readUInt16BE() === 0x1f8b) return { kind: 'gzip', start: 0, end: file.sizeBytes }
+  if (magic.readUInt32LE() === 0xfd2f_b528) return { kind: 'zstd', start: 0, end: file.sizeBytes }
   if (magic.readUInt32LE() !== 0x0403_4b50) return undefined
-  const member = await onlyMember(file, fileBytes)
+  const member = await onlyMember(file)
   if (!member || member.name.endsWith('.npy')) return undefined
   return { kind: member.isStored ? 'stored' : 'zip', start: member.start, end: member.start + member.packedBytes }
 }

@@ -1,6 +1,7 @@
 import { type Dirent, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, relative, resolve, sep } from 'node:path'
 import { faultAt, fileFault, openFault } from './file-fault.ts'
+import { refAt } from './file-refs.ts'
 import { icebergVersions, withoutOldParts } from './lake-tables.ts'
 import { alternatives, nameTest, wildcard } from './path-pattern.ts'
 
@@ -24,6 +25,7 @@ function isPattern(path: string): boolean {
  * @throws {DataError} if a pattern matches nothing, or if the files have different extensions
  */
 export function partFiles(path: string): readonly string[] | undefined {
+  if (refAt(path)) return undefined
   try {
     const hasWildcards = isPattern(path)
     if (!hasWildcards && !isFolder(path)) return undefined
@@ -126,7 +128,7 @@ export function isFolder(path: string): boolean {
 
 function sizeOf(file: string): number {
   try {
-    return statSync(file).size
+    return refAt(file)?.sizeBytes ?? statSync(file).size
   } catch (error) {
     throw openFault(file, error)
   }

@@ -1,6 +1,6 @@
-import type { FileHandle } from 'node:fs/promises'
 import { crc32, inflateRawSync } from 'node:zlib'
 import type { U8 } from '../../base/memory/dtype.ts'
+import type { RawFile } from './raw-file.ts'
 import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 /** A file in a zip archive, as the directory at the end of the archive describes it. */
@@ -44,14 +44,15 @@ export function zipEntries(archive: U8, limit: WholeLimit, isWanted: (name: stri
 }
 
 /** Returns the member of a single-file archive with the offset of its content. Metadata files of macOS are ignored. */
-export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(ZipEntry & { readonly start: number }) | undefined> {
+export async function onlyMember(file: Pick<RawFile, 'sizeBytes' | 'read'>): Promise<(ZipEntry & { readonly start: number }) | undefined> {
+  const fileBytes = file.sizeBytes
   const tail = new Uint8Array(Math.min(fileBytes, mostTailBytes))
-  await file.read(tail, 0, tail.length, fileBytes - tail.length)
+  await file.read(tail, fileBytes - tail.length)
   const members = readable(() => directoryOf(tail, fileBytes - tail.length))?.filter(({ name }) => !/\/$|^__MACOSX\//.test(name))
   const [member] = members ?? []
   if (member === undefined || members!.length > 1 || member.header >= fileBytes) return undefined
   const header = new Uint8Array(30)
-  await file.read(header, 0, header.length, member.header)
+  await file.read(header, member.header)
   return { ...member, start: member.header + headerBytes(header) }
 }
 

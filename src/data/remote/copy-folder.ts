@@ -24,6 +24,8 @@ export interface CopyOptions extends ReadContext {
   readonly isUntyped?: boolean | undefined
   /** Selects the files of a folder on S3 by their relative names (default: the parts of a table). */
   readonly only?: RegExp
+  /** Whether even a large table on S3 is downloaded. Otherwise only `openRawFile` can read its files. */
+  readonly needsDownload?: boolean
   /** The encoding that the user has named. It overrides the charset of a web server. */
   readonly encoding?: string | undefined
 }

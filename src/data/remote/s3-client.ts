@@ -5,7 +5,8 @@ import { loadS3 } from '../../base/memory/optional-packages.ts'
 
 const timeouts = { connectionTimeout: 30_000, socketTimeout: 30_000 }
 
-export async function s3Client(signal: AbortSignal | undefined): Promise<S3> {
+/** @param isKnown - Whether the store has answered another client */
+export async function s3Client(signal: AbortSignal | undefined, { isKnown = false } = {}): Promise<S3> {
   const { S3 } = await loadS3()
   const hasEndpoint = Boolean(process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'])
   const probe = new S3({})
@@ -15,7 +16,7 @@ export async function s3Client(signal: AbortSignal | undefined): Promise<S3> {
     region: region.status === 'fulfilled' ? region.value : process.env['AWS_DEFAULT_REGION'] || 'us-east-1',
     followRegionRedirects: true,
     requestHandler: timeouts,
-    retryStrategy: patientRetries(signal),
+    retryStrategy: patientRetries(signal, isKnown),
     // Many other stores reject the checksums that the SDK adds by default.
     ...(hasEndpoint && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
     // A public bucket can be read without keys.
@@ -30,9 +31,9 @@ export const statusOf = (error: unknown): number => (error as { $metadata?: { ht
 export const mostAttempts = (): number => Number(process.env['AWS_MAX_ATTEMPTS']) || 8
 
 /** The strategy of the SDK gives up within a second, and stops retrying altogether during a longer outage. */
-function patientRetries(signal: AbortSignal | undefined): NonNullable<S3ClientConfig['retryStrategy']> {
+function patientRetries(signal: AbortSignal | undefined, isKnown: boolean): NonNullable<S3ClientConfig['retryStrategy']> {
   const tokenFor = (retries: number) => ({ getRetryCount: () => retries, getRetryDelay: () => 0 })
-  let hasAnswered = false
+  let hasAnswered = isKnown
   return {
     acquireInitialRetryToken: () => Promise.resolve(tokenFor(0)),
     async refreshRetryTokenForRetry(token, { error, errorType }) {

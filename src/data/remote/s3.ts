@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import type { Readable } from 'node:stream'
+import { setTimeout as pause } from 'node:timers/promises'
 import type { S3 } from '@aws-sdk/client-s3'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
@@ -53,7 +54,7 @@ export class S3Place implements Disposable {
     return new S3Place(address, await s3Client(signal), bucket, key, signal)
   }
 
-  private constructor(address: string, client: S3, bucket: string, key: string, signal: AbortSignal | undefined) {
+  constructor(address: string, client: S3, bucket: string, key: string, signal: AbortSignal | undefined) {
     this.address = address
     this.bucket = bucket
     this.key = key.replace(/\/+$/, '')
@@ -105,6 +106,26 @@ export class S3Place implements Disposable {
     // The caller may remove the folder, so all downloads must have ended.
     const ended = await Promise.allSettled(Array.from({ length: parallelDownloads }, () => work().finally(() => waiting.splice(0))))
     for (const each of ended) if (each.status === 'rejected') throw each.reason
+  }
+
+  /** The bytes `[start, end)` of the listed version of an object. An answer that breaks is continued. */
+  async range({ key, etag }: StoredObject, start: number, end: number): Promise<Uint8Array> {
+    const bytes = new Uint8Array(end - start)
+    return await this.#try('GetObject', async () => {
+      for (let [done, failures] = [0, 0]; ; ) {
+        const request = { ...this.#at(key), IfMatch: etag, Range: `bytes=${start + done}-${end - 1}` }
+        const { Body, ETag, ContentRange } = await this.#client.getObject(request, this.#sending)
+        const count = await fillFrom(Body as Readable, bytes.subarray(done))
+        // Some stores ignore the condition or the range.
+        if (etag && ETag && bareTag(ETag) !== bareTag(etag)) throw new TransferFault(otherVersion)
+        if (spanOf(ContentRange, undefined).start !== start + done) throw new TransferFault('the store does not send the requested range')
+        done += count
+        if (done === bytes.length) return bytes
+        failures = count > 0 ? 1 : failures + 1
+        if (failures >= mostAttempts()) throw new TransferFault(`the connection ended at byte ${start + done}`)
+        await pause(count > 0 ? 0 : 125 * 2 ** failures, undefined, { signal: this.#sending.abortSignal })
+      }
+    })
   }
 
   /** @returns the new ETag */
@@ -166,6 +187,24 @@ export class S3Place implements Disposable {
   }
 }
 
+const otherVersion = 'the store has another version'
+const bareTag = (etag: string): string => etag.replaceAll(/^W\/|"/g, '')
+
+/** @returns the number of bytes, which is smaller if the stream breaks */
+async function fillFrom(body: Readable, into: Uint8Array): Promise<number> {
+  let done = 0
+  try {
+    for await (const piece of body as AsyncIterable<Buffer>) {
+      into.set(piece.subarray(0, into.length - done), done)
+      done += piece.length
+      if (done > into.length) return into.length
+    }
+  } catch {
+    // The caller asks for the rest.
+  }
+  return done
+}
+
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error instanceof TransferFault) return error.message
   // The answer to HEAD has no text, and that of a proxy has none that the SDK understands.
@@ -181,7 +220,7 @@ function fixFor(error: NodeJS.ErrnoException, right: string): string {
   if (name === 'RequestTimeTooSkewed') return 'set the clock of this machine'
   if (/Token|Signature|AccessKey|Credentials/.test(name)) return keys
   if (/Quota|StorageFull/.test(name)) return 'free some space in the store'
-  if (name === 'NoSuchKey' || status === 412) return 'a file has changed meanwhile; try again'
+  if (name === 'NoSuchKey' || status === 412 || error.message === otherVersion) return 'a file has changed meanwhile; try again'
   if (status === 401 || status === 403) return `${keys}, and their right s3:${right}`
   if (status === 404) return 'check the name of the bucket'
   if (status >= 500 || status === 429) return 'the store is busy or down; try again later'

@@ -34,7 +34,8 @@ interface FileOptions {
 export async function fileSource(path: string, from: FilePosition | undefined, options: FileOptions): Promise<Source> {
   let file = await open(path).catch((error: unknown) => Promise.reject(openFault(path, error)))
   const { size } = await file.stat()
-  const isPacked = (await packingOf(file, size)) !== undefined
+  const read = async (into: Uint8Array, position: number) => (await file.read(into, { position })).bytesRead
+  const isPacked = (await packingOf({ sizeBytes: size, read })) !== undefined
   const head = await readAt(file, 0, markedBytes)
   const isPlain = !isPacked && !markedEncoding(head)?.startsWith('utf-16')
   const markBytes = markedEncoding(head) === 'utf-8' ? 3 : 0

@@ -33,7 +33,7 @@ export async function openSource(
     const { localCopy, requireQuery } = await import('../../../data/remote/local-copy.ts')
     requireQuery(isRemote ? [source] : [], query, 'query')
     if (follow) throw new ConfigError('stream: an address cannot be followed — expected a local file, or no follow')
-    const copy = await localCopy(source as string, { query, isUntyped, signal })
+    const copy = await localCopy(source as string, { query, isUntyped, signal, needsDownload: true })
     return await copySource(copy, shownAddress(source as string), from, signal)
   }
   const isPath = typeof source === 'string' && !isQueue && source !== '-'
