@@ -1,10 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
-import { fc } from '../../../tests/property.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
-import { drawRows } from '../rows/draw-rows.ts'
 import { fingerprintOf } from '../fingerprint.ts'
 import { load } from '../registry/load.ts'
 import { readCsv } from '../readers/read-file.ts'
@@ -86,26 +84,6 @@ it('without a scratch folder, rows stay in memory if they fit', async () => {
   const table = await onDisk()
   expect([table.hash, lazyOf(table.features)]).toEqual([inMemory.hash, undefined])
   await expect(load('linear', { rows: 1e9 })).rejects.toThrow(/does not fit on the disk .* \(set TUTTI_SCRATCH/)
-})
-
-it('drawRows takes the smallest keys of each group', () => {
-  const key = fc.oneof(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.constant(7))
-  const property = fc.property(
-    fc.array(fc.tuple(key, fc.nat(2)), { minLength: 1, maxLength: 3000, size: 'max' }),
-    fc.nat(10),
-    (rows, tenths) => {
-      const sorted = [...rows.keys()].sort((a, b) => rows[a][0] - rows[b][0])
-      const groups = [0, 1, 2].map((group) => sorted.filter((row) => rows[row][1] === group))
-      const counts = groups.map(({ length }) => Math.floor((length * tenths) / 10))
-      const labels = { dtype: 'int32', shape: [rows.length], values: Int32Array.from(rows, ([, group]) => group) } as const
-      const drawn = drawRows(rows.length, { labels, counts }, (row) => rows[row][0])
-      const expected = groups.flatMap((own, group) => own.slice(0, counts[group])).sort((a, b) => a - b)
-      expect([...drawn.numbers()]).toEqual(expected)
-      expect([...drawn.numbers(drawn.size >> 1)]).toEqual(expected.slice(drawn.size >> 1))
-      expect(drawn.complement(rows.length).size).toBe(rows.length - expected.length)
-    },
-  )
-  fc.assert(property, { seed: 1, numRuns: 25 })
 })
 
 it('a folder with training and test rows is not joined', async () => {

@@ -3,6 +3,7 @@ import type { Dataset } from '../dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { anyCaseFinder, findSpelling } from '../spellings.ts'
+import { mapped } from './views.ts'
 
 /**
  * Renumbers the classes of `rows` by name, so that they match those of another dataset. The numbers differ if a dataset lacks a class or
@@ -21,8 +22,8 @@ export function alignClasses(rows: Dataset, { name, classes }: Pick<Dataset, 'na
       faultText(`data: ${rows.name} has a class that is not in the training rows`, expected, unknown, 'remove the rows of that class'),
     )
   }
-  const values = target.values.map((number) => (number < 0 ? number : numbers[number]))
-  return changeDataset(rows, { target: { ...target, values } as typeof target, classes, source: undefined })
+  const aligned = mapped<typeof target>(target, { kind: 'lookup', table: numbers }, target)
+  return changeDataset(rows, { target: aligned, classes, source: undefined })
 }
 
 /** Gives the classes of `rows` the case that they have in `known`. Several may then have the same name. */

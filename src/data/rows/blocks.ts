@@ -5,7 +5,7 @@ import { cutRange } from '../disk/lazy-tensor.ts'
 import { changeDataset } from '../make-dataset.ts'
 import type { RowRange } from './row-numbers.ts'
 import { isSparse, joinSparse, sparseFeatures, widthOf } from '../sparse.ts'
-import { countMissing } from './take.ts'
+import { countMissing } from './count-missing.ts'
 
 /** Options of {@link blocks}. */
 export interface BlocksOptions {

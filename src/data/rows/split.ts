@@ -1,15 +1,13 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
-import { rowWords } from '../../base/kernels/row-words.ts'
 import type { Dataset } from '../dataset.ts'
-import { storedValues } from '../disk/blocks.ts'
-import { drawRows, type Groups } from './draw-rows.ts'
+import { drawRows, type Stratum } from './draw-rows.ts'
 import { changeDataset } from '../make-dataset.ts'
-import { derived, takeSet } from './take.ts'
+import { derived } from './take.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { classNumbers, hasUnlabelled, rowsThatAre } from './unlabelled.ts'
-
-const splitStream = 10
+import { classCounts, hasClassPerRow } from './class-counts.ts'
+import { selectRows } from './select-rows.ts'
+import { sumOf } from '../../base/sums.ts'
 
 /** Options of {@link split}. */
 export interface SplitOptions {
@@ -29,8 +27,8 @@ export interface SplitOptions {
 export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dataset, test: Dataset] {
   requireOptions('split', options, { test: kinds.positive, stratify: kinds.flag, seed: kinds.wholeNumber })
   const { test: size = 0.25, stratify = false, seed = 1 } = options
-  const isPartly = hasUnlabelled(dataset)
-  const n = isPartly ? rowsThatAre('labelled', classNumbers(dataset)).length : dataset.rows
+  const n = hasClassPerRow(dataset) ? sumOf(classCounts(dataset).sizes) : dataset.rows
+  const isPartly = n < dataset.rows
   const testRows = size < 1 ? Math.round(size * n) : size
   if (!(Number.isInteger(testRows) && testRows >= 1 && testRows < n)) {
     throw new ConfigError(
@@ -42,15 +40,15 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
       ),
     )
   }
-  const groups = stratify ? classesOf(dataset, n, testRows) : { counts: [testRows], ...(isPartly && { labels: dataset.target! }) }
-  const chosen = drawRows(dataset.rows, groups, rowWords(seed, splitStream, dataset.rows))
+  const strata = stratify ? classesOf(dataset, n, testRows) : [{ rows: n, drawn: testRows }]
+  const partOf = selectRows(dataset, { ...drawRows(dataset, strata, seed), by: hasClassPerRow(dataset) ? dataset.target : undefined })
   const plain = { test: size, stratify, seed }
-  const test = changeDataset(takeSet(dataset, chosen), {
+  const test = changeDataset(partOf('passing'), {
     name: `${dataset.name} test`,
     source: derived(dataset.source, 'split', { ...plain, part: 'test' }),
     test: undefined,
   })
-  const train = changeDataset(takeSet(dataset, chosen.complement(dataset.rows)), {
+  const train = changeDataset(partOf('rest'), {
     source: derived(dataset.source, 'split', { ...plain, part: 'train' }),
     test: dataset.test ?? test,
   })
@@ -58,18 +56,18 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
 }
 
 /** The number of test rows for each class. Largest remainders are rounded up first, so that the total is exactly `testRows`. */
-function classesOf({ name, target, classes }: Dataset, rows: number, testRows: number): Groups {
-  if (!classes || target?.dtype !== 'int32' || target.shape.length !== 1) {
+function classesOf(dataset: Dataset, rows: number, testRows: number): Stratum[] {
+  const { name, target } = dataset
+  if (!hasClassPerRow(dataset)) {
     throw new ConfigError(
       faultText(`split: ${name} has no classes`, 'class labels for stratify', `${target?.dtype ?? 'no'} targets`, 'omit stratify'),
     )
   }
-  const sizes = classes.map(() => 0)
-  for (const labels of storedValues(target)) for (let at = 0; at < labels.length; at++) if (labels[at] >= 0) sizes[labels[at]]++
+  const { sizes } = classCounts(dataset)
   const exact = sizes.map((size) => (size * testRows) / rows)
   const counts = exact.map(Math.floor)
   const open = testRows - counts.reduce((a, b) => a + b, 0)
   const byRemainder = exact.map((_, label) => label).sort((a, b) => exact[b] - counts[b] - (exact[a] - counts[a]) || a - b)
   for (const label of byRemainder.slice(0, open)) counts[label]++
-  return { labels: target, counts }
+  return sizes.map((size, label) => ({ rows: size, drawn: counts[label] }))
 }

@@ -1,13 +1,14 @@
 import { ConfigError } from '../../base/errors.ts'
-import type { Dataset, DatasetParts, DatasetSource, Tensor } from '../dataset.ts'
-import { copiedRows, sparseBlocks, storedValues } from '../disk/blocks.ts'
+import type { Dataset, DatasetSource, Tensor } from '../dataset.ts'
+import { copiedRows, sparseBlocks } from '../disk/blocks.ts'
 import { lazyOf, lazyTensor } from '../disk/lazy-tensor.ts'
 import { RowSet } from '../disk/row-set.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { joinSparse, sparseFeatures, sparseOf, takeSparse } from '../sparse.ts'
-import { type FoldRule, foldRuleOf, setFoldRule } from './fold-rule.ts'
+import { foldRuleOf, setFoldRule } from './fold-rule.ts'
 import { upTo } from '../../base/up-to.ts'
+import { countMissing } from './count-missing.ts'
 
 /**
  * Copies the first n rows, or the listed rows in the order of the list, which may repeat rows. The test rows are kept unchanged. A large
@@ -35,20 +36,35 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
       check(false, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
   }
   const set = lazyOf(dataset.features) && rows.length > dataset.rows / 16 ? RowSet.from(rows, dataset.rows) : undefined
-  const rule = foldRuleOf(dataset, () => rows)
-  return set ? takeSet(dataset, set) : withRows(dataset, rule, (tensor) => takeOf(tensor, rows))
+  return set
+    ? takeSet(dataset, set)
+    : withRows(
+        dataset,
+        () => rows,
+        (tensor) => takeOf(tensor, rows),
+      )
 }
 
 /** {@link take} for a set of rows. Rows on the disk stay there. */
 export function takeSet(dataset: Dataset, rows: RowSet): Dataset {
-  const rule = foldRuleOf(dataset, () => rows.numbers())
-  return withRows(dataset, rule, (tensor) => {
-    const lazy = lazyOf(tensor)
-    return lazy ? lazyTensor<typeof tensor>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
-  })
+  return withRows(
+    dataset,
+    () => rows.numbers(),
+    (tensor) => takeSetOf(tensor, rows),
+  )
 }
 
-function withRows(dataset: Dataset, rule: FoldRule | undefined, pick: <T extends Tensor>(tensor: T) => T): Dataset {
+/** {@link takeSet} for one tensor. */
+export function takeSetOf<T extends Tensor>(tensor: T, rows: RowSet): T {
+  const lazy = lazyOf(tensor)
+  return lazy ? lazyTensor<T>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
+}
+
+/** Selects the same rows of each tensor of a dataset. @param numbers - Lists those rows */
+export function withRows(dataset: Dataset, numbers: () => ArrayLike<number>, pick: <T extends Tensor>(tensor: T) => T): Dataset {
+  const rule = foldRuleOf(dataset, numbers)
+  const { tensor } = Object(foldRuleOf(dataset)) as { readonly tensor?: Tensor }
+  if (rule && tensor) Object.assign(rule, { tensor: pick(tensor) })
   const some = changeDataset(dataset, {
     features: pick(dataset.features),
     target: dataset.target && pick(dataset.target),
@@ -86,14 +102,6 @@ export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T 
   const sparse = sparseOf(tensor as Dataset['features'])
   if (sparse) return sparseFeatures(takeSparse(sparse, Int32Array.from(rows)), tensor.shape[1], 'these rows') as unknown as T
   return copiedRows(tensor, rows instanceof Int32Array ? rows : Int32Array.from(rows))
-}
-
-/** Counts the missing values in a subset of a dataset, if that dataset had any. Returns undefined if there are none. */
-export function countMissing(dataset: Pick<DatasetParts, 'features' | 'missingValues'>): number | undefined {
-  if (!dataset.missingValues) return undefined
-  let missing = 0
-  for (const values of storedValues(dataset.features)) for (let at = 0; at < values.length; at++) if (Number.isNaN(values[at])) missing++
-  return missing || undefined
 }
 
 function check(holds: boolean, { name }: Dataset, expected: string, got: string): void {

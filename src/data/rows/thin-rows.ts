@@ -1,8 +1,9 @@
 import type { Dataset, Tensor } from '../dataset.ts'
-import { lazyOf, type LazyRows, lazyTensor } from '../disk/lazy-tensor.ts'
+import { lazyOf, type LazyRows } from '../disk/lazy-tensor.ts'
 import { fingerprintOf } from '../fingerprint.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isSparse, sparseFeatures, widthOf, withoutZeros } from '../sparse.ts'
+import { lazyView } from './views.ts'
 
 const known = new WeakMap<Dataset['features'], Dataset['features']>()
 
@@ -24,13 +25,10 @@ export function thinRows(data: Dataset): Dataset {
   for (let i = 0, at = 0; i < looks; i++, at += stride - (stride % 2 === 0 ? 1 : 0)) if (values[at] !== 0) filled++
   if (filled > mostFilled * looks) return data
   const thinned = (block: Tensor) => sparseFeatures(withoutZeros(block as typeof features, normalize.scale), widthOf(data), data.name)
-  const thin = known.get(features) ?? (lazy ? lazyTensor(thinLazy(lazy, thinned)) : thinned(features))
+  const view = { kind: 'without zeros', scale: normalize.scale } as const
+  const viewOf = (rows: LazyRows) => lazyView<typeof features>({ dtype: thinned(rows.read(0, 1)).dtype, shape: rows.shape, view }, rows)
+  const thin = known.get(features) ?? (lazy ? viewOf(lazy) : thinned(features))
   known.set(features, thin)
   const { name, target, classes, featureNames } = data
   return makeDataset({ name, target, classes, featureNames, features: thin }, `${fingerprintOf(data)} without zeros`)
-}
-
-function thinLazy(lazy: LazyRows, thinned: (block: Tensor) => Tensor): LazyRows {
-  const read = (start: number, end: number): Tensor => thinned(lazy.read(start, end))
-  return { ...lazy, dtype: read(0, 1).dtype, isSparse: true, recipe: undefined, copyFew: undefined, read }
 }

@@ -2,23 +2,18 @@
 import { DataError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
-import { lazyOf, type LazyRows } from '../disk/lazy-tensor.ts'
+import { lazyOf } from '../disk/lazy-tensor.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { take } from './take.ts'
+import { classCounts, hasClassPerRow } from './class-counts.ts'
+import { selectRows } from './select-rows.ts'
 
 /** The class number of a row without a label. */
 export const unlabelled = -1
-/** Targets on the disk that have all their labels. They cannot change, so they are searched only once. */
-const complete = new WeakSet<LazyRows>()
 
 /** Whether a dataset has one class per row, and some rows have no label. */
-export function hasUnlabelled({ target, classes }: Pick<Dataset, 'target' | 'classes'>): boolean {
-  if (!classes || target?.dtype !== 'int32' || target.shape.length !== 1) return false
-  const lazy = lazyOf(target)
-  if (lazy && complete.has(lazy)) return false
-  for (const values of storedValues(target)) if (values.includes(unlabelled)) return true
-  if (lazy) complete.add(lazy)
-  return false
+export function hasUnlabelled(data: Dataset): boolean {
+  if (!hasClassPerRow(data)) return false
+  return lazyOf(data.target) ? classCounts(data).unlabelled > 0 : data.target!.values.includes(unlabelled)
 }
 
 /** The class number of every row, as a new array. Without a target, all rows are unlabelled. */
@@ -43,8 +38,9 @@ export function rowsThatAre(kind: 'labelled' | 'unlabelled', labels: ArrayLike<n
 /** The rows that have a label. If all have one, this is the dataset itself. @throws {DataError} if no row has a label */
 export function labelledRows(data: Dataset): Dataset {
   if (!hasUnlabelled(data)) return data
-  const rows = rowsThatAre('labelled', classNumbers(data))
-  if (rows.length > 0) return take(data, rows)
+  const counts = classCounts(data)
+  const bySplit = counts.bySplit.map((each) => each.with(0, 0))
+  if (counts.unlabelled < data.rows) return selectRows(data, { filter: { kind: 'labelled' }, by: data.target, bySplit })('passing')
   throw new DataError(faultText(`data: no row of ${data.name} has a label`, 'some labelled rows', 'none', 'label some rows first'))
 }
 

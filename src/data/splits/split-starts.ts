@@ -28,6 +28,8 @@ function startsOf(recipe: Recipe): number[] {
       const rows = new RowSet(recipe.bits)
       return startsOf(recipe.of).map((start) => rows.countBefore(start))
     }
+    case 'view':
+      return recipe.view.kind === 'selection' ? [...recipe.view.starts] : startsOf(recipe.of)
     case 'prepared':
       return startsOf(recipe.of)
   }

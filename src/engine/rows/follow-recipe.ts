@@ -22,6 +22,7 @@ import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
 import type { ProcessInfo } from '../../fabric/launch.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
+import { inputRange, viewRows } from '../../data/rows/views.ts'
 
 /** Asks for bytes `[start, end)` of a scratch file. */
 interface Question extends RowRange {
@@ -65,6 +66,10 @@ export class RecipeFollower {
         const rows = new RowSet(recipe.bits)
         const numberOf = (row: number): number => rows.numbers(row, row + 1)[0]!
         return rows.of(await this.follow(recipe.of, { start: numberOf(range.start), end: numberOf(range.end - 1) + 1 }))
+      }
+      case 'view': {
+        const needed = inputRange(recipe, range)
+        return viewRows(recipe, await this.follow(recipe.of, needed), recipe.other && (await this.follow(recipe.other, needed)))
       }
       case 'prepared':
         return await prepared(recipe, await this.follow(recipe.of, range))

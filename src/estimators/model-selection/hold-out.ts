@@ -1,22 +1,23 @@
 import type { Dataset } from '../../data/dataset.ts'
-import { cutRange } from '../../data/disk/lazy-tensor.ts'
-import { RowSet } from '../../data/disk/row-set.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { split } from '../../data/rows/split.ts'
-import { takeSet } from '../../data/rows/take.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
-import { classNumbers, hasUnlabelled, labelledRows, rowsThatAre } from '../../data/rows/unlabelled.ts'
+import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
-import { permutation } from '../../base/rng.ts'
 import { type Fold, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
 import { parseSplit, type SplitRule } from './split-rule.ts'
 import { TimeSeriesSplit } from './time-series-split.ts'
 import { setFoldRule } from '../../data/rows/fold-rule.ts'
+import { copiedRows } from '../../data/disk/blocks.ts'
+import { classCounts } from '../../data/rows/class-counts.ts'
+import { groupRows, lastRows } from '../../data/rows/held-out-rows.ts'
+import { passingRows } from '../../data/rows/row-filter.ts'
+import { type CountedFilter, selectRows } from '../../data/rows/select-rows.ts'
+import { columnOf } from '../../data/rows/views.ts'
 
 /** Options of {@link holdOut}. */
 export interface HoldOutOptions {
@@ -36,8 +37,7 @@ export interface HeldOut {
   readonly train: Dataset
   /** The held-out rows. They are absent if the share is 0, or if there are fewer than 5 rows. */
   readonly test?: Dataset
-  /** The weight of each row of the parts, and the column that had them. */
-  readonly weights?: Readonly<{ column: string; all: Float64Array; train: Float64Array; test: Float64Array | undefined }>
+  readonly weights?: PartWeights
   /**
    * Divides the rows of `train` for cross-validation, by the same rule. There are fewer than `nSplits` folds (default: 5) if the rows or
    * groups do not allow more.
@@ -46,9 +46,19 @@ export interface HeldOut {
   folds(nSplits?: number): readonly Fold[]
 }
 
+type OfParts<Each> = Readonly<{ all: Each; train: Each; test: Each | undefined }>
+
+/** The weight of each row of the parts. The arrays are loaded on first use, so code for large tables uses `forFit` or `tables`. */
+export interface PartWeights extends OfParts<Float64Array> {
+  readonly column: string
+  /** Values for `sampleWeight` that stay with the workers. */
+  readonly forFit: OfParts<ArrayLike<number>>
+  /** The parts with the column of the weights. */
+  readonly tables: OfParts<Dataset>
+}
+
 /** With fewer rows, all are needed for training. */
 const fewestRows = 5
-const groupStream = 45
 
 /**
  * Holds out rows for scoring. `random` keeps the class proportions, `last` takes the end of the dataset, and `by` takes whole groups.
@@ -59,30 +69,13 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
   const { seed = 1 } = options
   const rule = parseSplit(options.split, options.test)
   // Only labelled rows can be scored, so the share refers to them. Groups are drawn with all their rows.
-  const labelled = rule.kind !== 'by' && hasUnlabelled(data) ? rowsThatAre('labelled', classNumbers(data)) : undefined
-  const rows = labelled?.length ?? data.rows
+  const rows = data.rows - (rule.kind !== 'by' && hasUnlabelled(data) ? classCounts(data).unlabelled : 0)
   const isWhole = rule.share === 0 || rows < fewestRows
   const testRows = Math.min(rows - 1, Math.max(1, Math.round(rule.share * rows)))
-  if (rule.kind === 'by') {
-    const column = placeOf(data, rule.column, 'split')
-    const readGroups = (): Float64Array => {
-      const groups = new Float64Array(data.rows)
-      eachGroup(data, column, (group, row) => (groups[row] = group))
-      return groups
-    }
-    const all = setFoldRule(withoutColumn(data, column), readGroups)
-    const chosen = isWhole ? undefined : groupRows(data, column, testRows, seed)
-    const folds = (nSplits = 5): readonly Fold[] => {
-      const groups = readGroups()
-      const own = chosen ? Float64Array.from(chosen.complement(data.rows).numbers(), (row) => groups[row]) : groups
-      return new GroupKFold({ nSplits: atMost(nSplits, new Set(own).size) }).split(parts.train, undefined, own)
-    }
-    const parts = chosen ? partsOf(all, chosen) : { train: all }
-    return { rule, all, ...parts, folds }
-  }
+  if (rule.kind === 'by') return { rule, ...holdOutGroups(data, rule.column, isWhole ? 0 : testRows, seed) }
   if (rule.kind === 'last') {
     const all = setFoldRule(changeDataset(data, {}), 'time')
-    const parts = isWhole ? { train: all } : partsOf(all, lastRows(data.rows, labelled ? data.rows - labelled[rows - testRows] : testRows))
+    const parts = isWhole ? { train: all } : partsOf(all, lastRows(data, testRows))
     const { train } = parts
     return {
       rule,
@@ -108,15 +101,30 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
 
 const atMost = (nSplits: number, most: number): number => Math.min(nSplits, Math.max(2, most))
 
-function partsOf(data: Dataset, chosen: RowSet): { readonly train: Dataset; readonly test: Dataset } {
-  const test = labelledRows(changeDataset(takeSet(data, chosen), { name: `${data.name} test`, test: undefined }))
-  return { train: changeDataset(takeSet(data, chosen.complement(data.rows)), { test }), test }
+function partsOf(data: Dataset, chosen: CountedFilter): { readonly train: Dataset; readonly test: Dataset } {
+  const partOf = selectRows(data, chosen)
+  const test = labelledRows(changeDataset(partOf('passing'), { name: `${data.name} test`, test: undefined }))
+  return { train: changeDataset(partOf('rest'), { test }), test }
 }
 
-function lastRows(rows: number, count: number): RowSet {
-  const bits = new Uint32Array(Math.ceil(rows / 32))
-  for (let row = rows - count; row < rows; row++) bits[row >> 5] |= 1 << (row & 31)
-  return new RowSet(bits)
+function holdOutGroups(data: Dataset, name: string, testRows: number, seed: number): Omit<HeldOut, 'rule'> {
+  const column = placeOf(data, name, 'split')
+  const tensor = columnOf(data.features, column)
+  const range = { start: 0, end: data.rows }
+  // All missing values form one group.
+  const readGroups = (): Float64Array => copiedRows(tensor, range).values.map((group) => (Number.isNaN(group) ? Infinity : group))
+  const all = setFoldRule(withoutColumn(data, column), Object.assign(readGroups, { tensor }))
+  const chosen = testRows > 0 && groupRows(all, tensor, testRows, seed)
+  if (chosen === undefined)
+    throw new ConfigError(faultText(`split: column ${name} has only one value`, 'at least 2 groups', 1, 'name another column'))
+  const parts = chosen ? partsOf(all, chosen) : { train: all }
+  const folds = (nSplits = 5): readonly Fold[] => {
+    const groups = readGroups()
+    const numbers = chosen && passingRows(chosen.filter, tensor, range).complement(data.rows).numbers()
+    const own = numbers ? Float64Array.from(numbers, (row) => groups[row]) : groups
+    return new GroupKFold({ nSplits: atMost(nSplits, new Set(own).size) }).split(parts.train, undefined, own)
+  }
+  return { all, ...parts, folds }
 }
 
 /** Finds a feature column by its name. In a file without a header, the name is its number in the file, from 0. */
@@ -134,39 +142,4 @@ export function placeOf(data: Dataset, name: string, option: 'split' | 'weight')
   const what = name === data.targetName ? `${option}: ${name} is the target` : `${option}: unknown column '${name}'`
   const fix = nearest === undefined || name === data.targetName ? `name the column of the ${content}` : `did you mean ${nearest}?`
   throw new ConfigError(faultText(what, `one of ${listed(names)}`, given, fix))
-}
-
-/** Visits the value of a column in each row. All missing values form one group. */
-function eachGroup(data: Dataset, column: number, visit: (group: number, row: number) => void): void {
-  const table = tableOf(data)
-  for (const { start, end } of cutRange({ start: 0, end: data.rows }, table.blockRows ?? 2 ** 16)) {
-    const values = table.read(column, start, end)
-    for (let at = 0; at < values.length; at++) visit(Number.isNaN(values[at]) ? Number.POSITIVE_INFINITY : values[at], start + at)
-  }
-}
-
-/** Draws whole groups with about `wanted` rows in total. At least one group is drawn, and at least one is left. */
-function groupRows(data: Dataset, column: number, wanted: number, seed: number): RowSet {
-  const sizes = new Map<number, number>()
-  eachGroup(data, column, (group) => sizes.set(group, (sizes.get(group) ?? 0) + 1))
-  if (sizes.size < 2) {
-    const what = `split: column ${data.featureNames?.[column] ?? data.columnNumbers?.[column] ?? column} has only one value`
-    throw new ConfigError(faultText(what, 'at least 2 groups', 1, 'name another column'))
-  }
-  const groups = [...sizes.keys()]
-  const drawn = new Set<number>()
-  let missing = wanted
-  for (const at of permutation(seed, groupStream, groups.length, 0)) {
-    const size = sizes.get(groups[at])!
-    // A group is drawn only if this brings the total closer to `wanted`.
-    if (size >= 2 * missing || drawn.size === groups.length - 1) continue
-    drawn.add(groups[at])
-    missing -= size
-  }
-  if (drawn.size === 0) drawn.add(groups.reduce((a, b) => (sizes.get(b)! < sizes.get(a)! ? b : a)))
-  const bits = new Uint32Array(Math.ceil(data.rows / 32))
-  eachGroup(data, column, (group, row) => {
-    if (drawn.has(group)) bits[row >> 5] |= 1 << (row & 31)
-  })
-  return new RowSet(bits)
 }

@@ -12,7 +12,7 @@ import { type RunEvent, tell } from '../options/events.ts'
 import { assembleRecord, inOrder, type Launched } from './assemble-record.ts'
 import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
 import { runConfig } from './run-config.ts'
-import { givenHashOf, requireSameRows, resumesLegacyPreparation } from './same-rows.ts'
+import { givenHashOf, preparationVersionOf, requireSameRows } from './same-rows.ts'
 
 /** The models that are saved in the run folder, by their file names. */
 export type KeptModels = Readonly<Record<string, { save(path: string): void } | undefined>>
@@ -51,7 +51,7 @@ export class RunRecorder {
     const savesTo = spec.out ?? spec.resume
     const forResume = savesTo !== undefined && {
       ...givenHashOf(spec.data),
-      preparationVersion: resumesLegacyPreparation(spec.resume) ? 1 : 2,
+      preparationVersion: preparationVersionOf(spec.resume),
     }
     this.config = { ...runConfig(job, described, new Date(), { ...installedVersions(), ...mpiVersion }), ...forResume }
     const { metrics, replaced, restarts, ...before } = beforeResume(job, spec)
@@ -114,7 +114,7 @@ export class RunRecorder {
 
   /** Writes the configuration and the metrics so far beside a temporary checkpoint, so that its folder can be resumed like any other. */
   copyTo(dir: string): void {
-    writeFailure(() => new RunFolder(dir).begin({ ...this.config, preparationVersion: 2 }, this.#metrics))
+    writeFailure(() => new RunFolder(dir).begin(this.config, this.#metrics))
   }
 
   /**

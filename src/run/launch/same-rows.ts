@@ -42,8 +42,14 @@ export function rowOrderOf(resume: string | undefined): { readonly inPasses?: bo
   return (resume === undefined ? undefined : readConfig(resume)?.options) ?? {}
 }
 
-/** Whether the run in this folder began with tutti 0.3.0 or earlier, whose automatic preprocessing gave other columns. */
-export function resumesLegacyPreparation(resume: string | undefined): boolean {
+/** The version of the preprocessing of a run: that of its first part, or else the current one. */
+export function preparationVersionOf(resume: string | undefined): number {
   const first = resume === undefined ? undefined : readConfig(resume)
-  return first !== undefined && (first.preparationVersion ?? 1) === 1
+  return first ? (first.preparationVersion ?? 1) : 3
 }
+
+/** Whether the run in this folder began with tutti 0.3.0 or earlier, whose automatic preprocessing gave other columns. */
+export const resumesLegacyPreparation = (resume: string | undefined): boolean => preparationVersionOf(resume) === 1
+
+/** Whether the run in this folder began with tutti 0.4.0 or earlier, which fitted the preprocessing of a large table as one split. */
+export const resumesUnsplitPreparation = (resume: string | undefined): boolean => preparationVersionOf(resume) <= 2
