@@ -1,4 +1,5 @@
 import { moveSignal, throwIfAborted } from '../base/abort.ts'
+import type { OpenSplit } from './readers/splits/file-split.ts'
 
 /** The progress of a long operation. */
 export interface DataProgress {
@@ -15,6 +16,8 @@ export interface DataProgress {
 export interface ReadContext {
   readonly signal?: AbortSignal
   readonly onProgress?: (progress: DataProgress) => void
+  /** Makes a reader read only these rows of its table. @internal */
+  readonly split?: OpenSplit
 }
 
 /**

@@ -150,7 +150,7 @@ export class CellParser implements Disposable {
   }
 
   /** Resets the parser for a new text, which may have a different syntax. */
-  restart({ delimiter, newline, quote = '"', point }: CellSyntax): void {
+  restart({ delimiter, newline, quote = '"', point }: CellSyntax, line = 1): void {
     const pass = this.#pass
     this.#newline = newline.charCodeAt(0)
     this.forgetTexts()
@@ -159,7 +159,7 @@ export class CellParser implements Disposable {
     pass[field.newline] = this.#newline
     pass[field.quote] = quote.charCodeAt(0)
     pass[field.point] = point.charCodeAt(0)
-    pass[field.line] = this.#line = 1
+    pass[field.line] = this.#line = line
     this.#wantedBytes = 0
   }
 

@@ -11,7 +11,7 @@ import { windows1252 } from './windows-1252.ts'
  * @throws {DataError} if the file is not text; the message names the format
  */
 export async function* textBytes(
-  pieces: AsyncIterable<Uint8Array>,
+  pieces: AsyncIterable<Uint8Array> & { readonly startsAtCut?: boolean },
   path: string,
   area: string,
   encoding?: string,
@@ -22,11 +22,11 @@ export async function* textBytes(
     let bytes = piece
     if (isFirst) {
       isFirst = false
-      const marked = markedEncoding(piece)
+      const marked = pieces.startsAtCut ? undefined : markedEncoding(piece)
       const found = marked ?? encoding
       if (found !== undefined && found !== 'utf-8') decoder = decoderOf(found)
       else if (marked === 'utf-8' && startsWith(piece, [0xef, 0xbb, 0xbf])) bytes = piece.subarray(3)
-      if (!decoder) requireText(area, path, bytes)
+      if (!decoder && !pieces.startsAtCut) requireText(area, path, bytes)
     }
     yield decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes
   }

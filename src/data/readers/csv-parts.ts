@@ -2,7 +2,6 @@
 import { mostRowBytes } from '../../base/files/limits.ts'
 import { CellParser } from '../../base/kernels/cells.ts'
 import { listed } from '../../base/text/fault-text.ts'
-import type { ByteStream } from '../files/byte-stream.ts'
 import { noRows } from '../files/file-fault.ts'
 import { type Letters, textBytes } from '../files/text-bytes.ts'
 import { TextHead } from './csv-cells.ts'
@@ -14,6 +13,7 @@ import { withoutEmptyEnd } from './empty-end.ts'
 import { withoutNotes } from './table-end.ts'
 import type { Assumption } from '../assumption.ts'
 import { columnOrder, partFault } from './parts.ts'
+import type { PieceStream } from './splits/text-piece.ts'
 
 /** The layout is detected from this many lines or bytes, whichever limit is reached first. */
 const headLines = 1001
@@ -23,7 +23,7 @@ const leastRows = 10
 
 /** An open text file. */
 export class TextFile implements AsyncDisposable {
-  readonly stream: ByteStream
+  readonly stream: PieceStream
   /** The bytes after `head`. */
   readonly pieces: AsyncGenerator<Uint8Array>
   head: Uint8Array = new Uint8Array(0)
@@ -32,10 +32,12 @@ export class TextFile implements AsyncDisposable {
   /** Notes about the end of the table. They are complete when all pieces have been read. */
   readonly assumed: Assumption[] = []
 
-  constructor(stream: ByteStream, { encoding }: CsvOptions, dropsEmptyEnd: boolean, isSheet = false) {
-    const text = withoutNotes(textBytes(stream, stream.path, 'csv', encoding), isSheet, (note) => this.assumed.push(note))
+  constructor(stream: PieceStream, { encoding }: CsvOptions, { dropsEmptyEnd = false, isSheet = false, hasOnlyRows = false } = {}) {
     this.stream = stream
-    this.pieces = dropsEmptyEnd ? withoutEmptyEnd(text) : text
+    this.pieces = textBytes(stream, stream.path, 'csv', encoding)
+    if (stream.endsAtCut) return
+    if (!hasOnlyRows) this.pieces = withoutNotes(this.pieces, isSheet, (note) => this.assumed.push(note))
+    if (dropsEmptyEnd) this.pieces = withoutEmptyEnd(this.pieces)
   }
 
   /** Extends `head` until it has enough bytes or lines. */

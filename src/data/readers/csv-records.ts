@@ -13,6 +13,8 @@ import { copyNote, HeaderCopies, type Rows } from './repeated-header.ts'
 import type { Assumption } from '../assumption.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { filesOf, type OpenSplit, pieceOf } from './splits/file-split.ts'
+import { openPiece } from './splits/text-piece.ts'
 
 /** Consecutive records of a CSV file, with `layout.width` cells each. */
 export interface RecordBlock {
@@ -62,23 +64,21 @@ export async function* csvRecords(
     keepsEmpty = false,
     forgetsTexts = false,
     content,
-    parts: { files, settled } = new Parts(partFiles(path) ?? [path]),
+    parts: { files, settled } = new Parts(filesOf(context.split) ?? partFiles(path) ?? [path]),
   }: RecordSource = {},
 ): AsyncGenerator<RecordBlock> {
   const allBytes = content?.length ?? totalBytes(files)
   const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
-  using thread = isLong && !forgetsTexts && availableCores() > 1 ? CellParser.startThread() : undefined
+  using thread = isLong && !context.split && !forgetsTexts && availableCores() > 1 ? CellParser.startThread() : undefined
   const letters = new Letters(path, options.encoding !== undefined)
   const heads = new CsvHeads(options, letters)
-  const { onProgress: _, ...silent } = context
-  const open = async (file: string, how: ReadContext = silent): Promise<TextFile> =>
-    new TextFile(
-      content ? memoryStream(file, content) : await openByteStream(file, how),
-      options,
-      keepsEmpty,
-      content !== undefined,
-    ).takeHead()
-  const layout = settled?.layout ?? (await heads.layoutOf(path, files, open))
+  const { onProgress: _, split, ...silent } = context
+  const ending = { dropsEmptyEnd: keepsEmpty, isSheet: content !== undefined, hasOnlyRows: split?.layout?.types !== undefined }
+  const open = async (file: string, how: ReadContext = silent): Promise<TextFile> => {
+    const stream = content ? memoryStream(file, content) : await openPiece(file, how, split?.layout, options.encoding)
+    return await new TextFile(stream, options, ending).takeHead()
+  }
+  const layout = split?.layout ?? settled?.layout ?? (await heads.layoutOf(path, files, open))
   const { width, names, point, types, sample } = layout
   const rows = sample.map(({ fields }) => fields)
   const columns = settled
@@ -90,7 +90,13 @@ export async function* csvRecords(
     return role === 'numeric' || (role === 'label' && options.task === 'regression') ? cellKinds.number : cellKinds.text
   })
   const copies = new HeaderCopies(layout, kinds)
-  const isAlone = files.length === 1 && !settled
+  const isAlone = split?.isAlone ?? (files.length === 1 && !settled)
+  const startOf = async (file: TextFile): Promise<PartStart> => {
+    await using whole = pieceOf(split) && (await open(file.stream.path))
+    letters.sample((whole ?? file).head)
+    const start = isAlone ? layout : heads.startOf(whole ?? file, layout)
+    return file.stream.startsAtCut ? { ...start, skipLines: 0 } : start
+  }
   let parser: CellParser | undefined
   let quoteNote: Assumption | undefined
   let endNotes: readonly Assumption[] = []
@@ -98,19 +104,19 @@ export async function* csvRecords(
     for (const { file: name, before, context: own } of withProgress(files, context)) {
       await using file = await open(name, own)
       const { stream } = file
-      letters.sample(file.head)
-      const start: PartStart = isAlone ? layout : heads.startOf(file, layout)
+      const start = await startOf(file)
       if (!parser) {
         // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.
-        const contentBytes = stream.isPacked || !isAlone ? Number.POSITIVE_INFINITY : allBytes * (options.encoding === undefined ? 1.5 : 3)
-        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined, thread)
+        const contentBytes = stream.isPacked || files.length > 1 ? Infinity : stream.fileBytes * (options.encoding === undefined ? 1.5 : 3)
+        const fullRecords = split ? 0 : layout.skip
+        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? fullRecords : undefined, thread)
       }
-      parser.restart(layout)
+      parser.restart(layout, split?.line)
       const setKind = (column: number, kind: number): void => parser!.setKind(start.order?.[column] ?? column, kind)
       for (const [column, kind] of kinds.entries()) setKind(column, kind)
       const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
       const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
-      for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start)) {
+      for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start, split)) {
         quoteNote ??= strayQuoteNote({ ...same, ...block }, layout, columns)
         if (endNotes.length === 0) endNotes = file.assumed
         const end = copies.remove({ ...same, ...block })
@@ -126,12 +132,19 @@ export async function* csvRecords(
   }
 }
 
+/** Detects the layout of a table. @throws {DataError} if it has no records */
+export function csvLayout(path: string, files: readonly string[], options: CsvOptions): Promise<CsvLayout> {
+  const heads = new CsvHeads(options, new Letters(path, options.encoding !== undefined))
+  return heads.layoutOf(path, files, async (file) => new TextFile(await openByteStream(file), options).takeHead())
+}
+
 /** Passes one file through the parser. */
 async function* recordsOf(
   { stream, pieces, head, isWhole: isShort }: TextFile,
   parser: CellParser,
   width: number,
   { skipLines, order }: PartStart,
+  split: OpenSplit | undefined,
 ): AsyncGenerator<Pick<RecordBlock, 'first' | 'end' | 'at'> & { readonly doneBytes: number }> {
   const { path } = stream
   let isWhole = isShort
@@ -149,6 +162,7 @@ async function* recordsOf(
     const end = parser.next()
     const { numRecords, line } = parser
     if (end === 'open-quote') fault = openQuote(path, line)
+    if (end === 'open-quote' && stream.endsAtCut) split!.isMiscut = true
     if (end === 'long-record') fault = rowTooLong('csv', path, line)
     if (end === 'no-room') fault = tooLong(path, line)
     isDone = end === 'needs-bytes' && isWhole
@@ -168,6 +182,8 @@ async function* recordsOf(
     if (order) reorder(parser.block.words, at, numRecords - first, order)
     yield { first, end: numRecords, at, doneBytes }
   }
+  if (split) split.lines = parser.line - (split.line ?? 1)
+  if (stream.endsAtCut && parser.line <= skipLines) split!.isMiscut = true
 }
 
 /**

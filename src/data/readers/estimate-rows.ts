@@ -4,7 +4,7 @@ import type { CsvOptions } from './csv-options.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { startsWithRecord } from './json.ts'
 import { type NumpyOptions, numpyRows } from './numpy.ts'
-import { parquetRows } from './parquet.ts'
+import { parquetSize } from './parquet.ts'
 import { findReader } from './find-reader.ts'
 import type { ReadFileOptions } from './read-file.ts'
 
@@ -35,5 +35,5 @@ async function counterOf(reader: string, first: string, options: CsvOptions & Nu
     return async (file) => Math.max(0, (await estimateLines(file, true)) - (options.header === false ? 0 : 1))
   if (reader === 'libsvm' || (reader === 'json' && (await startsWithRecord(first)))) return estimateLines
   if (reader === 'numpy') return (file) => numpyRows(file, options)
-  return reader === 'parquet' ? parquetRows : undefined
+  return reader === 'parquet' ? async (file) => (await parquetSize(file)).rows : undefined
 }

@@ -3,11 +3,13 @@ import { readHead } from '../files/byte-stream.ts'
 import { faultAt } from '../files/file-fault.ts'
 import { refuseKnownKind } from '../files/file-kinds.ts'
 import { isFolder, partFiles } from '../files/part-files.ts'
-import { readers } from './index.ts'
+import { readerById, readers } from './index.ts'
 import type { Reader } from './reader.ts'
+import type { ReadContext } from '../read-context.ts'
 
 /** Finds the reader for a file or its first part, from the name and the first bytes. @throws {DataError} if the format is unknown */
-export async function findReader(path: string): Promise<Reader> {
+export async function findReader(path: string, { split }: ReadContext = {}): Promise<Reader> {
+  if (split) return readerById(split.reader)!
   const files = partFiles(path)
   if (!files) return isFolder(path) ? (readers.images as Reader) : await readerOfFile(path)
   // This skips empty parts by their content, because a compressed empty file is not 0 bytes long.

@@ -6,7 +6,7 @@ import { mostRowBytes } from '../../base/files/limits.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
 import { listed } from '../../base/text/fault-text.ts'
-import { memoryStream, openByteStream, readAll, readHead } from '../files/byte-stream.ts'
+import { memoryStream, readAll, readHead } from '../files/byte-stream.ts'
 import { totalBytes } from '../files/part-files.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { markedEncoding, textBytes } from '../files/text-bytes.ts'
@@ -18,6 +18,8 @@ import { partFault, Parts, withProgress } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 import { textLines } from './text-lines.ts'
+import { pieceOf } from './splits/file-split.ts'
+import { openPiece } from './splits/text-piece.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 /**
@@ -54,7 +56,7 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const { files, settled } = parts
   const keys: Keys = new Map(settled?.columns.names?.map((name) => [name, []]))
   const limit = options.rows ?? Number.POSITIVE_INFINITY
-  const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
+  const isLong = !context.split && totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
   const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
   const facts = () => {
     const what = `${basename(path)}, about ${grouped(rows ?? 0)} rows × ${keys.size}`
@@ -164,14 +166,18 @@ function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
 /** Parses line by line if the first line is a complete record. Otherwise parses the file as one document. */
 export async function* recordsOf(path: string, context: ReadContext, wanted?: Wanted): AsyncGenerator<Records> {
   const isLines = await startsWithRecord(path)
+  const { split } = context
+  // A document cannot be cut, so its first piece has all records.
+  if (!isLines && pieceOf(split)?.start) return
   const whole: string[] = []
   let records: unknown[] = []
   let line = 1
   const mostBytes = Math.min(mostTextBytes, Math.floor(getHeapStatistics().heap_size_limit / 8))
   const limit = { mostBytes, copies: 8, mend: "save it as JSON Lines, in pandas with to_json(orient='records', lines=True)" }
-  const stream = isLines ? await openByteStream(path, context) : memoryStream(path, await readAll(path, limit, context))
+  const stream = isLines ? await openPiece(path, context) : memoryStream(path, await readAll(path, limit, context))
   const bytes = textBytes(stream, path, 'json')
-  for await (const { first, lines } of textLines(bytes, path, isLines ? mostRowBytes : mostTextBytes)) {
+  for await (const { first, lines } of textLines(bytes, path, isLines ? mostRowBytes : mostTextBytes, split?.line)) {
+    if (split) split.lines += lines.length
     if (!isLines) {
       whole.push(lines.join('\n'))
       continue

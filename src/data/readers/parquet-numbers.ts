@@ -61,6 +61,8 @@ export class ParquetNumbers {
   #ahead: U8
   /** Number of unread values in the current page. */
   #left = 0
+  /** Number of values that are still to be passed over. */
+  #unwanted = 0
 
   /** The address space that a column needs, in bytes. */
   static sizeBytes(chunks: readonly ColumnMetaData[]): number {
@@ -85,8 +87,9 @@ export class ParquetNumbers {
     return packed <= this.#packed.length && unpacked + slackBytes <= this.#page.length
   }
 
-  /** Continues with the column chunk of the next row group. */
-  load(file: FileBytes, chunk: ColumnMetaData): void {
+  /** Continues with the column chunk of the next row group, from its value `first` on. */
+  load(file: FileBytes, chunk: ColumnMetaData, first = 0): void {
+    this.#unwanted = first
     this.#file = file
     this.#codec = chunk.codec
     this.#next = startOf(chunk)
@@ -101,10 +104,11 @@ export class ParquetNumbers {
     for (let done = 0; done < count; ) {
       while (this.#left === 0) await this.#nextPage()
       requirePage(this.#left > 0)
-      const part = Math.min(count - done, this.#left)
+      const part = Math.min(count - done, this.#left, this.#unwanted || count)
       requirePage(this.#pages.read(cells, at + done, part))
       this.#left -= part
-      done += part
+      if (this.#unwanted > 0) this.#unwanted -= part
+      else done += part
     }
   }
 
@@ -142,6 +146,11 @@ export class ParquetNumbers {
     if (!header) return await this.#readAhead(16 * this.#ahead.length)
     const { uncompressed_page_size: size, compressed_page_size: packedSize, data_page_header: first, data_page_header_v2: second } = header
     requirePage(packedSize >= 0 && this.#next + packedSize <= this.#end)
+    const numValues = (first ?? second)?.num_values ?? 0
+    if (numValues > 0 && numValues <= this.#unwanted) {
+      this.#unwanted -= numValues
+      return this.#skip(packedSize)
+    }
     if (this.#ahead.length < packedSize) await this.#readAhead(packedSize + headerBytes)
     const packed = this.#ahead.subarray(0, packedSize)
     this.#skip(packedSize)

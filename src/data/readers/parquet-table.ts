@@ -22,6 +22,8 @@ import { textOfBytes } from '../files/text-bytes.ts'
 import type { ColumnBlock, Wanted } from './column-table.ts'
 import { largest, pageType, ParquetNumbers } from './parquet-numbers.ts'
 import { checkedPages, startOf } from './parquet-pages.ts'
+import type { RowRange } from '../rows/row-numbers.ts'
+import type { FilePiece } from './splits/file-split.ts'
 
 /** Number of values to read at once, per column and in total. A usual page has 20,000 values, and is decoded while it is in the cache. */
 const columnValues = 20_000
@@ -132,7 +134,7 @@ export class ParquetTable {
   }
 
   static async open(file: FileBytes): Promise<ParquetTable> {
-    const metadata = await parquetMetadataAsync(file, { geoparquet: false })
+    const metadata = await parquetMetadataAsync(file, { geoparquet: false, initialFetchSize: 2 ** 13 })
     const names = parquetSchema(metadata).children.map(({ element }) => element.name)
     const counts = metadata.row_groups.map(({ num_rows: rows }) => Number(rows))
     if (!counts.every(kinds.wholeNumber.fits) || !names.every(kinds.text.fits)) throw new Error('a damaged footer')
@@ -165,22 +167,42 @@ export class ParquetTable {
     return type.endsWith('BYTE_ARRAY') && !isLongInteger && /^(UTF8|STRING|ENUM|UUID|)$/.test(converted ?? logical?.type ?? '')
   }
 
+  /** The rows of a piece. A row group is cut only if it is longer than a share. */
+  rowsOf(piece: FilePiece | undefined): RowRange {
+    if (!piece) return { start: 0, end: this.rows }
+    const cutAt = (share: number): number => {
+      const row = Math.floor((this.rows * share) / piece.shares)
+      let first = 0
+      for (const group of this.#metadata.row_groups) {
+        const rows = Number(group.num_rows)
+        if (row < first + rows) return rows * piece.shares > this.rows ? row : first + rows * Math.round((row - first) / rows)
+        first += rows
+      }
+      return row
+    }
+    return { start: cutAt(piece.start), end: cutAt(piece.end) }
+  }
+
   /** Yields the rows of the named columns: as cells if a kernel reads them, else as values. @param check - Called regularly; throws to stop */
   async *blocks(
     names: readonly string[],
     wanted: Wanted,
     buffers: ParquetBuffers,
     check: () => void,
+    range = this.rowsOf(undefined),
   ): AsyncGenerator<Omit<ColumnBlock, 'path'>> {
     const columns = names.map((name) => this.#columns.find((column) => column.name === name)!)
     const blockRows = Math.max(2048, Math.min(columnValues, Math.floor(blockValues / names.length)))
     const { cells, numbers, texts } = buffers.decodersFor(columns, blockRows)
-    let first = 0
+    let next = 0
     for (const [g, group] of this.#metadata.row_groups.entries()) {
-      const rows = Number(group.num_rows)
-      for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g])
+      const first = next
+      next += Number(group.num_rows)
+      const [before, rows] = [Math.max(0, range.start - first), Math.min(next, range.end) - first]
+      if (before >= rows) continue
+      for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g], before)
       texts?.makeRoom([...cells.pooled!].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
-      for (let start = 0, end = 0; start < rows; start = end) {
+      for (let start = before, end = 0; start < rows; start = end) {
         check()
         if (wanted.skip >= rows - start) {
           yield { columns: columns.map(() => []), rows: rows - start, line: first + start + 1 }
@@ -201,7 +223,6 @@ export class ParquetTable {
           yield { cells, texts, columns: slices, rows: count, line: first + start + from + 1 }
         }
       }
-      first += rows
     }
   }
 

@@ -11,6 +11,7 @@ import { indexNames, indexNote } from './pandas-index.ts'
 import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
+import { pieceOf } from './splits/file-split.ts'
 
 /** Reads Apache Parquet, in every encoding and compression, one row group after the other. The index of a pandas frame is left out. */
 export const parquet: Reader<TableOptions> = {
@@ -23,12 +24,14 @@ export const parquet: Reader<TableOptions> = {
   read: readParquet,
 }
 
-/** The number of rows in the footer of a file. */
-export async function parquetRows(path: string): Promise<number> {
+/** The number of rows and of values in the footer of a file. */
+export async function parquetSize(path: string): Promise<{ readonly rows: number; readonly values: number }> {
   await using file = await openFileBytes(path)
   try {
     const { parquetMetadataAsync } = await import('hyparquet')
-    return Number((await parquetMetadataAsync(file, { geoparquet: false })).num_rows)
+    const { row_groups: groups } = await parquetMetadataAsync(file, { geoparquet: false, initialFetchSize: 2 ** 13 })
+    const rows = groups.reduce((sum, group) => sum + Number(group.num_rows), 0)
+    return { rows, values: rows * (groups[0]?.columns.length ?? 0) }
   } catch (error) {
     throw unreadable(path, error)
   }
@@ -59,8 +62,9 @@ async function readParquet(
       const table = await ParquetTable.open(file)
       const index = indexNames(table.note('pandas'), options)
       const names = table.names.filter((name) => !index.includes(name))
+      const range = table.rowsOf(pieceOf(context.split))
       return {
-        rows: table.rows,
+        rows: range.end - range.start,
         width: names.length,
         names,
         days: names.map((name) => table.dayOrder(name)),
@@ -70,7 +74,7 @@ async function readParquet(
           const ordered = order.map((place) => names[place])
           try {
             const rowBytes = totalBytes([part]) / table.rows
-            for await (const block of table.blocks(ordered, wanted, buffers, check)) {
+            for await (const block of table.blocks(ordered, wanted, buffers, check, range)) {
               yield block
               done += block.rows * rowBytes
               context.onProgress?.({ ...progress, done: Math.round(done) })

@@ -21,6 +21,7 @@ import { type SelectingOptions, type TableOptions, withTargetAs } from './table-
 import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
+import { filesOf } from './splits/file-split.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -51,7 +52,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
     return changeDataset(await readFile(copy.path, ofFile, context), { source: undefined })
   }
   const { reader: id, ...rest } = ofFile as { reader?: string } & ReadOptions
-  const reader = id === undefined ? await findReader(path) : readerById(id)
+  const reader = id === undefined ? await findReader(path, context) : readerById(id)
   if (!reader)
     throw new ConfigError(
       faultText(`data: unknown reader '${id}'`, `one of ${Object.keys(readers).join(', ')}`, `'${id}'`, 'correct the option reader'),
@@ -76,7 +77,7 @@ export function readLibsvm(path: string, options?: LibsvmOptions & ReadContext, 
 
 /** Reads a local table as a model needs it. The dataset has no source, because the options of `inner` cannot be saved. */
 export async function readNeeded(path: string, options: CsvOptions, inner: SelectingOptions, context: ReadContext = {}): Promise<Dataset> {
-  return changeDataset(await readWith(await findReader(path), path, options, context, inner), { source: undefined })
+  return changeDataset(await readWith(await findReader(path, context), path, options, context, inner), { source: undefined })
 }
 
 async function readWith<O extends ReadOptions>(
@@ -97,7 +98,7 @@ async function readWith<O extends ReadOptions>(
   }
   requireOptions(reader.id, options, reader.options)
   checkOptions(reader.id, options)
-  const files = reader.id === 'images' ? undefined : await currentParts(path)
+  const files = reader.id === 'images' ? undefined : (filesOf(context.split) ?? (await currentParts(path)))
   const read = async (more?: object) => {
     const parts = files && new Parts(files)
     return {

@@ -5,7 +5,7 @@ import { isMarker } from './mixed-column.ts'
 import { queryTypes } from './source-types.ts'
 
 /** The notes and the last rows must be within this many bytes of the end. */
-const tailBytes = 8192
+export const tailBytes = 8192
 
 /** A comma before a space is punctuation. */
 const cellsOf = (line: string): string[] =>

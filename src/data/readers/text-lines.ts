@@ -13,7 +13,12 @@ export interface LineBlock {
  * may end with LF or CR LF. A byte-order mark is dropped.
  * @throws {DataError} if the bytes are not UTF-8, or a line is too long
  */
-export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string, mostBytes = mostRowBytes): AsyncGenerator<LineBlock> {
+export async function* textLines(
+  bytes: AsyncIterable<Uint8Array>,
+  path: string,
+  mostBytes = mostRowBytes,
+  firstLine = 1,
+): AsyncGenerator<LineBlock> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   const decode = (piece?: Uint8Array): string => {
     try {
@@ -27,7 +32,7 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string,
     }
   }
   let rest = ''
-  let first = 1
+  let first = firstLine
   for await (const piece of bytes) {
     const lines = decode(piece).split('\n')
     if (rest.length + lines[0].length > mostBytes) throw rowTooLong('data', path, first, mostBytes)
