@@ -27,6 +27,8 @@ const inner = [
   'fabric/mpi/resident.js',
   'fabric/mpi/resting-worlds.js',
   'run/launch/host-pool.js',
+  'run/launch/start-workers.js',
+  'data/splits/over-splits.js',
   'systems/recovery.js',
   'nn/graph/ops/table.js',
   'base/kernels/load.js',
@@ -59,6 +61,7 @@ const programs = {
   cli: ['cli/program.js'],
   api: ['index.js'],
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
+  supervisor: ['run/tasks/supervisor-thread.js'],
   lifeline: ['fabric/mpi/lifeline-thread.js'],
 }
 

@@ -5,8 +5,9 @@
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { sortByKey } from '../rows/order.ts'
-import { countOf, partOf, type RowNumbers, type RowRange } from '../rows/row-numbers.ts'
+import { countOf, partOf, type RowNumbers, type RowRange, spanOf } from '../rows/row-numbers.ts'
 import { copySparse, denseBlocks, sparseOf, type SparseRows, takeSparse, withoutZeros } from '../sparse.ts'
+import { holderOf } from '../splits/holders.ts'
 import { cutRange, emptyArray, lazyOf, type LazyRows, requireLoadable, rowLength } from './lazy-tensor.ts'
 
 /** All rows of a tensor. A tensor in memory is one block. `first` is the number of the first row of a block. */
@@ -41,6 +42,8 @@ export function copyTensor(tensor: Tensor, numbers: RowNumbers, into: NumericArr
 
 /** {@link copyTensor} for the rows behind a lazy tensor. Reads each block at most once, regardless of the order of `numbers`. */
 export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray, first = 0): void {
+  const picked = first === 0 && pickedByWorkers(lazy, numbers)
+  if (picked) return copyTensor(picked.rows, picked.numbers, into)
   const width = rowLength(lazy)
   const { rising, places } = numbers instanceof Int32Array ? sorted(numbers) : { rising: numbers, places: undefined }
   let from = 0
@@ -53,6 +56,19 @@ export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray
     for (let i = 0; places && i < count; i++) into.set(rows.subarray(i * width, (i + 1) * width), places[from + i] * width)
     from += count
   }
+}
+
+/** Lets the workers of a tensor collect scattered rows, if that is worth a round. @returns these rows, and their order */
+function pickedByWorkers({ recipe, blockRows }: LazyRows, numbers: RowNumbers): { rows: Tensor; numbers: RowNumbers } | undefined {
+  const { pick, workers } = holderOf(recipe) ?? {}
+  if (!pick || !(numbers instanceof Int32Array) || numbers.length === 0) return undefined
+  const span = countOf(spanOf(numbers))
+  const [areFew, areFar] = [8 * numbers.length < span, span > 32 * blockRows]
+  if (!(workers?.isLocal ? areFew && areFar : areFew || areFar)) return undefined
+  const { rising, places } = sorted(numbers)
+  const order = new Int32Array(numbers.length)
+  for (let at = 0; at < order.length; at++) order[places?.[at] ?? at] = at
+  return { rows: pick(recipe!, rising), numbers: order }
 }
 
 /** Cuts ascending row numbers into pieces that each span at most `blockRows` consecutive rows. */
@@ -110,6 +126,8 @@ export function valueReader(tensor: Tensor): (row: number, column: number) => nu
 export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers, first = 0): Generator<SparseRows> {
   const thin = (block: Dataset['features']): SparseRows => sparseOf(block) ?? withoutZeros(block)
   const lazy = lazyOf(features)
+  const picked = lazy && first === 0 && pickedByWorkers(lazy, numbers)
+  if (picked) return yield* sparseBlocks(picked.rows as Dataset['features'], picked.numbers)
   if (lazy && !(numbers instanceof Int32Array && sorted(numbers).places)) {
     for (const { span, some } of piecesOf(numbers, lazy.blockRows)) {
       const block = thin(lazy.read(span.start - first, span.end - first) as Dataset['features'])

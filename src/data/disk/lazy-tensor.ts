@@ -42,7 +42,7 @@ export const blockBytes = 2 ** 18
 export function lazyTensor<T extends Tensor = Dataset['features']>(rows: LazyRows): T {
   let whole: Tensor | undefined
   const loaded = (): Tensor => {
-    whole ??= loadAll(rows)
+    whole ??= loadAll(lazyRows.get(tensor) ?? rows)
     // The caller may now change the values, so they are the only valid copy.
     lazyRows.delete(tensor)
     return whole
@@ -64,6 +64,11 @@ export function lazyTensor<T extends Tensor = Dataset['features']>(rows: LazyRow
 /** The rows behind a lazy tensor; undefined for a tensor in memory. */
 export function lazyOf(tensor: TensorType | undefined): LazyRows | undefined {
   return tensor && lazyRows.get(tensor)
+}
+
+/** Gives a lazy tensor another way to the same rows. */
+export function replaceLazy(tensor: TensorType, rows: LazyRows): void {
+  if (lazyRows.has(tensor)) lazyRows.set(tensor, rows)
 }
 
 /**

@@ -1,10 +1,11 @@
 import type { Dataset, DatasetParts, DatasetSource, Tensor } from '../dataset.ts'
+import type { KeptRecipe } from '../splits/kept-split.ts'
 import type { ScratchRef } from './scratch-file.ts'
 import type { ViewRecipe } from '../rows/views.ts'
 
 /** Describes how a lazy tensor gets its rows, so that a worker can get its own rows in the same way. Plain data. */
 export type Recipe = Pick<Tensor, 'dtype' | 'shape'> &
-  (StoredRecipe | FirstRecipe | SubsetRecipe | PreparedRecipe | SparseRecipe | ViewRecipe)
+  (StoredRecipe | KeptRecipe | FirstRecipe | SubsetRecipe | PreparedRecipe | SparseRecipe | ViewRecipe)
 
 /** Facts about the whole dataset, which ensure that all ranges are read in the same way. */
 export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dates'> {

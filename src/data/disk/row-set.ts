@@ -12,6 +12,7 @@ const indexWords = 8
 const shortRowBytes = 1024
 /** Memory for that kernel: a block, its selected rows, and their bits. */
 let room: U8 | undefined
+const indexed = new WeakMap<Uint32Array, RowSet>()
 
 /** A subset of the rows of a dataset in their original order, stored as one bit per row. */
 export class RowSet {
@@ -30,6 +31,12 @@ export class RowSet {
       for (let word = bits[at] | 0; word !== 0; word &= word - 1) size++
     }
     this.size = size
+  }
+
+  /** The set of a recipe. Every split of a pass needs it, so its index is built once. */
+  static withBits(bits: Uint32Array): RowSet {
+    if (!indexed.has(bits)) indexed.set(bits, new RowSet(bits))
+    return indexed.get(bits)!
   }
 
   /** Makes a set of the listed rows of a dataset with `rows` rows. Returns undefined unless the numbers are strictly ascending. */

@@ -2,7 +2,7 @@
  * Temporary files for rows that are not kept in memory. A scratch file is unlinked as soon as it is open, so the system frees it
  * when the process ends, even after `kill -9`.
  */
-import { closeSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
+import { closeSync, ftruncateSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemoryError } from '../../base/errors.ts'
@@ -72,6 +72,16 @@ export class ScratchFile {
       throw writeFault(error)
     }
     this.#sizeBytes = Math.max(this.#sizeBytes, position + values.byteLength)
+  }
+
+  /** The number of bytes that this thread has written. */
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  truncate(sizeBytes: number): void {
+    ftruncateSync(this.ref.fd, sizeBytes)
+    this.#sizeBytes = sizeBytes
   }
 
   /** Fills `into` with the bytes from `position` on. */

@@ -3,6 +3,7 @@ import { cutRange, denseBytes, lazyOf, type TensorType } from '../disk/lazy-tens
 import type { Recipe } from '../disk/recipe.ts'
 import { RowSet } from '../disk/row-set.ts'
 import { mostBytesInMemory } from '../disk/row-writer.ts'
+import { keptStarts } from './kept-rows.ts'
 
 /** A split has at least this many rows, unless its file is cut elsewhere. */
 const fewestRows = 1024
@@ -17,15 +18,18 @@ export function splitStarts(tensor: Tensor): number[] {
   return lazy.recipe ? startsOf(lazy.recipe) : evenStarts(lazy)
 }
 
-function startsOf(recipe: Recipe): number[] {
+/** {@link splitStarts} of a recipe. */
+export function startsOf(recipe: Recipe): number[] {
   switch (recipe.kind) {
     case 'stored':
     case 'sparse':
       return evenStarts(recipe)
+    case 'kept':
+      return [...keptStarts(recipe)]
     case 'first':
       return startsOf(recipe.of).map((start) => Math.min(start, recipe.shape[0]))
     case 'subset': {
-      const rows = new RowSet(recipe.bits)
+      const rows = RowSet.withBits(recipe.bits)
       return startsOf(recipe.of).map((start) => rows.countBefore(start))
     }
     case 'view':

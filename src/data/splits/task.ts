@@ -10,6 +10,8 @@ export interface Task<Input, Result> {
   start(input: Input): Result
 }
 
+export type TaskAddress = Pick<Task<unknown, unknown>, 'module' | 'name'>
+
 /** A task that needs no dataset, such as reading a part of a file. */
 export type ItemTask<Input, Item, Result> = Task<Input, Eventually<(item: Item) => Eventually<Result>>>
 
@@ -46,4 +48,10 @@ export interface TaskWorkers extends AsyncDisposable {
     items: Iterable<Item>,
     options?: TaskOptions,
   ): Iterable<Result>
+  /** Keeps idle workers from ending, because they have the rows of this batch. */
+  hold(batch: string): void
+  /** Closes the workers' files of a batch. */
+  free(batch: string): void
+  /** The size of all results so far, and the processor time of the workers. The calling thread counts neither. */
+  usage(): { readonly receivedBytes: number; readonly cpuSeconds: number }
 }

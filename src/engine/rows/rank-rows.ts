@@ -18,7 +18,7 @@ import { Segment } from '../../base/memory/segment.ts'
 import type { PlacedRows } from './batch-source.ts'
 import { dereference, heldHere } from './data-reference.ts'
 import { numbersIn, type RowBlock, rowBytesOf, type RowPlan } from './row-plan.ts'
-import { RecipeFollower } from './follow-recipe.ts'
+import { RecipeFollower } from '../../data/splits/follow-recipe.ts'
 import { layOutProcess, layOutRows, type PlacedSet, type ProcessNeeds } from './row-layout.ts'
 import { type RowFiles, RowWindow } from './row-window.ts'
 

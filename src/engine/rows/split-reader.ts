@@ -11,7 +11,8 @@ import { countOf, numberAt, type RowNumbers, type RowRange, spanOf } from '../..
 import { joinSparse, sparseFeatures, sparseOf } from '../../data/sparse.ts'
 import type { JobRows } from '../job/job.ts'
 import type { PlacedRows } from './batch-source.ts'
-import { RecipeFollower } from './follow-recipe.ts'
+import { RecipeFollower } from '../../data/splits/follow-recipe.ts'
+import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
 
 export type ReadSplit = (numbers: RowNumbers, only?: 'targets') => PlacedRows
 
@@ -31,7 +32,7 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
   let features = loaded.sparse ? sparseFeatures(loaded.sparse, width, plan.name) : dense
   let target = { dtype: plan.targetDtype ?? 'int32', shape: [rows, targetWidth], values: loaded.targets }
   if (data.by === 'recipe') {
-    const follower = new RecipeFollower('on demand')
+    const follower = new RecipeFollower({ askNow: (question) => askBlocking(question)() })
     features = lazyTensor(await follower.follow(data.features, { start: 0, end: rows }))
     if (data.target) target = lazyTensor<typeof target>(await follower.follow(data.target, { start: 0, end: rows }))
   }

@@ -22,7 +22,15 @@ export interface MpirunOptions extends MpirunFlags {
 function spawnMpirun(options: MpirunOptions): ChildProcess {
   const entry = fileURLToPath(new URL('./process-entry.js', import.meta.url))
   const { extraArgs, moduleUrl, lifeline } = options
-  const env = { ...process.env, TUTTI_MPI_NODE: process.execPath, TUTTI_MPI_ENTRY: entry, TUTTI_MPI_LIFELINE: JSON.stringify(lifeline) }
+  // Task workers stay during a training, and Slurm would let the second mpirun wait for their resources.
+  const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
+  const env = {
+    ...overlap,
+    ...process.env,
+    TUTTI_MPI_NODE: process.execPath,
+    TUTTI_MPI_ENTRY: entry,
+    TUTTI_MPI_LIFELINE: JSON.stringify(lifeline),
+  }
   const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs), ...extraArgs]
   const set = (parameter: string, seconds: number): void => {
     if (flags.includes(parameter)) flags[flags.indexOf(parameter) + 1] = String(seconds)

@@ -1,0 +1,30 @@
+/** Finds the workers of a tensor through its recipe. A recipe is plain data, so only the driver's own objects have a holder. */
+import type { Dataset, Tensor } from '../dataset.ts'
+import { lazyOf } from '../disk/lazy-tensor.ts'
+import type { Recipe } from '../disk/recipe.ts'
+import type { TaskWorkers } from './task.ts'
+
+export interface Holder {
+  readonly workers: TaskWorkers
+  /** Fetches rows with ascending numbers in one round. Undefined if the driver has the rows itself. */
+  readonly pick?: ((recipe: Recipe, rising: Int32Array) => Tensor) | undefined
+}
+
+const holders = new WeakMap<object, Holder>()
+
+/** The batch or the scratch file from which the rows of a recipe come. */
+export function sourceOf(recipe: Recipe): object {
+  if ('of' in recipe && recipe.of) return sourceOf(recipe.of)
+  if (recipe.kind === 'kept') return recipe.splits[0]?.batch ?? recipe
+  return recipe.kind === 'stored' ? recipe.file : recipe
+}
+
+export function setHolder(source: object, holder: Holder): void {
+  holders.set(source, holder)
+}
+
+export const holderOf = (recipe: Recipe | undefined): Holder | undefined => recipe && holders.get(sourceOf(recipe))
+
+/** The workers on which passes over a dataset run. */
+export const workersOfRows = ({ features }: Pick<Dataset, 'features'>): TaskWorkers | undefined =>
+  holderOf(lazyOf(features)?.recipe)?.workers

@@ -1,0 +1,104 @@
+import { existsSync } from 'node:fs'
+import { availableCores, machineMemory } from '../../base/memory/machine.ts'
+import { givenEnvironment } from '../../base/memory/native-environment.ts'
+import { present } from '../../base/present.ts'
+import { callingThread } from '../../data/splits/calling-thread.ts'
+import type { TaskWorkers } from '../../data/splits/task.ts'
+import { fabricNames, usesMpi } from '../../fabric/launch.ts'
+import { numberOfHosts } from '../../fabric/mpi/host-list.ts'
+import { namedSlots } from '../../fabric/mpi/named-hosts.ts'
+import { startedByMpi } from '../../fabric/mpi/resident.ts'
+import { letIdleThreadsSleep } from '../../nn/runtime/onednn/library.ts'
+import { sendNoTelemetry } from '../../nn/runtime/ort-library.ts'
+import type { SpreadOptions } from '../options/spec.ts'
+import { Call } from '../tasks/call.ts'
+import type { Settings } from '../tasks/messages.ts'
+import { awaitedResults, blockingResults } from '../tasks/run-call.ts'
+import { Scheduler } from '../tasks/scheduler.ts'
+import { givenWorkers, memoryOf, spreadOf } from './spread.ts'
+
+/** The memory that allows one more thread. A thread with its split takes about half of it, and training needs the rest. */
+const bytesPerThread = 2 ** 28
+const mostThreads = 128
+
+interface Shared {
+  readonly scheduler: Scheduler
+  readonly users: Set<symbol>
+}
+
+const bySettings = new Map<string, Shared>()
+
+/**
+ * Starts task workers in the background. Callers with equal options share them. Without a number of workers, each core or slot gets one.
+ * @throws {ConfigError} if an option is invalid
+ */
+export function startWorkers(options: SpreadOptions = {}): TaskWorkers {
+  const { settings, isLocal } = settingsOf(options)
+  const isAlone = settings.fabric === 'virtual' || (settings.fabric === 'threads' && settings.workers! <= 1)
+  // Threads cannot start from the sources or from a bundle.
+  if (isAlone || !existsSync(new URL('../tasks/supervisor-thread.js', import.meta.url))) return callingThread
+  // Change the environment first, because that is not safe while a starting thread reads it.
+  sendNoTelemetry()
+  letIdleThreadsSleep()
+  const key = JSON.stringify([settings, process.cwd(), givenEnvironment()])
+  const shared = bySettings.get(key) ?? { scheduler: new Scheduler(settings), users: new Set() }
+  bySettings.set(key, shared)
+  shared.scheduler.start()
+  return workersOn(shared, isLocal, usesMpi(settings.fabric))
+}
+
+function settingsOf(options: SpreadOptions): { readonly settings: Settings; readonly isLocal: boolean } {
+  const { threadsPerProcess, hostsFrom, minWorkers, restarts, mpirunArgs, timeoutMs } = options
+  const hosts = options.hosts?.length ? options.hosts : undefined
+  const given = givenWorkers(options)
+  // The number of slots may not be divisible into equal processes.
+  const fabric = options.fabric === 'hybrid' && (given ?? threadsPerProcess) === undefined ? 'mpi' : (options.fabric ?? 'threads')
+  const placed = { fabric, ...present({ threadsPerProcess, hosts, mpirunArgs, timeoutMs }) }
+  const workers = given ?? numberOfSlots(placed)
+  // With `hostsFrom`, the slots are not known yet.
+  const { isLocal } = spreadOf(
+    { ...(hostsFrom ? { fabric } : placed), workers: hostsFrom ? 1 : workers },
+    { id: 'workers', fabrics: fabricNames },
+  )
+  // The processes that the user's mpirun has started run one job at a time, and training needs them.
+  if (usesMpi(fabric) && !startedByMpi()) {
+    const elastic = present({ workers: hostsFrom ? given : workers, hostsFrom, minWorkers, restarts })
+    return { settings: { ...placed, ...elastic }, isLocal: isLocal && hostsFrom === undefined }
+  }
+  const fitting = Math.floor((memoryOf(options) ?? machineMemory().totalBytes) / bytesPerThread)
+  const threads = Math.min(workers, fitting, usesMpi(fabric) ? availableCores() : mostThreads)
+  return { settings: { fabric: fabric === 'virtual' ? fabric : 'threads', workers: threads, ...present({ restarts }) }, isLocal: true }
+}
+
+function numberOfSlots({ fabric, hosts, mpirunArgs = [], threadsPerProcess = 1 }: SpreadOptions): number {
+  const cores = Math.min(mostThreads, availableCores())
+  const allocated = Number(process.env['SLURM_NTASKS'] ?? numberOfHosts(hosts))
+  const named = usesMpi(fabric) ? namedSlots(hosts, mpirunArgs, hosts ? cores * hosts.length : allocated) : []
+  const numProcesses = (slots: number): number => Math.max(1, Math.floor(slots / threadsPerProcess))
+  return threadsPerProcess * (named.reduce((sum, { slots }) => sum + numProcesses(Number(slots)), 0) || numProcesses(cores))
+}
+
+function workersOn({ scheduler, users }: Shared, isLocal: boolean, hasProcesses: boolean): TaskWorkers {
+  const [user, before] = [Symbol(), { ...scheduler.usage }]
+  users.add(user)
+  return {
+    isLocal,
+    get count() {
+      return scheduler.count
+    },
+    run: (task, input, items, { signal, places } = {}) =>
+      awaitedResults(scheduler, new Call(task, input, Array.isArray(items), places), items, signal) as AsyncIterable<never>,
+    runBlocking: (task, input, items, { signal, places } = {}) =>
+      blockingResults(scheduler, new Call(task, input, Array.isArray(items), places), items, signal) as Iterable<never>,
+    hold: (batch) => scheduler.hold(batch),
+    free: (batch) => scheduler.free(batch),
+    usage: () => ({
+      receivedBytes: scheduler.usage.receivedBytes - before.receivedBytes,
+      cpuSeconds: scheduler.usage.cpuSeconds - before.cpuSeconds,
+    }),
+    async [Symbol.asyncDispose]() {
+      // Threads without rows stay for a few seconds, because the next call may need them.
+      if (users.delete(user) && users.size === 0 && (hasProcesses || scheduler.holdsRows)) await scheduler.stop()
+    },
+  }
+}

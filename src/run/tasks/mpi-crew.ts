@@ -1,0 +1,96 @@
+import { MessageChannel, type MessagePort } from 'node:worker_threads'
+import { errorFromJSON } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import type { LaunchResult } from '../../fabric/launch.ts'
+import { launch } from '../../fabric/launchers/index.ts'
+import { HostPool, type Placement } from '../launch/host-pool.ts'
+import { spreadOf } from '../launch/spread.ts'
+import { type Crew, type FromWorker, type SupervisorData, sendUp, type ToWorker } from './messages.ts'
+
+/** Task workers under one mpirun. MPI ends all of them if one is lost, and the next start uses the hosts that still respond. */
+export class MpiCrew implements Crew {
+  readonly #data: SupervisorData
+  readonly #hosts: HostPool
+  readonly #stop = new AbortController()
+  #launched: Promise<void> | undefined
+  #loss: LaunchResult<unknown>['loss']
+  #numStarted = 0
+
+  constructor(data: SupervisorData) {
+    this.#data = data
+    this.#hosts = new HostPool({ minWorkers: 1, ...data.settings })
+  }
+
+  start(): Promise<void> {
+    this.#launched = this.#place().then((placement) => this.#launch(placement))
+    return this.#launched
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    this.#hosts.close()
+    await this.#launched?.catch(() => {})
+  }
+
+  async #place(): Promise<Placement | undefined> {
+    const { hostsFrom, minWorkers } = this.#data.settings
+    if (this.#numStarted === 0 && (hostsFrom ?? minWorkers) === undefined) return undefined
+    const [placement] = await this.#hosts.next({
+      lostHosts: this.#loss?.hosts,
+      silentHosts: this.#loss?.silentHosts,
+      signal: this.#stop.signal,
+      onWaiting: ({ message }) => sendUp(this.#data, { type: 'warning', text: message }),
+    })
+    return placement
+  }
+
+  async #launch(placement: Placement | undefined): Promise<void> {
+    const settings = { ...this.#data.settings, ...placement }
+    const { fabric = 'mpi', hosts, mpirunArgs, timeoutMs, restarts } = settings
+    const { workers, threadsPerProcess } = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
+    const firstId = this.#numStarted
+    const relays = Array.from({ length: workers }, () => new Relay(this.#numStarted++))
+    sendUp(this.#data, { type: 'started', workers: relays.map(({ id, farPort }) => ({ id, port: farPort })) })
+    const { error, loss } = await launch({
+      ...{ fabric, workers, threadsPerProcess, ...present({ hosts, mpirunArgs, timeoutMs }) },
+      module: new URL('./task-rank.js', import.meta.url),
+      job: { firstId, isAlone: threadsPerProcess === 1 },
+      survives: restarts !== 0,
+      stopAtOnce: this.#stop.signal,
+      answerRank: (rank) => relays[rank as number]!.next(),
+      onEvent: (message, rank) => sendUp({ port: relays[rank]!.port, bell: this.#data.bell }, message as FromWorker),
+    })
+    if (!error || this.#stop.signal.aborted) return
+    // At the first start, a host that cannot be reached is more likely a wrong name.
+    if (!loss && !(firstId > 0 && error.code === 'TRANSPORT')) throw errorFromJSON(error)
+    this.#loss = loss
+    sendUp(this.#data, { type: 'lost', ids: relays.map(({ id }) => id), error })
+  }
+}
+
+/** Holds the messages for one worker until it asks for them. */
+class Relay {
+  readonly id: number
+  readonly port: MessagePort
+  readonly farPort: MessagePort
+  readonly #messages: ToWorker[] = []
+  #wake = (): void => {}
+
+  constructor(id: number) {
+    const { port1, port2 } = new MessageChannel()
+    this.id = id
+    this.farPort = port2
+    this.port = port1.on('message', (message: ToWorker) => {
+      this.#messages.push(message)
+      this.#wake()
+    })
+  }
+
+  async next(): Promise<ToWorker[]> {
+    if (this.#messages.length === 0)
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    return this.#messages.splice(0)
+  }
+}

@@ -1,0 +1,193 @@
+import { serialize } from 'node:v8'
+import type { MessagePort } from 'node:worker_threads'
+import { type ErrorJSON, errorFromJSON, errorToJSON } from '../../base/errors.ts'
+import { counted } from '../../base/text/format.ts'
+import { warn, warnOnce } from '../../base/warn.ts'
+import { answerAtOnce } from '../../data/splits/answer-worker.ts'
+import type { Call, OpenItem } from './call.ts'
+import type { FromSupervisor, FromWorker, Outcome, Settings, ToWorker } from './messages.ts'
+import { Supervisor } from './supervisor.ts'
+
+interface Member {
+  readonly port: MessagePort
+  /** The item that the worker runs, and perhaps its next one. */
+  readonly items: OpenItem[]
+  /** The calls whose input it has. */
+  readonly calls: Set<Call>
+  cpuSeconds: number
+}
+
+/** Without the option `restarts`, an item may lose this many workers. It is then probably the cause. */
+const mostLosses = 3
+/** Workers without calls and rows end after this time, in ms. */
+const restMs = 5000
+
+/** Gives the items of all open calls to the workers. It starts workers whenever some are missing and there is work. */
+export class Scheduler {
+  readonly usage = { receivedBytes: 0, cpuSeconds: 0 }
+  readonly #settings: Settings
+  readonly #members = new Map<number, Member>()
+  /** The open calls, with the functions that wake their callers. */
+  readonly #calls = new Map<Call, () => void>()
+  readonly #batches = new Set<string>()
+  #supervisor: Supervisor | undefined
+  /** A loss whose workers are not replaced yet. */
+  #loss: ErrorJSON | undefined
+  #numRestarts = 0
+  #rest: NodeJS.Timeout | undefined
+
+  constructor(settings: Settings) {
+    this.#settings = settings
+  }
+
+  get count(): number {
+    return this.#members.size || (this.#settings.workers ?? 1)
+  }
+
+  get holdsRows(): boolean {
+    return this.#batches.size > 0
+  }
+
+  start(): void {
+    this.#restLater()
+    if (this.#supervisor) return
+    this.#supervisor = new Supervisor(this.#settings, (message) => this.#fromSupervisor(message))
+    this.#supervisor.send('start')
+  }
+
+  /** Ends the workers, and fails the open calls. A later call starts new workers. */
+  async stop(error: ErrorJSON = { code: 'ABORT', message: 'the workers were stopped', details: {} }): Promise<void> {
+    const supervisor = this.#supervisor
+    for (const [call, wake] of this.#calls) {
+      call.fail(errorFromJSON(error))
+      wake()
+    }
+    for (const each of [this.#calls, this.#members, this.#batches]) each.clear()
+    this.#supervisor = this.#loss = undefined
+    this.#numRestarts = 0
+    await supervisor?.close()
+  }
+
+  /** Runs the items of a call until the result is disposed. */
+  open(call: Call, wake = (): void => {}): Disposable {
+    this.start()
+    this.#calls.set(call, wake)
+    return {
+      [Symbol.dispose]: () => {
+        this.#calls.delete(call)
+        for (const member of this.#members.values()) if (member.calls.delete(call)) send(member, { type: 'end', call: call.id })
+        this.#restLater()
+      },
+    }
+  }
+
+  hold(batch: string): void {
+    this.#batches.add(batch)
+  }
+
+  free(batch: string): void {
+    this.#batches.delete(batch)
+    for (const member of this.#members.values()) send(member, { type: 'free', batch })
+    this.#restLater()
+  }
+
+  /** Handles the messages of the workers while the event loop does not run. */
+  poll(timeoutMs: number): void {
+    this.#supervisor?.poll(timeoutMs)
+  }
+
+  /** Gives each worker an item, and then a second one, so that it need not wait for the driver. */
+  dispatch(): void {
+    if (this.#loss && this.#calls.size > 0) this.#restart(this.#loss)
+    const ids = [...this.#members.keys()]
+    for (const numItems of [0, 1]) {
+      for (const [id, member] of this.#members) {
+        for (const call of this.#calls.keys()) {
+          const item = member.items.length === numItems && call.itemFor(id, ids, numItems > 0)
+          if (item) assign(member, item)
+        }
+      }
+    }
+  }
+
+  #restLater(): void {
+    clearTimeout(this.#rest)
+    this.#rest = setTimeout(() => this.#calls.size + this.#batches.size === 0 && void this.stop(), restMs).unref()
+  }
+
+  #restart(loss: ErrorJSON): void {
+    const { restarts } = this.#settings
+    this.#loss = undefined
+    if (this.#numRestarts++ === restarts) {
+      void this.stop({ ...loss, message: `${loss.message}; the job has reached its limit of ${counted(restarts, 'restart')}` })
+      return
+    }
+    warn(`${loss.message}; other workers take over its rows`)
+    this.#supervisor?.send('start')
+  }
+
+  #fromSupervisor(message: FromSupervisor): void {
+    if (message.type === 'warning') warn(message.text)
+    else if (message.type === 'failed') void this.stop(message.error)
+    else if (message.type === 'lost') this.#lose(message.ids, message.error)
+    else for (const { id, port } of message.workers) this.#add(id, port)
+    this.dispatch()
+  }
+
+  #add(id: number, port: MessagePort): void {
+    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0 }
+    this.#members.set(id, member)
+    this.#supervisor?.listen(port, (message: FromWorker) => this.#fromWorker(member, message))
+  }
+
+  #lose(ids: readonly number[], error: ErrorJSON): void {
+    const lost = ids.flatMap((id) => this.#members.get(id) ?? [])
+    for (const id of ids) this.#members.delete(id)
+    for (const { port, items } of lost) {
+      this.#supervisor?.drop(port)
+      if (items[0] && ++items[0].losses === mostLosses && this.#settings.restarts === undefined) {
+        const message = `${error.message}; this happened ${mostLosses} times on the same rows (check the memory of the hosts, or use fewer workers)`
+        this.#settle(items.shift()!, { error: { ...error, message } })
+      }
+      for (const item of items) item.call.retry(item)
+    }
+    this.#loss = error
+  }
+
+  #fromWorker(member: Member, message: FromWorker): void {
+    if (message.type === 'warning') warnOnce(member.items[0]?.call ?? this, message.text)
+    else if (message.type === 'question') send(member, { type: 'answer', ...answerTo(message.question) })
+    else {
+      if ('bytes' in message) this.usage.receivedBytes += message.bytes.length
+      this.usage.cpuSeconds += message.cpuSeconds - member.cpuSeconds
+      member.cpuSeconds = message.cpuSeconds
+      this.#settle(member.items.shift()!, message)
+      this.dispatch()
+    }
+  }
+
+  #settle(item: OpenItem, outcome: Outcome): void {
+    item.call.settle(item, outcome)
+    this.#calls.get(item.call)?.()
+  }
+}
+
+function send({ port }: Member, message: ToWorker): void {
+  port.postMessage(message)
+}
+
+function assign(member: Member, item: OpenItem): void {
+  const { call } = item
+  if (!member.calls.has(call)) send(member, { type: 'begin', call: call.id, task: call.task, input: call.input })
+  member.calls.add(call)
+  member.items.push(item)
+  send(member, { type: 'item', call: call.id, item: item.bytes })
+}
+
+function answerTo(question: unknown): Outcome {
+  try {
+    return { bytes: serialize(answerAtOnce(question)) }
+  } catch (error) {
+    return { error: errorToJSON(error) }
+  }
+}

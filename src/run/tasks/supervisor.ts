@@ -1,0 +1,81 @@
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { beforeExitNow } from '../../base/before-exit.ts'
+import { errorToJSON } from '../../base/errors.ts'
+import { processState } from '../../base/memory/once-a-process.ts'
+import type { FromSupervisor, Settings, SupervisorData, ToSupervisor } from './messages.ts'
+
+/** Maximum time that the end of the program waits for the workers, in ms. */
+const leaveMs = 1000
+
+const sharedWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
+
+/** The caller's end of the supervisor thread, and of the ports of its workers. None of them keeps the program alive. */
+export class Supervisor {
+  readonly #bell = sharedWord()
+  readonly #hasStopped = sharedWord()
+  readonly #listeners = new Map<MessagePort, (message: never) => void>()
+  readonly #port: MessagePort
+  readonly #thread: Worker
+  readonly #exited: Promise<unknown>
+
+  constructor(settings: Settings, receive: (message: FromSupervisor) => void) {
+    const { port1, port2 } = new MessageChannel()
+    const workerData: SupervisorData = { settings, port: port2, bell: this.#bell, hasStopped: this.#hasStopped }
+    // Create the shared state of `onceAProcess` first, so that the new threads inherit it.
+    processState()
+    this.#thread = new Worker(new URL('./supervisor-thread.js', import.meta.url), { workerData, transferList: [port2], execArgv: [] })
+    this.#thread.on('error', (error) => receive({ type: 'failed', error: errorToJSON(error) })).unref()
+    this.#port = port1
+    this.listen(port1, receive)
+    const stopNow = (): void => {
+      this.send('stop')
+      Atomics.wait(this.#hasStopped, 0, 0, leaveMs)
+    }
+    const forget = settings.fabric === 'threads' ? undefined : beforeExitNow(stopNow)
+    process.setMaxListeners(process.getMaxListeners() && process.getMaxListeners() + 1).on('exit', stopNow)
+    this.#exited = new Promise((resolve) => this.#thread.on('exit', resolve)).then(() => {
+      forget?.()
+      process.off('exit', stopNow).setMaxListeners(Math.max(0, process.getMaxListeners() - 1))
+    })
+  }
+
+  send(command: ToSupervisor): void {
+    this.#port.postMessage(command)
+  }
+
+  listen(port: MessagePort, receive: (message: never) => void): void {
+    this.#listeners.set(port, receive)
+    port.on('message', (message) => this.#listeners.get(port)?.(message as never)).unref()
+  }
+
+  /** Delivers the last messages of a port, and closes it. */
+  drop(port: MessagePort): void {
+    this.#deliver(port)
+    this.#listeners.delete(port)
+    port.close()
+  }
+
+  /** Delivers all messages without the event loop. If there are none, it blocks until one arrives. */
+  poll(timeoutMs: number): void {
+    const rung = Atomics.load(this.#bell, 0)
+    let count = 0
+    for (const port of this.#listeners.keys()) count += this.#deliver(port)
+    if (count === 0) Atomics.wait(this.#bell, 0, rung, timeoutMs)
+  }
+
+  /** Resolves when all workers have ended. */
+  async close(): Promise<void> {
+    this.#listeners.clear()
+    this.send('stop')
+    this.#thread.ref()
+    await this.#exited
+  }
+
+  #deliver(port: MessagePort): number {
+    for (let count = 0; ; count++) {
+      const received = receiveMessageOnPort(port)
+      if (!received) return count
+      this.#listeners.get(port)?.(received.message as never)
+    }
+  }
+}

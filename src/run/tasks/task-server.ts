@@ -1,0 +1,82 @@
+import { setImmediate } from 'node:timers/promises'
+import { deserialize, serialize } from 'node:v8'
+import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
+import { askDriverWith } from '../../data/files/file-refs.ts'
+import { startTask } from '../../data/splits/start-task.ts'
+import { thisWorker } from '../../data/splits/this-worker.ts'
+import { usageNow } from '../../fabric/launchers/usage.ts'
+import type { FromWorker, Outcome, ToWorker } from './messages.ts'
+
+/** Runs the items of one worker, one after the other. */
+export class TaskServer {
+  readonly #send: (message: FromWorker) => void
+  readonly #isAlone: boolean
+  /** The function of each open call. */
+  readonly #calls = new Map<number, (item: unknown) => Promise<unknown>>()
+  readonly #asked: ((answer: Outcome) => void)[] = []
+  #work = Promise.resolve()
+  #isClosed = false
+
+  /** @param isAlone - Whether the worker has a process of its own, whose processor time it then reports */
+  constructor(id: number, isAlone: boolean, send: (message: FromWorker) => void) {
+    this.#send = send
+    this.#isAlone = isAlone
+    thisWorker.id = id
+    thisWorker.ask = (question) => this.#ask(question)
+    askDriverWith(thisWorker.ask)
+    forwardWarnings((text) => send({ type: 'warning', text }))
+  }
+
+  receive(message: ToWorker): void {
+    switch (message.type) {
+      case 'begin': {
+        let started: ReturnType<typeof startTask> | undefined
+        this.#calls.set(message.call, async (item) => {
+          started ??= startTask(message.task, deserialize(message.input))
+          return (await started)(item)
+        })
+        return
+      }
+      case 'item':
+        this.#work = this.#work.then(() => this.#run(message.call, message.item))
+        return
+      case 'free':
+        this.#work = this.#work.then(() => thisWorker.store.free(message.batch))
+        return
+      case 'end':
+        this.#calls.delete(message.call)
+        return
+      case 'answer':
+        this.#asked.shift()?.(message)
+    }
+  }
+
+  /** Drops the waiting items, and resolves when the current one has ended. */
+  close(): Promise<void> {
+    this.#isClosed = true
+    this.#calls.clear()
+    for (const answer of this.#asked.splice(0)) answer({ error: new AbortError().toJSON() })
+    return this.#work
+  }
+
+  async #run(call: number, item: Uint8Array): Promise<void> {
+    // The call may have ended while the last item ran.
+    await setImmediate()
+    let outcome: Outcome
+    try {
+      outcome = { bytes: serialize(await this.#calls.get(call)?.(deserialize(item))) }
+    } catch (error) {
+      outcome = { error: errorToJSON(error, thisWorker.id) }
+    }
+    this.#send({ type: 'result', cpuSeconds: usageNow(this.#isAlone).cpuSeconds, ...outcome })
+  }
+
+  async #ask(question: unknown): Promise<unknown> {
+    if (this.#isClosed) throw new AbortError()
+    this.#send({ type: 'question', question })
+    const answer = await new Promise<Outcome>((resolve) => this.#asked.push(resolve))
+    if ('error' in answer) throw errorFromJSON(answer.error)
+    return deserialize(answer.bytes)
+  }
+}
