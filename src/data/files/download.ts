@@ -8,6 +8,7 @@ import { fetchFile } from './fetch-file.ts'
 import { bytesIn, isDiskError } from './receive-file.ts'
 import { type Patience, TransferFault } from './request.ts'
 import { isFile } from '../../base/files/search-path.ts'
+import { unwritable } from './unwritable.ts'
 import { hashContent } from './verify-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 
@@ -82,13 +83,6 @@ export async function tryDownload(urls: readonly string[], path: string, transfe
   }
   // A process that waits shows the progress of the one that downloads.
   return withFileLock(`${path}.lock`, transfer.signal, work, () => report(transfer, bytesIn(`${path}.part`), transfer.sizeBytes))
-}
-
-/** The error for a file or folder of a download that the disk refuses. */
-export function unwritable(path: string, verb: 'created' | 'written', error: NodeJS.ErrnoException, movedBy: string): DataError {
-  const isFull = error.code === 'ENOSPC' || error.code === 'EDQUOT'
-  const [expected, fix] = isFull ? ['enough disk space', `free some space, or set ${movedBy}`] : ['a writable folder', `set ${movedBy}`]
-  return new DataError(faultText(`download: ${path} cannot be ${verb}`, expected, error.code, fix), {}, error)
 }
 
 function report({ onProgress, name }: Transfer, done: number, total: number | undefined): void {

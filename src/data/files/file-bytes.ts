@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises'
 import type { ReadContext } from '../read-context.ts'
 import { openByteStream, readAll } from './byte-stream.ts'
-import { openRawFile } from './raw-file.ts'
+import { openRawFile, type RawFile } from './raw-file.ts'
 
 /** Up to this size, a read takes less time than handing it to another thread. */
 const shortBytes = 2 ** 21
 
 /** Random access to the content of a file. */
-export interface FileBytes extends AsyncDisposable {
+export interface FileBytes extends AsyncDisposable, Pick<RawFile, 'expect'> {
   readonly byteLength: number
   /** Fills `into` with the bytes from position `byte` on. @throws {Error} if the file ends too early */
   read(into: Uint8Array, byte: number): Promise<void>
@@ -37,6 +37,8 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
   return {
     byteLength,
     read,
+    // A reader without a split may want only a sample.
+    expect: (ranges, needsAll) => file?.expect?.(ranges, needsAll && context.split !== undefined),
     async slice(start, end = byteLength) {
       if (start < 0) throw new Error('a position before the start of the file')
       const bytes = new Uint8Array(Math.max(0, Math.min(end, byteLength) - start))

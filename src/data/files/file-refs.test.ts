@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { readAll } from './byte-stream.ts'
 import { bytesFromDriver, type DiskRef, fileRef, isOnThisHost, useFiles } from './file-refs.ts'
-import { readingAhead } from './read-ahead.ts'
+import { ReadAhead } from './read-ahead.ts'
 
 const dir = tempFolder('file-refs')
 const textOf = async (path: string) => Buffer.from(await readAll(path, { mend: '' })).toString()
@@ -36,16 +36,24 @@ it('sends no file that the driver has not described', async () => {
   await expect(bytesFromDriver({ ...described('one.csv'), path: join(dir, 'other.csv') }, 0, 1)).rejects.toThrow('a file of the table')
 })
 
-it('joins the small reads of several columns into few requests', async () => {
-  const content = new Uint8Array(Uint32Array.from({ length: 2 ** 21 }, (_, at) => at).buffer)
-  let requests = 0
-  const read = readingAhead({ path: dir, sizeBytes: content.length, modifiedMs: 0, ends: '' }, async (start, end) => {
-    requests++
+it.each([
+  { columns: 2, columnBytes: 4e6, isAnnounced: false, mostRequests: 50 },
+  { columns: 100, columnBytes: 1e5, isAnnounced: true, mostRequests: 2 },
+  { columns: 20, columnBytes: 2e6, isAnnounced: true, mostRequests: 100 },
+])('joins the small reads of $columns columns into few requests', async ({ columns, columnBytes, isAnnounced, mostRequests }) => {
+  const content = Buffer.alloc(columns * columnBytes, 'a text whose length is a prime.')
+  const lengths: number[] = []
+  const file = new ReadAhead({ path: dir, sizeBytes: content.length, modifiedMs: 0, ends: '' }, async (start, end) => {
+    lengths.push(end - start)
     return content.subarray(start, end)
   })
-  const [copy, half] = [Buffer.alloc(content.length), content.length / 2]
-  for (let at = 0; at < half; at += 10_000) for (const from of [at, half + at]) await read(copy.subarray(from, from + 10_000), from)
+  const ranges = Array.from({ length: columns }, (_, at) => ({ start: at * columnBytes, end: (at + 1) * columnBytes }))
+  if (isAnnounced) file.expect(ranges, true)
+  const copy = Buffer.alloc(content.length)
+  for (let at = 0; at < columnBytes; at += 10_000)
+    for (const { start } of ranges) await file.read(copy.subarray(start + at, start + at + 10_000), start + at)
   expect(copy.equals(content)).toBe(true)
-  expect(requests).toBeLessThan(50)
-  expect(await read(copy, content.length - 3)).toBe(3)
+  expect(lengths.length).toBeLessThanOrEqual(mostRequests)
+  expect(lengths.reduce((sum, length) => sum + length)).toBeLessThan(1.01 * content.length)
+  expect(await file.read(copy, content.length - 3)).toBe(3)
 })

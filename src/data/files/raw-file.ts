@@ -2,13 +2,18 @@ import { readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { fileFault, openFault } from './file-fault.ts'
 import { bytesFromDriver, isOnThisHost, refAt } from './file-refs.ts'
-import { readingAhead } from './read-ahead.ts'
+import { type ByteRange, ReadAhead } from './read-ahead.ts'
 
 /** The stored bytes of a data file, wherever it is. */
 export interface RawFile extends AsyncDisposable {
   readonly sizeBytes: number
   /** Fills `into` with the bytes from position `byte` on. Returns their number, which is smaller at the end of the file. */
   read(into: Uint8Array, byte: number): Promise<number>
+  /**
+   * Announces ranges that will be read side by side, each from front to back. A file on another machine then needs fewer requests.
+   * @param needsAll - False if the reader may skip bytes or stop early
+   */
+  expect?(ranges: readonly ByteRange[], needsAll: boolean): void
   close(): Promise<void>
 }
 
@@ -25,11 +30,9 @@ const mostBytesAtOnce = 2 ** 30
 export async function openRawFile(path: string, { signal, blockingBytes = 0 }: RawOptions = {}): Promise<RawFile> {
   const ref = refAt(path)
   if (!ref || ('ends' in ref && isOnThisHost(ref))) return await openOnDisk(path, blockingBytes)
-  const read = readingAhead(ref, async (start, end) =>
+  return new ReadAhead(ref, async (start, end) =>
     'ends' in ref ? bytesFromDriver(ref, start, end) : (await import('../remote/s3-range.ts')).s3Range(ref, start, end, signal),
   )
-  const close = (): Promise<void> => Promise.resolve()
-  return { sizeBytes: ref.sizeBytes, read, close, [Symbol.asyncDispose]: close }
 }
 
 async function openOnDisk(path: string, blockingBytes: number): Promise<RawFile> {

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } f
 import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { cacheFolder } from '../../base/files/search-path.ts'
-import { unwritable } from '../files/download.ts'
+import { unwritable } from '../files/unwritable.ts'
 import type { ReadContext } from '../read-context.ts'
 import { findReader } from '../readers/find-reader.ts'
 
@@ -29,8 +29,6 @@ export interface CopyOptions extends ReadContext {
   /** The encoding that the user has named. It overrides the charset of a web server. */
   readonly encoding?: string | undefined
 }
-
-export const cacheVariable = 'XDG_CACHE_HOME'
 
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24)
 

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { DataError } from '../../base/errors.ts'
 import { mostBytesInMemory } from '../disk/row-writer.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
-import { unwritable } from '../files/download.ts'
+import { cacheVariable, unwritable } from '../files/unwritable.ts'
 import { useFiles } from '../files/file-refs.ts'
 import { lakeLogs } from '../files/lake-tables.ts'
 import { currentParts, imageFile } from '../files/part-files.ts'
@@ -16,7 +16,6 @@ import { wildcard } from '../files/path-pattern.ts'
 import { isDiskError } from '../files/receive-file.ts'
 import {
   type CopyOptions,
-  cacheVariable,
   inNewFolder,
   type LocalCopy,
   listVersions,

@@ -8,11 +8,10 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadS3 } from '../../base/memory/optional-packages.ts'
 import { shownText } from '../../base/text/fault-text.ts'
-import { unwritable } from '../files/download.ts'
+import { cacheVariable, unwritable } from '../files/unwritable.ts'
 import { type FilePiece, isDiskError, receiveFile, spanOf } from '../files/receive-file.ts'
 import { certificateFix, isCertificateFault, statusText, TransferFault } from '../files/request.ts'
 import type { ReadContext } from '../read-context.ts'
-import { cacheVariable } from './copy-folder.ts'
 import { mostAttempts, s3Client, statusOf } from './s3-client.ts'
 
 export interface StoredObject {

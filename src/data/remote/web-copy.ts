@@ -10,23 +10,14 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { warn } from '../../base/warn.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
 import { openByteStream, readHead } from '../files/byte-stream.ts'
-import { unwritable } from '../files/download.ts'
+import { cacheVariable, unwritable } from '../files/unwritable.ts'
 import { fetchFile } from '../files/fetch-file.ts'
 import { lfsPointer } from '../files/file-kinds.ts'
 import { isDiskError } from '../files/receive-file.ts'
 import { type Answer, certificateFix, isCertificateFault, TransferFault } from '../files/request.ts'
 import { textBytes } from '../files/text-bytes.ts'
 import { findReader } from '../readers/find-reader.ts'
-import {
-  type CopyOptions,
-  cacheVariable,
-  inNewFolder,
-  type LocalCopy,
-  listVersions,
-  versionFolder,
-  versionsOf,
-  withEnding,
-} from './copy-folder.ts'
+import { type CopyOptions, inNewFolder, type LocalCopy, listVersions, versionFolder, versionsOf, withEnding } from './copy-folder.ts'
 import { portableSource, remoteName, urlOf } from './remote-source.ts'
 
 /** The ETag is a part of a file name. */

@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { copyFile, mkdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { unwritable } from '../../../data/files/download.ts'
+import { unwritable } from '../../../data/files/unwritable.ts'
 import { isFile } from '../../../base/files/search-path.ts'
 import { isCommit } from './names.ts'
 
