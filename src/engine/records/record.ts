@@ -5,6 +5,7 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { LinkTraffic } from '../../fabric/communicator.ts'
 import type { FabricName } from '../../fabric/launch.ts'
+import type { StageTime } from '../../base/stage-clock.ts'
 
 /** The version of the file format. Readers reject any other version. */
 export const recordVersion = 1
@@ -233,6 +234,8 @@ export interface RunSummary {
   /** Time on the train clock. `totalSeconds` is the time since the command started. */
   readonly trainSeconds: number
   readonly totalSeconds: number
+  /** The stages of the last command or `autofit` call that worked on this record. They include the work before and after the run. */
+  readonly stages?: readonly StageTime[]
   /** The time that the last workers spent on checkpoints. */
   readonly savingSeconds?: number
   readonly samplesPerSecond: number

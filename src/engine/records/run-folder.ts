@@ -10,6 +10,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { emptyEventFiles, EventFile, eventFilesIn } from './event-file.ts'
 import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary, type Score } from './record.ts'
 import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/files/replace-file.ts'
+import type { StageTime } from '../../base/stage-clock.ts'
 
 /** The files of a record. metrics.jsonl has one row per line. */
 const files = {
@@ -191,6 +192,12 @@ export class RunFolder {
     const summary = { ...ended, score }
     this.#events = new EventFile(this.dir, config, readMetrics(this.dir), summary)
     this.#writeJSON(files.summary, summary)
+  }
+
+  /** Adds the times of a whole command to an existing record. Does nothing if there is no record. */
+  addStages(stages: readonly StageTime[]): void {
+    const summary = readSummary(this.dir)
+    if (summary) this.#writeJSON(files.summary, { ...summary, stages })
   }
 
   #remove(name: string): void {

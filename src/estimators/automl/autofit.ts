@@ -18,6 +18,7 @@ import { scoresOn } from './search-metrics.ts'
 import type { Found } from './search-models.ts'
 import { autoFolder, withAutoResume } from '../../run/options/auto-resume.ts'
 import { fitStateFile } from '../workflow/fit-state.ts'
+import { StageClock, type StageTime } from '../../base/stage-clock.ts'
 
 export type { AutofitOptions }
 
@@ -44,6 +45,8 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
   readonly testScores?: Readonly<Record<string, number>>
   /** Reasons to doubt the scores, such as a column that almost equals the target. */
   readonly warnings: readonly Warning[]
+  /** The time of each stage, such as `search` and `second fit`. They add up to the time of the call. */
+  readonly stages: readonly StageTime[]
   /** The record of the search. */
   readonly run: FitRun
   /** Explains the predictions of `model` for some rows, compared with the training rows. */
@@ -51,7 +54,7 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
 }
 
 /** The result of {@link autofit} for one estimator. `testScores` has the accuracy, or `r2`, `rmse` and `mae`. */
-export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'warnings' | 'explain'>
+export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'warnings' | 'stages' | 'explain'>
 
 const known: KnownOptions = {
   ...spreadOptions,
@@ -126,17 +129,20 @@ async function fitTable(
   if (options.estimator === undefined && (options.system ?? options.systemOptions) !== undefined)
     warn('autofit: system and systemOptions have no effect, because a search chooses its own systems (name one estimator)')
   throwIfAborted(options.signal)
+  const clock = new StageClock('start')
   // The workflow and its report are imported late, so that importing the package stays fast.
   const { runWorkflow } = await import('../workflow/run-workflow.ts')
-  const fit = await runWorkflow(table, options, { onNote: warn })
+  const fit = await runWorkflow(table, options, { onNote: warn, clock })
   if (fit.failure !== undefined) throw fit.failure
   // Throwing this would make the caller lose the model.
   if (fit.files?.model.error) warn(fit.files.model.error.message)
   const { model, warnings, parts, search } = fit
+  clock.enter('score')
   const testScores = await testScoresOf(fit)
   const result: OneEstimatorResult = {
     model: model as Pipeline<BestEstimator>,
     warnings,
+    stages: clock.times(),
     ...(testScores && { testScores }),
     explain: (rows, more) => explain(model, rows, { background: parts.all, ...more }),
   }

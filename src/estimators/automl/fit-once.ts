@@ -35,6 +35,8 @@ export async function fitOnce<Result extends object>(
     throw new CheckpointError(`resume: ${dir} has a finished fit — expected the same rows and options, got others (choose another out)`)
   const model = await load(join(dir, 'model.safetensors'))
   return {
+    // The results of tutti 0.4.0 have no stages.
+    ...(model instanceof Pipeline && { stages: [] }),
     ...(saved['facts'] as Result),
     model,
     ...(saved['hasRun'] === true && { run: { ...readRun(dir), state: {}, ofRows: {}, dir } }),

@@ -10,6 +10,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { datasetOf, layoutOf, type RowLayout, sampleRows } from './aligned-rows.ts'
 import { type Background, withRareRows } from './rare-rows.ts'
+import { rowsAtHand } from '../trust/sample.ts'
 
 /** The name of the file in a run folder. */
 export const backgroundFile = 'background.json'
@@ -42,7 +43,7 @@ interface BackgroundJSON extends RowLayout {
 export function saveBackground(dir: string, data: Dataset): void {
   const width = widthOf(data)
   if (width > mostColumns) return
-  const found = withRareRows(sampleRows(data, backgroundSize), data)
+  const found = withRareRows(sampleRows(rowsAtHand(data), backgroundSize), data)
   const listsOf = ({ rows, features }: Dataset): number[][] =>
     Array.from({ length: rows }, (_, row) => Array.from(features.values.subarray(row * width, (row + 1) * width)))
   const sample = listsOf(found.sample)

@@ -3,9 +3,12 @@ import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { take } from '../../data/rows/take.ts'
 import { permutation } from '../../base/rng.ts'
-import { evenSample } from './sample.ts'
+import { evenSample, rowsAtHand } from './sample.ts'
 import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
+import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
+import { upTo } from '../../base/up-to.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
 
 /** The held-out rows are sampled, and compared with the first training rows up to this number of values. */
 const [sampledRows, mostValues] = [1000, 2 ** 24]
@@ -46,20 +49,46 @@ export interface Copies {
   readonly skippedTest: number
 }
 
+interface Wanted {
+  readonly columns: readonly number[]
+  readonly hashes: Int32Array
+  /** The hashes of {@link headOf} the columns. */
+  readonly heads: Int32Array
+}
+
+/** Most rows differ from all wanted ones in their first columns already, so their other columns need no hash. */
+const headOf = (columns: readonly number[]): readonly number[] => columns.slice(0, 4)
+
+/** Marks the wanted hashes that occur in a split, with one bit for each. */
+export const findCopies: SplitTask<Wanted, Uint8Array> = {
+  module: import.meta.url,
+  name: 'findCopies',
+  start({ columns, hashes: wanted, heads }) {
+    const [head, mayMatch] = [headOf(columns), new Uint8Array(2 ** 18)]
+    for (const hash of heads) mayMatch[hash >>> 14] = 1
+    return ({ rows }) => {
+      const unseen = new Set(wanted)
+      for (const { block } of datasetBlocks(rows))
+        for (let row = 0; row < block.rows; row++) if (mayMatch[hashOf(block, row, head) >>> 14]) unseen.delete(hashOf(block, row, columns))
+      const bits = new Uint8Array(Math.ceil(wanted.length / 8))
+      for (let at = 0; at < wanted.length; at++) if (!unseen.has(wanted[at])) bits[at >> 3] |= 1 << (at & 7)
+      return bits
+    }
+  },
+}
+
 /** @param columns - The positions of the features to compare */
 export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
-  const some = evenSample(test, sampledRows)
-  const real = hashes(some, columns)
+  const some = evenSample(rowsAtHand(test), sampledRows)
   const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
-  const shuffled = hashes(some, columns, orders)
-  const unseen = new Set([...real, ...shuffled])
-  // Most rows differ from all of these in their first columns already, so their other columns need no hash.
-  const [head, mayMatch] = [columns.slice(0, 2), new Uint8Array(2 ** 18)]
-  for (const hash of [...hashes(some, head), ...hashes(some, head, orders)]) mayMatch[hash >>> 14] = 1
+  const realAndShuffled = (places: readonly number[]) => Int32Array.of(...hashes(some, places), ...hashes(some, places, orders))
+  const wanted = { columns, hashes: realAndShuffled(columns), heads: realAndShuffled(headOf(columns)) }
   const compared = Math.min(train.rows, Math.ceil(mostValues / widthOf(train)))
-  for (const { block } of datasetBlocks(compared < train.rows ? take(train, compared) : train))
-    for (let row = 0; row < block.rows; row++) if (mayMatch[hashOf(block, row, head) >>> 14]) unseen.delete(hashOf(block, row, columns))
-  const [copies, byChance] = [real, shuffled].map((rows) => rows.filter((hash) => !unseen.has(hash)).length)
+  // With `missingValues`, the selection would need a pass to count them.
+  const first = compared < train.rows ? take(changeDataset(train, { missingValues: undefined }), compared) : train
+  const bits = [...overSplits(first, findCopies, wanted)].reduce((a, b) => a.map((byte, at) => byte | b[at]))
+  const isFound = (at: number): boolean => (bits[at >> 3] & (1 << (at & 7))) !== 0
+  const [copies, byChance] = [0, some.rows].map((start) => upTo(some.rows).filter((row) => isFound(start + row)).length)
   return { rows: some.rows, copies, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - some.rows }
 }
 

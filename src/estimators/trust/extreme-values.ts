@@ -2,16 +2,14 @@
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { cutRange, denseRows, lazyTensor } from '../../data/disk/lazy-tensor.ts'
-import { makeDataset } from '../../data/make-dataset.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
-import { type Table, tableOf } from '../../data/preprocessing/table.ts'
-import { nearDistance, rangesOf, valueText } from './profile.ts'
-import { type SampledColumn, sampleColumns } from './sample.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import { nearDistance, valueText } from './profile.ts'
+import { type SampledColumn, sampleColumns, checkedRows, evenRows, isCheckable, rowsAtHand } from './sample.ts'
 import type { Warning } from './warning.ts'
-import { copyTensor } from '../../data/disk/blocks.ts'
-
-type Range = readonly [low: number, high: number]
+import { type Band, bandsOutside, distance, type Place, type Range, rangesOf } from './column-passes.ts'
+import { takeOf } from '../../data/rows/take.ts'
+import { sumOf } from '../../base/sums.ts'
 
 /** A gap is wide if it exceeds this many widths of the range before it. */
 const farWidths = 5
@@ -23,8 +21,7 @@ const mostWarnings = 5
 
 /** Checks the target and the features in all rows, because a sample would miss a single value. */
 export function extremeValueWarnings(data: Dataset): Warning[] {
-  const ofTarget = targetAsTable(data)
-  const found = [...(ofTarget ? extremesIn(ofTarget) : []), ...extremesIn(data)]
+  const found = extremesIn(data)
   const others = found.slice(mostWarnings).map(({ column }) => column)
   const fix =
     'Such values can dominate a model and its score. If they are errors or placeholders, correct them or list them in --missing-values.'
@@ -34,30 +31,45 @@ export function extremeValueWarnings(data: Dataset): Warning[] {
   })
 }
 
-function targetAsTable({ name, rows, target, classes, targetName = 'the target' }: Dataset): Dataset | undefined {
-  if (classes || target?.shape.length !== 1) return undefined
-  const features = lazyTensor(
-    denseRows({ dtype: target.dtype, shape: [rows, 1] }, (start, end, into) => copyTensor(target, { start, end }, into)),
-  )
-  return makeDataset({ name, features, featureNames: [targetName], declared: ['numeric'], normalize: { scale: 1, shift: 0 } })
+/** A column that may have extreme values, with the usual range of its sample. */
+interface Suspect {
+  readonly column: SampledColumn
+  readonly place: Place
+  readonly range: Range
+}
+
+function suspectTarget(data: Dataset): Suspect[] {
+  const { target, classes, targetName: name = 'the target' } = data
+  if (classes || target?.shape.length !== 1 || target.dtype === 'int32') return []
+  const sample = isCheckable(data) ? rowsAtHand(data).target! : target
+  const values = Float64Array.from(takeOf(sample, evenRows(sample.shape[0], checkedRows(1))).values)
+  const column = { name, label: name, key: name, at: 0, values }
+  const range = usualRange(column)
+  return range ? [{ column, place: 'target', range }] : []
+}
+
+function suspectFeatures(data: Dataset): Suspect[] {
+  const columns = sampleColumns(data).columns.filter(({ words }) => !words)
+  if (columns.length === 0) return []
+  const [kinds, ranges] = [columnKinds(tableOf(data)), rangesOf(data)]
+  return columns.flatMap((column) => {
+    const range = ['number', 'date'].includes(kinds[column.at].kind) && usualRange(column)
+    return !range || ranges[column.at].every((limit) => isNear(column, range, limit)) ? [] : { column, place: column.at, range }
+  })
 }
 
 function extremesIn(data: Dataset): { readonly column: string; readonly text: string }[] {
-  const columns = sampleColumns(data).columns.filter(({ words }) => !words)
-  if (columns.length === 0) return []
-  const [table, ranges] = [tableOf(data), rangesOf(data)]
-  const kinds = columnKinds(table)
-  return columns.flatMap((column) => {
-    const sampled = ['number', 'date'].includes(kinds[column.at].kind) && usualRange(column)
-    if (!sampled || ranges[column.at].every((limit) => isNear(column, sampled, limit))) return []
-    const outside = valuesOutside(table, column.at, sampled)
-    const usual = widened(column, sampled, outside)
-    const extremes = outside.filter((value) => distance(usual, value) > 0)
+  const suspects = [...suspectTarget(data), ...suspectFeatures(data)]
+  const ranges = suspects.map(({ place, range }) => ({ place, range }))
+  return bandsOutside(data, ranges).flatMap((bands, at) => {
+    const { column, range } = suspects[at]
+    const usual = widened(column, range, endsOf(bands))
+    const extremes = bands.filter(({ ends }) => distance(usual, ends[0]) > 0)
     return extremes.length === 0 ? [] : { column: column.label, text: describe(column, usual, extremes) }
   })
 }
 
-const distance = ([low, high]: Range, value: number): number => Math.max(low - value, value - high)
+const endsOf = (bands: readonly Band[]): Float64Array => Float64Array.from(bands.flatMap(({ ends }) => ends)).sort()
 
 const isNear = (column: SampledColumn, range: Range, value: number): boolean =>
   distance(range, value) <= Math.max(nearDistance(column), farWidths * (range[1] - range[0]))
@@ -83,18 +95,11 @@ function widened(column: SampledColumn, [low, high]: Range, sorted: Float64Array
   }
 }
 
-/** In ascending order. */
-function valuesOutside(table: Table, at: number, range: Range): Float64Array {
-  const found: number[] = []
-  for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows ?? table.rows))
-    for (const value of table.read(at, start, end)) if (distance(range, value) > 0) found.push(value)
-  return Float64Array.from(found).sort()
-}
-
-function describe(column: SampledColumn, usual: Range, extremes: Float64Array): string {
-  const distinct = [...new Set(extremes)].sort((a, b) => distance(usual, b) - distance(usual, a))
+function describe(column: SampledColumn, usual: Range, extremes: readonly Band[]): string {
+  const distinct = [...endsOf(extremes)].sort((a, b) => distance(usual, b) - distance(usual, a))
   const named = distinct.slice(0, 3).map((value) => valueText(column, value, 7))
   const values = distinct.length === 1 ? 'the extreme value' : 'extreme values such as'
   const range = usual.map((limit) => valueText(column, limit)).join(' to ')
-  return `${column.label} has ${values} ${named.join(', ')} in ${counted(extremes.length, 'row')}, far outside the ${range} of the other rows.`
+  const count = sumOf(extremes.map(({ rows }) => rows))
+  return `${column.label} has ${values} ${named.join(', ')} in ${counted(count, 'row')}, far outside the ${range} of the other rows.`
 }

@@ -13,10 +13,8 @@ import { sampleColumns } from './sample.ts'
 import { timeOrderWarnings } from './time-order.ts'
 import { sizeText } from './verdict.ts'
 import type { Warning } from './warning.ts'
-import type { Dataset } from '../../data/dataset.ts'
-import { cutRange } from '../../data/disk/lazy-tensor.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
 import { extremeValueWarnings } from './extreme-values.ts'
+import { countValues } from './column-passes.ts'
 
 /** The best of many models beats the baseline a little even on noise, so it must be better by this many standard deviations of the folds. */
 const deviations = 1
@@ -117,14 +115,6 @@ function isUnseen({ rule, train, test }: Omit<HeldOut, 'folds'>, at: number): bo
   const known = countValues(train, at)
   const repeated = shareOf(known, (value) => known.get(value)! > 1)
   return shareOf(countValues(test, at), (value) => known.has(value)) < repeated / 2
-}
-
-/** The number of rows with each value that is not missing. */
-function countValues(data: Dataset, at: number): Map<number, number> {
-  const [table, counts] = [tableOf(data), new Map<number, number>()]
-  for (const { start, end } of cutRange({ start: 0, end: data.rows }, table.blockRows ?? data.rows))
-    for (const value of table.read(at, start, end)) if (!Number.isNaN(value)) counts.set(value, (counts.get(value) ?? 0) + 1)
-  return counts
 }
 
 function shareOf(counts: ReadonlyMap<number, number>, isChosen: (value: number) => boolean): number {

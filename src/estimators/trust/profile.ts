@@ -2,7 +2,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
-import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { type ColumnInfo, tableOf } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
@@ -12,6 +11,7 @@ import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
 import { isDated } from '../../data/preprocessing/cell-formats.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
+import { rangesOf } from './column-passes.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories. */
 export interface ColumnProfile extends ColumnInfo {
@@ -105,27 +105,6 @@ function sharesOf(bins: Pick<ColumnProfile, 'words' | 'edges'>, values: Float64A
   const counts = Array<number>((bins.words ?? bins.edges!).length + 2).fill(0)
   for (const value of values) counts[binOf(bins, value)]++
   return counts.map((count) => Number((count / values.length).toFixed(4)))
-}
-
-/** The smallest and the largest finite value of each column. All rows are read, because a sample would miss the extremes. */
-export function rangesOf(data: Dataset): (readonly [number, number])[] {
-  const width = widthOf(data)
-  const least = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
-  const most = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
-  for (const { block } of tensorBlocks(data.features)) widenRanges(block.values, least, most)
-  const { scale, shift } = data.normalize
-  return Array.from(least, (value, at) => [value * scale + shift, most[at] * scale + shift])
-}
-
-/** Visits 128 rows at a time, column by column, so that the limits stay in registers. */
-function widenRanges(values: ArrayLike<number>, least: Float64Array, most: Float64Array): void {
-  for (let first = 0, width = least.length; first < values.length; first += 128 * width)
-    for (let column = 0, end = Math.min(values.length, first + 128 * width); column < width; column++)
-      for (let at = first + column, low = least[column], high = most[column]; at < end; at += width) {
-        const value = values[at]
-        if (value < low && Number.isFinite(value)) least[column] = low = value
-        if (value > high && Number.isFinite(value)) most[column] = high = value
-      }
 }
 
 /** Writes a profile to a run folder. */

@@ -5,6 +5,7 @@ import { takeOf } from '../../data/rows/take.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { type Column, tableOf } from '../../data/preprocessing/table.ts'
 import { word } from '../../base/rng.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 
 const sampleStream = 42
 
@@ -41,6 +42,20 @@ const [mostColumns, mostValues, fewestRows, mostRows] = [2000, 2 ** 18, 500, 500
 /** The number of rows that the checks sample from a table with `width` columns. */
 export const checkedRows = (width: number): number => Math.max(fewestRows, Math.min(mostRows, Math.floor(mostValues / width)))
 
+/** The driver receives this share of the rows of a large table, but at least `rows`, and at most {@link checkedRows}. */
+const received = { share: 1e-3, rows: 2000 } as const
+const samples = new WeakMap<Dataset['features'], { readonly of: Dataset['target']; readonly sample: Dataset }>()
+
+/** The rows that the driver may look at: a table in memory itself, or one sample of a large table, which all callers share. */
+export function rowsAtHand(data: Dataset): Dataset {
+  if (!lazyOf(data.features)) return data
+  const most = Math.min(checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
+  const known = samples.get(data.features)
+  const sample = known && known.of === data.target ? known.sample : evenSample(data, most)
+  samples.set(data.features, { of: data.target, sample })
+  return changeDataset(data, { features: sample.features, target: sample.target, source: undefined, test: undefined })
+}
+
 /** Whether the columns of a dataset can be checked. Images, token ids, sparse rows and very wide tables cannot. */
 export function isCheckable({ features }: Dataset): boolean {
   return features.shape.length === 2 && features.dtype !== 'int32' && !isSparse(features) && features.shape[1] <= mostColumns
@@ -49,7 +64,7 @@ export function isCheckable({ features }: Dataset): boolean {
 /** Samples the rows of a table, and returns their targets and all columns except those that only identify the rows. */
 export function sampleColumns(data: Dataset): { readonly columns: readonly SampledColumn[]; readonly target?: ArrayLike<number> } {
   if (!isCheckable(data)) return { columns: [] }
-  const some = evenSample(data, checkedRows(widthOf(data)))
+  const some = evenSample(rowsAtHand(data), checkedRows(widthOf(data)))
   const table = tableOf(some)
   const kinds = columnKinds(tableOf(data))
   const columns = table.columns.flatMap((column, at) => {

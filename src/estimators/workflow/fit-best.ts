@@ -44,10 +44,11 @@ import type { AnyEstimator } from '../table.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
-  const { parts, folder, listener } = workflow
+  const { parts, folder, listener, clock } = workflow
   const { signal } = how
   const newPlan = () => planSearch(parts, how, (text) => listener.onNote(text), embedded)
   const plan = folder ? folder.searchPlan(newPlan) : newPlan()
+  clock.enter('search')
   await listener.onStage?.({ name: 'search' })
   const started = performance.now()
   const found = await searchWithEarlyModel(workflow, how, plan, embedded)
@@ -59,6 +60,7 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
   throwIfAborted(signal)
   if (found.run.summary.status === 'interrupted') throw new AbortError('interrupted')
 
+  clock.enter('train')
   await listener.onStage?.({ name: 'fit', rows: parts.train.rows })
   const choice = { ...found, plan, embedded }
   const scored = await fitChosen(choice, parts.train, parts.weights?.train, how, listener)

@@ -22,6 +22,8 @@ import { describeRows } from './describe-rows.ts'
 import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
 import type { Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
+import type { StageTime } from '../../base/stage-clock.ts'
+import { withTimes } from '../trust/report/times.ts'
 
 /** The files of a finished workflow. A path is undefined if its file could not be written. */
 export interface FitFiles {
@@ -56,6 +58,7 @@ export class FitFolder {
   readonly #isOwn: boolean
   readonly #restarts: Restart[] = []
   #hasBegun = false
+  #page: string | undefined
   #plan: SearchPlan | undefined
 
   constructor(dir: string, table: Dataset, options: WorkflowOptions, listener: WorkflowListener) {
@@ -131,7 +134,7 @@ export class FitFolder {
   }
 
   /** Writes the pictures and the report of the model that was scored. */
-  async describe(fit: Omit<Fitted, 'model' | 'modelRows' | 'files'>): Promise<void> {
+  async describe(fit: Omit<Fitted, 'model' | 'modelRows' | 'files' | 'stages'>): Promise<void> {
     const nameOf = namesInFile(fit.parts.all)
     const importances = fit.importances.map(({ column, importance }) => ({ column: nameOf(column), importance }))
     const pictures = [
@@ -140,14 +143,15 @@ export class FitFolder {
     ]
     this.#files.pictures.push(...pictures.filter((path) => typeof path === 'string'))
     try {
-      this.#files.report = this.#write('report.html', reportPage({ ...fit, model: fit.scored, importances, restarts: this.#restarts }))
+      this.#page = reportPage({ ...fit, model: fit.scored, importances, restarts: this.#restarts })
+      this.#files.report = this.#write('report.html', this.#page)
     } catch (error) {
       this.#listener.onNote(`no report was written: ${errorToJSON(error).message}`)
     }
   }
 
   /** Writes the files of the final model. Unless the second fit has failed, it removes those that are only needed to resume. */
-  finish({ model, scored, modelRows, parts, encoder, search, scores, failure }: Omit<Fitted, 'files'>): FitFiles {
+  finish({ model, scored, modelRows, parts, encoder, search, scores, failure }: Omit<Fitted, 'files' | 'stages'>): FitFiles {
     // The rest of the record describes the fit that was scored.
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...this.#command() }))
     if (scores) this.#tryTo(() => new RunFolder(this.#dir).addScore(recordedScore(scores)))
@@ -156,6 +160,12 @@ export class FitFolder {
     // The checkpoint of a search holds the predictions of every trial.
     if (failure === undefined) for (const name of [fitStateFile, refitFolder, ...(search ? ['checkpoint'] : [])]) this.#remove(name)
     return this.#files
+  }
+
+  /** Adds the times of the finished workflow to the record and the report. */
+  saveTimes(stages: readonly StageTime[]): void {
+    this.#tryTo(() => new RunFolder(this.#dir).addStages(stages))
+    if (this.#page && this.#files.report) this.#write('report.html', withTimes(this.#page, stages))
   }
 
   /** Ends a workflow that makes its own report, after its model is saved. @param texts - The content of each file */

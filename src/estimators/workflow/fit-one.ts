@@ -14,6 +14,9 @@ import { unrecorded } from '../unrecorded.ts'
 import { chooseEstimator } from './choose-estimator.ts'
 import type { FitOptions } from '../estimator.ts'
 import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './workflow.ts'
+import type { StageClock } from '../../base/stage-clock.ts'
+import { endSummaries, onSummarised, type TimedOptions, timeRun } from '../../run/options/time-stages.ts'
+import { tell } from '../../run/options/events.ts'
 
 interface OneFit {
   readonly id: string
@@ -25,7 +28,7 @@ interface OneFit {
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
 export async function fitOne(
-  { parts, refits, folder, listener, early }: Workflow,
+  { parts, refits, folder, listener, early, clock }: Workflow,
   { id, estimator, embedded, openAll }: OneFit,
   { set: _, ...others }: AutofitOptions,
 ): Promise<Candidate> {
@@ -39,7 +42,7 @@ export async function fitOne(
   const started = performance.now()
   let seconds = earlier?.seconds ?? 0
   const fit = async (options: FitOptions): Promise<void> => {
-    await pipeline.fit(train, { ...options, ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
+    await pipeline.fit(train, { ...timed(options, clock), ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
       if (!(weights && error instanceof ConfigError && refusesWeights(error.message))) throw error
       throw new ConfigError(
         `weight: ${how.system === undefined ? id : 'this system'} takes no row weights (choose another one, or leave out the option)`,
@@ -61,6 +64,17 @@ export async function fitOne(
   else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)
   else await fit(how)
   return { id, name: pipeline.estimator_.constructor.name, scored: pipeline, seconds, refit }
+}
+
+function timed(options: FitOptions, clock: StageClock): FitOptions & TimedOptions {
+  return {
+    ...options,
+    [onSummarised]: () => endSummaries(clock),
+    onEvent(event) {
+      timeRun(clock, event)
+      tell(event, options)
+    },
+  }
 }
 
 /** Checks whether one estimator could be fitted on `factor` times the rows of `first`. @throws {MemoryError} if not */

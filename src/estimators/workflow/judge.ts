@@ -38,7 +38,7 @@ export interface Judgement extends Findings {
 
 /** Scores a model, and looks for reasons to doubt the scores. Without a run folder, it skips what only the report shows. */
 export async function judge(
-  { parts, task, folder, listener }: Workflow,
+  { parts, task, folder, listener, clock }: Workflow,
   { scored, search }: Candidate,
   table: Dataset,
   threads: Pick<ImportanceOptions, 'workers'>,
@@ -63,6 +63,7 @@ export async function judge(
   const unranked = { scores, sample, verdict, columns, warnings, importances: [] }
   if (!columns) return unranked
 
+  clock.enter('importances')
   await listener.onStage?.({ name: 'importances' })
   let effort = search ? fullEffort : effortAfterFit(scored, rows, known.train)
   if (search && isBroad(rows)) effort = await effortWithin(Math.max(2, search.seconds / 4), scored, rows, known.train)

@@ -2,6 +2,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { EarlyRefit } from './early-refit.ts'
 import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
+import { StageClock } from '../../base/stage-clock.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
 interface Stages<Candidate, Judged, Model> {
@@ -45,27 +46,40 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const { estimator, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
   const { table, task } = place
+  const clock = listener.clock ?? new StageClock('hold out')
+  clock.enter('hold out')
   const dir = out ?? resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
   const parts = place.divide(folder?.isLegacy === true)
   await using early = new EarlyRefit()
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
-  const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early }
+  const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early, clock }
 
   const how: AutofitOptions = { ...others, ...folder?.record, ...(folder && { onEvent: (event) => folder.passOn(event) }) }
+  function fitAgain(candidate: Candidate) {
+    clock.enter('second fit')
+    return candidate.refit()
+  }
   const stages = {
     rows: { train: parts.train.rows, all: parts.all.rows },
     folder,
     fit: () => place.fit(workflow, how),
     async judge(candidate: Candidate) {
+      clock.enter('score')
       const judged = { ...candidate, ...(await place.judge(workflow, candidate)), parts, task }
+      clock.enter('report')
       await folder?.describe(judged)
       return judged
     },
-    refit: workflow.refits ? (candidate: Candidate) => candidate.refit() : undefined,
+    refit: workflow.refits ? fitAgain : undefined,
   }
+  clock.enter('summarise')
   // After a failure, the model that was scored stays in the file.
   const { judged, model, failure } = await inStages(stages, listener, options.signal)
   const fitted = { ...judged, model: model ?? judged.scored, modelRows: (model ? parts.all : parts.train).rows, failure }
-  return { ...fitted, files: folder?.finish(fitted) }
+  clock.enter('report')
+  const files = folder?.finish(fitted)
+  const times = clock.times()
+  folder?.saveTimes(times)
+  return { ...fitted, files, stages: times }
 }

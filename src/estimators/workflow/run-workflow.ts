@@ -30,11 +30,13 @@ function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
   const task = one?.task ?? (table.classes ? 'classes' : 'values')
   if (task === 'nothing' && split !== undefined)
     throw new ConfigError(`split: ${id} predicts no target, so no rows are held out (leave out the option)`)
-  const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
   return {
     table,
     task,
-    divide: (isLegacy) => (isLegacy || task === 'nothing' ? heldOut : withSerialNumbers(heldOut)),
+    divide(isLegacy) {
+      const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
+      return isLegacy || task === 'nothing' ? heldOut : withSerialNumbers(heldOut)
+    },
     async fit(workflow, given) {
       const { embedded, encoder } = await settleColumns(workflow, options)
       if (!one) return { ...(await fitBest(workflow, given, embedded)), encoder: encoder?.facts.origin }
@@ -52,7 +54,7 @@ function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
 }
 
 /** Tells the listener how the columns are used, and embeds those of free text. */
-async function settleColumns({ parts, refits, folder, listener }: Workflow, options: WorkflowOptions) {
+async function settleColumns({ parts, refits, folder, listener, clock }: Workflow, options: WorkflowOptions) {
   const { embed, embedColumns, signal } = options
   const isLegacy = folder?.isLegacy === true
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
@@ -61,9 +63,11 @@ async function settleColumns({ parts, refits, folder, listener }: Workflow, opti
   listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])])
   const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
   if (encoder) {
+    clock.enter('embed')
     await listener.onStage?.({ name: 'embed' })
     const threads = givenWorkers(options)
     await embedAhead(encoder, parts.all, embedded.columns, { threads, signal, onProgress: (work) => listener.onWork?.(work) })
+    clock.enter('summarise')
   }
   return { embedded, encoder }
 }

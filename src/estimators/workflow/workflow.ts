@@ -9,6 +9,7 @@ import type { Pipeline } from '../pipeline.ts'
 import type { EarlyRefit } from './early-refit.ts'
 import type { FitFiles, FitFolder } from './fit-folder.ts'
 import type { Judgement } from './judge.ts'
+import type { StageClock, StageTime } from '../../base/stage-clock.ts'
 
 /** Options of `autofit`. In a search, `workers` is the number of trials that run at once (default: one per core). */
 export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'seed'>, SpreadOptions, RunOptions {
@@ -41,6 +42,8 @@ export type Stage =
 
 /** Receives the events of the workflow. Those of the workers go to the options `onEvent` and `onProgress`. */
 export interface WorkflowListener {
+  /** The clock of a command that has begun before the workflow. */
+  readonly clock?: StageClock
   /** The kinds of the columns of these rows are settled. @param kept - The positions of ids that are used anyway */
   onColumns?(rows: Dataset, kept?: readonly number[]): void
   onStage?(stage: Stage): void | Promise<void>
@@ -72,6 +75,7 @@ export interface Workflow {
   readonly folder: FitFolder | undefined
   readonly listener: WorkflowListener
   readonly early: EarlyRefit
+  readonly clock: StageClock
 }
 
 /** A model that has been fitted on the training rows. */
@@ -97,6 +101,7 @@ export interface Fitted extends Omit<Candidate, 'refit'>, Judgement, Pick<Workfl
   readonly model: Pipeline
   /** The number of rows that `model` was fitted on. */
   readonly modelRows: number
+  readonly stages: readonly StageTime[]
   /** Undefined without a run folder. */
   readonly files: FitFiles | undefined
   /** The error of the second fit. It is not thrown, so that the scores are not lost. */

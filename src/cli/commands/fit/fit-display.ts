@@ -13,8 +13,10 @@ import type { Interrupts } from '../../terminal/interrupts.ts'
 import { createProgress, lateProgress, type Progress } from '../../terminal/progress.ts'
 import { noteChange, RunDisplay } from '../run/run-display.ts'
 import { leaderboardText } from './leaderboard-text.ts'
+import type { StageClock } from '../../../base/stage-clock.ts'
 
 interface DisplayFacts {
+  readonly clock: StageClock
   /** What Ctrl-C waits for while workers run. */
   readonly saving: string | undefined
   /** The cores that all workers share. */
@@ -42,6 +44,10 @@ export class FitDisplay implements WorkflowListener, Disposable {
     this.#stop = stop
     this.#options = options
     this.#facts = facts
+  }
+
+  get clock(): StageClock {
+    return this.#facts.clock
   }
 
   onColumns(rows: Dataset, kept?: readonly number[]): void {

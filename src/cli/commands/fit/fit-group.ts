@@ -11,6 +11,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { FitDisplay } from './fit-display.ts'
 import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
 import { chooseFolder, optionsOf, reportFit, withResumeHint } from './run-fit.ts'
+import { showStages } from '../../terminal/show-stages.ts'
 
 /** Runs `tutti fit --group` and `tutti group demo`. */
 export async function fitAtSites(flags: FitFlags, context: CommandContext, start?: (signal: AbortSignal) => Promise<Demo>): Promise<void> {
@@ -33,7 +34,13 @@ export async function fitAtSites(flags: FitFlags, context: CommandContext, start
     signal: stop.signal,
     onNote,
   })
-  using display = new FitDisplay(context, stop, options, { saving: 'a checkpoint after this step', cores: undefined, isAtSites: true })
+  using clock = showStages(context)
+  using display = new FitDisplay(context, stop, options, {
+    clock,
+    saving: 'a checkpoint after this step',
+    cores: undefined,
+    isAtSites: true,
+  })
   group.hub.runName = runNameOf(dir)
   const [target, ignore] = [
     settings.target === undefined ? undefined : String(settings.target),

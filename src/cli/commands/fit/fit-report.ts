@@ -19,6 +19,7 @@ import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
+import { stagesText } from '../../../base/stage-clock.ts'
 
 /** A part of the result, as text and as keys of the JSON document. */
 export interface Section {
@@ -38,6 +39,7 @@ export function printFit(fit: Fitted, dir: string, output: Output): void {
   const origin = `${isScored ? 'the one that was scored, on' : again} ${formatCount(modelRows)} rows`
   const twice = isScored ? '' : '; both fits have spent this much (--no-refit fits only once)'
   const lines = [
+    ['time', stagesText(fit.stages)],
     ['privacy', privacy && `${formatPrivacy(privacy)}${twice}`],
     ['model', model.path],
     ['', parts.train !== parts.all && origin],
@@ -47,7 +49,7 @@ export function printFit(fit: Fitted, dir: string, output: Output): void {
     ['pictures', pictures.join(', ')],
   ] as const
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
-  const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds }
+  const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds, stages: fit.stages }
   const files = { model: model.path, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
   const findings = { verdict, drivers, importances, columns, warnings, siteScores, weight: parts.weights?.column }
   output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>

@@ -26,6 +26,7 @@ import { FitDisplay } from './fit-display.ts'
 import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
 import { isPretrained } from '../../../engine/records/find-model.ts'
+import { showStages } from '../../terminal/show-stages.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -35,12 +36,14 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   const options = await optionsOf(flags, settings)
   const { estimator } = options
   const dir = chooseFolder(flags, estimator ?? 'best', output)
+  using clock = showStages(context)
+  clock.enter('read')
   const data = await loadForFit(flags, settings, { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) }, output)
   // With large data, the command reports its phases, and waits for a checkpoint after Ctrl-C.
   const isLarge = estimator !== undefined && lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
   const saving = estimator === undefined ? 'the trials that are running' : isLarge ? 'a checkpoint after this step' : undefined
-  using display = new FitDisplay(context, stop, options, { saving, cores: sharedCores(settings) })
+  using display = new FitDisplay(context, stop, options, { clock, saving, cores: sharedCores(settings) })
   const how = {
     ...(flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : { resume: dir }),
     ...(estimator === undefined && { onProgress: display.onProgress }),

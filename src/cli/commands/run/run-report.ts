@@ -4,6 +4,7 @@ import type { PrivacySpent, RunRecord } from '../../../engine/records/record.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
 import { counted, formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../../base/text/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
+import { stagesText } from '../../../base/stage-clock.ts'
 
 /** The facts in the report of a run that its row lacks. */
 interface Details {
@@ -13,6 +14,7 @@ interface Details {
   readonly best?: { readonly step: number; readonly metric: number } | undefined
   readonly animation?: string | undefined
   readonly restarts?: RunRecord['summary']['restarts']
+  readonly stages?: RunRecord['summary']['stages']
   /** The options in the record. */
   readonly options?: RunRecord['config']['options']
   readonly origin?: RunRecord['config']['origin']
@@ -60,6 +62,7 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
         ? undefined
         : `${formatSeconds(row.evaluationSeconds)}, which the time and the throughput include`,
     ],
+    ['stages', details.stages && stagesText(details.stages)],
     ['policy lag', row.policyLag === undefined ? undefined : `${formatNumber(row.policyLag)} updates on average`],
     ['sent', row.workers === 1 ? 'nothing' : `${formatBytes(Math.round(row.bytesPerWorkerStep))} per worker and step`],
     ['CPU', `${formatSeconds(row.cpuSeconds)}${waiting}${waiting !== '' && simulated ? ' (simulated)' : ''}`],

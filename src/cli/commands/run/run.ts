@@ -8,7 +8,7 @@ import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
-import { animationFile, readRun, readSummary } from '../../../engine/records/run-folder.ts'
+import { animationFile, readRun, readSummary, RunFolder } from '../../../engine/records/run-folder.ts'
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
@@ -50,6 +50,8 @@ import { hasSettings, recallSettings, rememberSettings } from './saved-settings.
 import { runStandby } from './standby.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
+import { showStages } from '../../terminal/show-stages.ts'
+import { timeRun } from '../../../run/options/time-stages.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -154,9 +156,12 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
+  using clock = showStages(context)
+  clock.enter('read')
   const { workload, data, model } = await (listed
     ? loadListed(api, listed, settings, output, checkRoom)
     : loadOwn(settings, system, output, checkRoom))
+  clock.enter('prepare')
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)
@@ -189,6 +194,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     }
     isRemembered ||= hasBegun
     isUnrecorded ||= event.type === 'unsaved' && event.what === 'record'
+    timeRun(clock, event)
     display.onEvent(event)
   }
   const spread = { system: known, out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
@@ -201,11 +207,15 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
       throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
     })
   display.close()
+  clock.enter('report')
   if (!listed && !isFineTuning) {
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
     describeNetworkRows(dir, data, (text) => output.note(text))
   }
-  printRun(record, dir, output)
+  const stages = clock.times()
+  // The run has reported a record that cannot be written.
+  if (hasStepped) writeFailure(() => new RunFolder(dir).addStages(stages))
+  printRun({ ...record, summary: { ...record.summary, stages } }, dir, output)
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
@@ -233,10 +243,10 @@ function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, 
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
   const { preflight, options: recorded, origin } = record.config
-  const { restarts } = record.summary
-  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin, restarts }
+  const { restarts, stages } = record.summary
+  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin, restarts, stages }
   output.result(
-    { ...files, ...row, restarts, ...findings?.facts },
+    { ...files, ...row, restarts, stages, ...findings?.facts },
     () => formatRun(row, dir, details) + (findings ? `\n\n${findings.text}` : ''),
   )
 }
