@@ -7,7 +7,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { data, GaussianNB, holdOut, Pipeline } from '../../dist/index.js'
 import type { LeaderboardRow } from '../../src/estimators/charts/leaderboard.ts'
-import { scoreRows } from '../../src/estimators/trust/held-out-scores.ts'
+import { scoreRows } from '../../src/estimators/trust/score-splits.ts'
 import { predictSample } from '../../dist/estimators/trust/predicted-sample.js'
 import { type FitReport, reportPage } from '../../src/estimators/trust/report/page.ts'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
@@ -116,7 +116,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
     const history = [0.4, 0.32, 0.3].map((score, seconds) => ({ seconds, score }))
     const search = { leaderboard, metric: { name: 'logLoss', better: 'lower' }, history } as const
     const own = model as unknown as NonNullable<FitReport['model']>
-    const scores = await scoreRows(own, parts.test!, parts.train)
+    const { scores } = await scoreRows(own, parts.test!, parts.train)
     const sample = await predictSample(model, parts.test!)
     const path = join(folder, 'search.html')
     writeFileSync(path, reportPage({ name: markup, model: own, parts, seconds: 1, scores, sample, warnings: [], importances: [], search }))

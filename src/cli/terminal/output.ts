@@ -28,6 +28,8 @@ export class Output {
   /** The addresses that are printed instead of the paths of their local copies. */
   readonly aliases = new Map<string, string>()
   hasResult = false
+  /** When the last note was printed, by `performance.now()`. */
+  notedMs = performance.now()
   #held: string[] | undefined
   #indent: number | undefined = 2
 
@@ -52,6 +54,7 @@ export class Output {
   /** Like {@link note}, but also with `--quiet`. */
   fail(text: string): void {
     this.#eraseBar()
+    this.notedMs = performance.now()
     this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
   }
 

@@ -20,7 +20,7 @@ export interface ProgressOptions {
   readonly title: string
   /** The number of units: 0 if it is not known yet, Infinity if there is no limit. */
   readonly total: number
-  /** The name of the unit, such as `steps`, `bytes` or `runs`. */
+  /** The name of the unit, such as `steps`, `bytes` or `runs`. With `%`, only the share is shown. */
   readonly unit: string
   /** Formats the elapsed time, for work with its own clock (default: the time since the start). */
   readonly elapsed?: () => string
@@ -81,7 +81,7 @@ class BarProgress implements Progress {
     this.#bar = new cliProgress.SingleBar({
       format: (_, { progress, value, total: now }, { text, left }: { text: string; left: string }) => {
         const count = `${this.#hasEnd ? `${formatCount(value)}/${formatCount(now)}` : formatCount(value)} ${unit}`
-        const facts = this.#hasEnd ? { progress, count, left, text } : { count, text }
+        const facts = this.#hasEnd ? { progress, count: unit === '%' ? '' : count, left, text } : { count, text }
         return barLine(title, facts, (output.stderr.columns || 80) - 1)
       },
       stream: withoutPlaces(output.stderr),
@@ -168,10 +168,8 @@ function lineProgress(output: Output, options: ProgressOptions): Progress {
     const isEnd = total > 0 && done >= total && shown.ms > startedMs
     if (!isDue || (ms - shown.ms < linePauseMs && !isEnd)) return
     shown = { tenth, ms }
-    const share =
-      total > 0
-        ? `${Math.min(100, Math.floor((100 * done) / total))} % (${formatCount(done)} of ${formatCount(total)}${unit})`
-        : `${formatCount(done)}${unit}`
+    const count = options.unit === '%' ? '' : ` (${formatCount(done)} of ${formatCount(total)}${unit})`
+    const share = total > 0 ? `${Math.min(100, Math.floor((100 * done) / total))} %${count}` : `${formatCount(done)}${unit}`
     const tail = text === '' ? '' : `, ${text}`
     const elapsed = options.elapsed?.() ?? formatSeconds((ms - startedMs) / 1000)
     output.note(`${title}: ${share} after ${elapsed}${tail}`)

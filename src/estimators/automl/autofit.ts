@@ -160,6 +160,6 @@ function asksForForecast(options: object): options is ForecastOptions {
 async function testScoresOf({ parts: { test, weights }, scored, scores, search }: Fitted): Promise<AutofitResult['testScores']> {
   if (!test || !scores) return undefined
   return search || scores.task === 'values'
-    ? scoresOn(scored, test, scores, search?.positive, weights?.test)
+    ? scoresOn(scored, test, scores, search?.positive, weights?.forFit.test)
     : { accuracy: scores.accuracy }
 }

@@ -19,9 +19,11 @@ import type { TrialResult } from '../../systems/search/parts/trials.ts'
 import { type Family, families, untuned } from './families.ts'
 import { type Entry, FoldScores } from './fold-scores.ts'
 import { describeMember } from './describe-member.ts'
-import { heldOutLosses, outcomeOf, prepareSeconds, refitSeconds, type SearchOutcome } from './search-outcome.ts'
+import { heldOutLosses, outcomeOf, type SearchOutcome } from './search-outcome.ts'
 import { signed } from './search-metrics.ts'
 import { type SearchSetup, type SearchSite, setupOfSite } from './search-setup.ts'
+import { affordable, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend } from './final-time.ts'
+import { sumOf } from '../../base/sums.ts'
 
 /** The state of one family. */
 interface Branch {
@@ -57,8 +59,11 @@ const entryShare = 0.3
 /** A family is tuned until it has this many entries per option. If all have that many, the number doubles. */
 const entriesPerOption = 8
 const suggestionStream = 7000
+const unaffordable = 'its final fits are too slow for the time limit'
+/** The last trials end a little late, so a model stays if its final fits exceed the limit by at most this fraction of it. */
+const grace = 0.05
 
-const isComplete = ({ score }: Entry): boolean => score !== undefined
+const isComplete = ({ score, problem }: Entry): boolean => score !== undefined && problem !== unaffordable
 
 export function startSearch(site: SearchSite): Searcher {
   // Metrics warn about folds that lack a class. This affects only the thread of rank 0.
@@ -74,6 +79,8 @@ class ModelSearch implements Searcher {
   readonly #entries: Entry[] = []
   readonly #screenFolds: number
   #entriesPerOption = entriesPerOption
+  /** For a large table: the time that is left for trials and final fits. */
+  #toSpend: number | undefined
 
   constructor(site: SearchSite) {
     const setup = setupOfSite(site)
@@ -96,6 +103,7 @@ class ModelSearch implements Searcher {
   }
 
   next(seconds: number): SearchTrial | undefined {
+    this.#dropUnaffordable(seconds)
     const left = this.#secondsLeft(seconds)
     // Without a scored model, the defaults of all families are still tried, even if the time is over.
     const hasModel = this.#hasModel
@@ -145,11 +153,12 @@ class ModelSearch implements Searcher {
   outcome(): SearchOutcome {
     const problems = this.#branches.flatMap(({ id, entries, problem }) => {
       if (entries.some(isComplete)) return []
+      if (entries[0]?.problem === unaffordable) return [{ name: id, reason: unaffordable }]
       const stopped = entries.some(({ screenLoss }) => screenLoss !== undefined) ? 'stopped early, because others scored better' : undefined
       const promoted = entries.find(({ wanted }) => wanted === this.#setup.folds.length)
       return [{ name: id, reason: problem ?? promoted?.problem ?? stopped ?? entries[0]?.problem ?? 'the search ended before its turn' }]
     })
-    const { leaderboard, chosen } = outcomeOf(this.#complete, this.#scores, this.#setup)
+    const { leaderboard, chosen } = outcomeOf(this.#complete, this.#scores, this.#setup, this.#toSpend)
     const score = signed(this.#setup.metric, leaderboard.find(({ isChosen }) => isChosen)?.score ?? Number.NaN)
     const check = this.#setup.heldOutFolds > 0 && { heldOut: heldOutLosses(this.#complete, this.#scores, this.#setup) }
     return { leaderboard, chosen, score, ...check, skipped: problems, tried: this.#entries.length - 1 }
@@ -170,10 +179,31 @@ class ModelSearch implements Searcher {
     return (entryShare * seconds * Math.min(workers, folds.length)) / folds.length
   }
 
+  /** Gives up the entries that could no longer be fitted on a large table in time. Those that lost to a better model stay listed. */
+  #dropUnaffordable(seconds: number): void {
+    const { large, seconds: limit } = this.#setup
+    if (!large || limit === undefined) return
+    this.#toSpend = secondsToSpend(large, limit, seconds)
+    if (!this.#hasModel) return
+    const screened = this.#entries.filter((entry) => !isComplete(entry) && entry.results[0] && entry.problem === undefined)
+    const timed = [...this.#complete, ...screened]
+    const kept = affordable(timed, large, this.#toSpend + grace * limit)
+    const [best] = byLoss(kept)
+    for (const entry of timed)
+      if (!kept.includes(entry) && (!isComplete(entry) || entry.loss <= best.loss)) {
+        entry.problem = unaffordable
+        delete entry.screenLoss
+      }
+  }
+
   /** The time until the search must end, so that the best models of the best families can still be fitted within the limit. */
   #secondsLeft(seconds: number): number {
-    const { seconds: limit = Number.POSITIVE_INFINITY, refitWorkers } = this.#setup
+    const { seconds: limit = Number.POSITIVE_INFINITY, refitWorkers, large } = this.#setup
     const bests = byLoss(this.#branches.flatMap(({ entries }) => byLoss(entries.filter(isComplete)).slice(0, 1)))
+    if (large) {
+      const [first = 0, ...others] = bests.slice(0, 4).map((entry) => finalSeconds(entry, large))
+      return secondsToSpend(large, limit, seconds) - Math.max(first, Math.min(first + sumOf(others), 0.3 * limit))
+    }
     const costs = bests.slice(0, 4).map((entry) => refitSeconds(entry, this.#setup))
     const reserve = Math.max(...costs, costs.reduce((sum, cost) => sum + cost, 0) / refitWorkers, 0)
     return 0.95 * limit - Math.min(reserve + prepareSeconds(bests.slice(0, 4), this.#setup), 0.3 * limit) - seconds

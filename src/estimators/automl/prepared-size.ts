@@ -4,7 +4,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { sparseOf, widthOf } from '../../data/sparse.ts'
-import { evenSample } from '../trust/sample.ts'
+import { evenSample, rowsAtHand } from '../trust/sample.ts'
 import type { ColumnLayout } from './families.ts'
 import type { RowSize } from './fit-costs.ts'
 
@@ -21,7 +21,7 @@ export function preparedSize(data: Dataset, embedded: Embedded | undefined): Pre
   if (forTrees.transformers.every(([, steps, columns]) => steps === 'drop' || columns.length === 0))
     throw new DataError(`autofit: ${data.name} has no column to learn from — expected at least one that is not an id`)
   if (!data.categories && !data.dates && !data.declared) return {}
-  const sample = evenSample(data, sampledRows)
+  const sample = evenSample(rowsAtHand(data), sampledRows)
   const known = new Map()
   const prepared = (input: ModelInput): Dataset => automaticPreparation(data, input, embedded).fitSharing(sample, known)
   try {

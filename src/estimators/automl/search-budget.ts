@@ -8,7 +8,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { counted, formatBytes, formatCount, formatSeconds } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
-import { evenSample } from '../trust/sample.ts'
+import { evenSample, rowsAtHand } from '../trust/sample.ts'
 import { type FitCost, fitCost, isBroad } from './fit-costs.ts'
 import type { SearchOutcome } from './search-outcome.ts'
 
@@ -126,7 +126,7 @@ export function largeModelNote(id: string, train: Dataset, memoryBytes: number |
 /** Returns the cost of one fit for a number of rows. */
 export function costsOf(id: string, train: Dataset, sizes: PreparedSize['sizes']): (rows: number) => FitCost {
   const prepared = sizes?.[inputOf(estimatorFor(id, train.classes ? 'classes' : 'values')!)]
-  const size = prepared ?? rowSize(isSparse(train.features) ? evenSample(train, 100) : train)
+  const size = prepared ?? rowSize(isSparse(train.features) ? evenSample(rowsAtHand(train), 100) : train)
   return (rows) => fitCost(id, { ...size, rows, outputs: train.classes?.length ?? 1 })
 }
 

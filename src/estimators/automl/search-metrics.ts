@@ -12,10 +12,9 @@ import { listed } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import type { Scores } from '../trust/held-out-scores.ts'
 import { classCounts } from '../classifier.ts'
-import { take } from '../../data/rows/take.ts'
-import { pick } from '../model-selection/rows.ts'
-import { evenRows } from '../trust/sample.ts'
+import { evenSample, evenWeights } from '../trust/sample.ts'
 import { many } from './fit-costs.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 
 /** `positive` is the number of the class to score, if there are two. */
 type Scoring = Readonly<{ classes: number; positive: number; sampleWeight: Float64Array | undefined }>
@@ -122,6 +121,8 @@ export function positiveClass(data: Dataset, given: metrics.Label | undefined): 
 
 /** With many classes, the metrics of probabilities use a sample of the rows that has at most this many probabilities. */
 const mostProbabilities = 2 ** 21
+/** The most rows of that sample for a large table. */
+const mostRows = 100_000
 
 /** The scores of a fitted model on some rows, for every metric of its task. @param known - The result of `scoreRows` for these rows */
 export async function scoresOn(
@@ -129,17 +130,21 @@ export async function scoresOn(
   rows: Dataset,
   known: Scores,
   positive?: string,
-  weights?: Float64Array,
+  weights?: ArrayLike<number>,
 ): Promise<Record<string, number>> {
-  if (known.task === 'values' || known.classes.length <= many.classes) return allScores(model, rows, positive, weights)
+  const isLarge = lazyOf(rows.features) !== undefined
+  if (!isLarge && (rows.classes?.length ?? 0) <= many.classes)
+    return allScores(model, rows, positive, weights && Float64Array.from(weights))
+  if (known.task === 'values') return { rmse: known.rootMeanSquaredError, mae: known.meanAbsoluteError, r2: known.r2 }
   const { cells, classes, accuracy } = known
   const [truth, predicted, sampleWeight] = (['truth', 'predicted', 'rows'] as const).map((key) => cells.map((cell) => cell[key]))
-  const sample = evenRows(rows.rows, Math.ceil(mostProbabilities / classes.length))
+  const size = Math.min(mostRows, Math.ceil(mostProbabilities / classes.length))
+  const scored = classes.length > 2 ? ({ average: 'macro' } as const) : { posLabel: positive === classes[0] ? 0 : 1 }
   return {
-    ...(await allScores(model, take(rows, sample), undefined, weights && pick(weights, sample))),
+    ...(await allScores(model, evenSample(rows, size), positive, weights && evenWeights(weights, size))),
     accuracy,
     balancedAccuracy: metrics.balancedAccuracyScore(truth, predicted, { sampleWeight }),
-    f1: metrics.f1Score(truth, predicted, { sampleWeight, average: 'macro' }),
+    f1: metrics.f1Score(truth, predicted, { sampleWeight, ...scored }),
   }
 }
 

@@ -1,7 +1,6 @@
 /** The driver's side of the search: checks the options, prepares the rows and folds, and runs the system `automl-autofit`. */
 import { upTo } from '../../base/up-to.ts'
 import { isTable } from '../../data/is-table.ts'
-import { pick } from '../model-selection/rows.ts'
 import { withEmbeddings, withoutEmbedder } from './prepared-folds.ts'
 import { type PreparedSize, preparedSize } from './prepared-size.ts'
 import { isBroad } from './fit-costs.ts'
@@ -9,16 +8,13 @@ import { present } from '../../base/present.ts'
 import { memoryOf, givenWorkers, workersFor } from '../../run/launch/spread.ts'
 import { budgetOf, type SearchBudget } from './search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { storedValues } from '../../data/disk/blocks.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { isSparse, widthOf } from '../../data/sparse.ts'
-import { take } from '../../data/rows/take.ts'
+import { widthOf } from '../../data/sparse.ts'
 import { AbortError, ConfigError, DataError } from '../../base/errors.ts'
 import { classCounts, requireTwoClasses } from '../classifier.ts'
 import { recipeOf, withOptions } from '../recipe.ts'
 import { estimators as table } from '../table.ts'
-import type { Fold } from '../model-selection/folds.ts'
-import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
+import type { HeldOut } from '../model-selection/hold-out.ts'
 import { tell } from '../../run/options/events.ts'
 import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
@@ -26,7 +22,6 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import { anySteps } from '../../engine/records/record.ts'
-import { permutation, u } from '../../base/rng.ts'
 import { fit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Search } from '../charts/leaderboard.ts'
@@ -45,6 +40,11 @@ import {
 import type { SearchOutcome } from './search-outcome.ts'
 import { defaultEstimators, type SearchRequest } from './search-setup.ts'
 import { availableCores, machineMemory } from '../../base/memory/machine.ts'
+import { searchRows } from './search-rows.ts'
+import { isPositiveTarget, targetFacts } from './target-facts.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { workersOfRows } from '../../data/splits/holders.ts'
+import type { Workflow } from '../workflow/workflow.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -97,18 +97,14 @@ export function limitsOf({ minutes, trials }: SearchOptions): Pick<SearchOptions
   return minutes === undefined && trials === undefined ? { minutes: 1, trials: 100 } : { minutes, trials }
 }
 
-/** The search uses a random sample of a table with more rows or values than this. */
-const largest = { rows: 300_000, values: 2 ** 26 } as const
 /** A worker does not respond while it preprocesses, which can take minutes with very many columns. */
 const broadTimeoutMs = 600_000
 /** The memory for prepared folds: a fraction of the memory for all workers, and a maximum for each. */
 const cache = { share: 1 / 8, bytes: 2 ** 29 } as const
 const fewestRows = 10
-const sampleStream = 32
-const testStream = 33
 
 /** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
-export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive'> {
+export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive' | 'large'> {
   /** Present if the workers preprocess the folds. The plans of earlier versions lack it, and those for rows that are no table. */
   readonly cacheBytes?: number
   /** Whether options refer to the positions of the columns, so that all folds need the same ones. */
@@ -119,15 +115,17 @@ export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchReque
 
 /** Checks the options of a search, and fits it to its limits. @throws the errors of {@link budgetOf} and {@link searchModels} */
 export function planSearch(
-  parts: HeldOut,
+  { parts, refits, clock }: Pick<Workflow, 'parts' | 'refits' | 'clock'>,
   options: SearchOptions & SpreadOptions,
   note: (text: string) => void,
   embedded?: Embedded,
 ): SearchPlan {
   const { estimators, fixed } = requestOf(parts, options)
+  const isLarge = lazyOf(parts.train.features) !== undefined
+  const refitRows = isLarge && !refits ? [parts.train.rows] : refitRowsOf(parts)
   const request = {
     train: parts.train,
-    refitRows: refitRowsOf(parts),
+    refitRows,
     estimators,
     areNamed: options.estimators !== undefined,
     workers: Math.min(searchWorkers(options), availableCores()),
@@ -141,7 +139,11 @@ export function planSearch(
     [own['categoricalFeatures'] ?? [], own['monotonicCst'] ?? []].some((list) => Array.isArray(list) && list.length > 0),
   )
   const table = isTable(parts.train) && { ...(fixesColumns ? { fixesColumns } : preparedSize(parts.train, embedded)), cacheBytes }
-  return { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
+  const plan = { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
+  if (!isLarge) return plan
+  const workers = workersOfRows(parts.train)
+  const refitWorkers = workers?.isLocal === false ? workers.count : request.workers
+  return { ...plan, large: { spentSeconds: clock.seconds, refitRows, refitWorkers, scoredRows: (parts.test ?? parts.train).rows } }
 }
 
 const refitRowsOf = ({ train, all }: HeldOut): number[] => (train === all ? [all.rows] : [train.rows, all.rows])
@@ -163,10 +165,9 @@ export async function searchModels(
   const request = { ...requestOf(parts, options), ...present({ estimators: plan.estimators }) }
   const positive = train.classes?.length === 2 ? positiveClass(train, named ?? plan.positive ?? train.classes[1]) : undefined
   const scoredClass = hasPositive(request.metric) ? present({ positive }) : {}
-  const { data, folds: allFolds, kept } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
-  const folds = limitedFolds(allFolds, plan, seed)
+  const { data, folds, weights: given } = searchRows(parts, plan, plan.large !== undefined, seed)
   const { encoder, rows, columns, preparation } = searchedRows(data, plan, embedded)
-  const weights = parts.weights && relativeWeights(kept ? pick(parts.weights.train, kept) : parts.weights.train)
+  const weights = given && relativeWeights(given)
   const limits = limitsOf({ minutes, trials })
   const { name, better } = searchMetrics[request.metric]
   // The input is part of the fingerprint of a checkpoint, so it has `positive` only if that differs from the default.
@@ -182,7 +183,7 @@ export async function searchModels(
       system: 'automl-autofit',
       data: rows,
       systemOptions,
-      input: { ...input, ...present({ preparation, weights, isEager: plan.isEager, isPositive: plan.isPositive }) },
+      input: { ...input, ...present({ preparation, weights, isEager: plan.isEager, isPositive: plan.isPositive, large: plan.large }) },
       maxSteps: anySteps,
     },
     {
@@ -297,29 +298,9 @@ function requireLearnableTarget(data: Dataset): void {
     if (classCounts(data).some((rows) => rows > 1)) return
     throw new DataError(`autofit: ${targetName} is different in every row — expected classes with several rows each (name another target)`)
   }
-  let first: number | undefined
-  for (const values of storedValues(data.target!)) {
-    first ??= values[0]
-    for (let at = 0; at < values.length; at++) if (values[at] !== first) return
-  }
+  const { least, most } = targetFacts(data)
+  if (least !== most) return
   throw new DataError(`autofit: ${targetName} is the same in all training rows — expected at least two values (name another target)`)
-}
-
-/** A target with a higher skewness has a long tail. */
-const leastSkewness = 0.5
-
-/** Whether the target is never negative, and has counts, several zeros or a long tail. A negative prediction is then a clear mistake. */
-function isPositiveTarget({ target, classes, rows }: Dataset): boolean {
-  if (classes || !target) return false
-  const meanOf = (term: (value: number) => number): number => {
-    let sum = 0
-    for (const values of storedValues(target)) for (let at = 0; at < values.length; at++) sum += term(values[at])
-    return sum / rows
-  }
-  if (meanOf((value) => Number(value < 0)) > 0) return false
-  if (meanOf((value) => value % 1) === 0 || meanOf((value) => Number(value === 0)) > 1 / rows) return true
-  const mean = meanOf((value) => value)
-  return meanOf((value) => (value - mean) ** 3) > leastSkewness * meanOf((value) => (value - mean) ** 2) ** 1.5
 }
 
 function unknownEstimator(id: string, task: 'classes' | 'values', data: Dataset): ConfigError {
@@ -327,36 +308,4 @@ function unknownEstimator(id: string, task: 'classes' | 'values', data: Dataset)
   if (Object.hasOwn(table, id))
     return new ConfigError(`estimators: ${id} does not learn ${task} — expected one of ${ids.join(', ')}${otherTask(data)}`)
   return new ConfigError(`estimators: unknown estimator '${id}'${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
-}
-
-/** Five folds. A small table is divided several times, because its scores are noisy. For a large table, three folds are enough. */
-function foldsOf({ train, rule, folds }: HeldOut, seed: number): readonly Fold[] {
-  // The latest folds of a time series come first, because they resemble the final fit most.
-  const first = rule.kind === 'last' ? folds().toReversed() : folds()
-  if (train.rows > 10_000) return first.slice(0, 3)
-  const repeats = rule.kind === 'random' && train.rows < 600 ? [1] : []
-  return [...first, ...repeats.flatMap((repeat) => holdOut(train, { test: 0, seed: seed + repeat }).folds())]
-}
-
-function limitedFolds(all: readonly Fold[], { maxFolds, maxTestRows = Number.POSITIVE_INFINITY }: SearchBudget, seed: number): Fold[] {
-  const folds = all.slice(0, maxFolds)
-  const most = Math.ceil(maxTestRows / folds.length)
-  const some = (rows: Int32Array): Int32Array =>
-    permutation(seed, testStream, rows.length)
-      .slice(0, most)
-      .map((at) => rows[at])
-  return folds.map(([train, test]) => [train, test.length > most ? some(test).sort() : test])
-}
-
-function sampled(
-  data: Dataset,
-  folds: readonly Fold[],
-  seed: number,
-): Readonly<{ data: Dataset; folds: readonly Fold[]; kept?: Int32Array }> {
-  const most = Math.min(largest.rows, isSparse(data.features) ? largest.rows : largest.values / widthOf(data))
-  if (data.rows <= most) return { data, folds }
-  const kept: number[] = []
-  const places = new Int32Array(data.rows).map((_, row) => (u(seed, sampleStream, row, 0) < most / data.rows ? kept.push(row) - 1 : -1))
-  const within = (rows: Int32Array): Int32Array => rows.map((row) => places[row]).filter((place) => place >= 0)
-  return { data: take(data, kept), kept: Int32Array.from(kept), folds: folds.map(([train, test]) => [within(train), within(test)] as Fold) }
 }

@@ -7,6 +7,7 @@ import type { Entry, FoldScores } from './fold-scores.ts'
 import { searchMetrics, shownMetrics } from './search-metrics.ts'
 import type { SearchSetup } from './search-setup.ts'
 import { selectEnsemble } from './select-ensemble.ts'
+import { finalSeconds, refitSeconds } from './final-time.ts'
 
 /** The model that a search has chosen, as plain data. With several members, it is their weighted average. */
 export interface Chosen {
@@ -14,6 +15,8 @@ export interface Chosen {
   readonly members: readonly (Pick<Entry, 'id' | 'model' | 'input'> & { readonly weight: number; readonly temperature: number })[]
   /** The temperature of the average, which is less confident than its members. */
   readonly temperature: number
+  /** For a large table: the expected time of the final fits and the scores. */
+  readonly seconds?: number
 }
 
 /** The result of a search. */
@@ -36,29 +39,21 @@ const cautious = { rows: 500, families: 3, votes: 4 } as const
 /** The fraction of the time limit that the final fits of an ensemble may take. */
 const refitShare = 0.3
 
-/** The expected time of all final fits of an entry, on one worker. */
-export function refitSeconds({ results, rows, growth }: Entry, { refitRows }: SearchSetup): number {
-  const seconds = mean(results.map(({ fitSeconds }) => fitSeconds))
-  return refitRows.reduce((sum, all) => sum + seconds * (all / rows) ** growth, 0)
-}
-
-/** The expected time of the preprocessing for all final fits of some entries. Entries with the same input share it. */
-export function prepareSeconds(entries: readonly Entry[], { refitRows }: SearchSetup): number {
-  // The first folds of a worker are slower, because its code is not compiled yet.
-  const perRow = new Map(entries.map(({ input, results, rows }) => [input, (results.at(-1)!.prepareSeconds ?? 0) / rows]))
-  return [...perRow.values()].reduce((a, b) => a + b, 0) * refitRows.reduce((a, b) => a + b, 0)
-}
-
-/** Ranks the entries, and chooses the best one or an ensemble. @param complete - The entries that have all folds */
+/**
+ * Ranks the entries, and chooses the best one or an ensemble.
+ * @param complete - The entries that have all folds
+ * @param secondsLeft - For a large table: the time that the final fits may take
+ */
 export function outcomeOf(
   complete: readonly Entry[],
   scores: FoldScores,
   setup: SearchSetup,
+  secondsLeft?: number,
 ): Pick<SearchOutcome, 'leaderboard' | 'chosen'> {
   const ranked = byLoss(complete)
   if (ranked.length === 0) return { leaderboard: [], chosen: { members: [], temperature: 1 } }
   const contenders = contendersOf(ranked, scores, setup)
-  const maxCost = refitShare * (setup.seconds ?? Number.POSITIVE_INFINITY) * setup.refitWorkers
+  const maxCost = secondsLeft ?? refitShare * (setup.seconds ?? Number.POSITIVE_INFINITY) * setup.refitWorkers
   const select = (first?: readonly number[]): number[] =>
     selectEnsemble(contenders, (values) => scores.lossOf(values), { maxMembers: setup.members, maxCost }, first)
   const weights = cautiousWeights(contenders, select, scores, setup) ?? select()
@@ -82,7 +77,8 @@ export function outcomeOf(
   const listed = members
     .toSorted((a, b) => b.cost - a.cost)
     .map(({ entry: { id, model, input }, weight, temperature }) => ({ id, model, input, weight, temperature }))
-  if (!isEnsemble) return { leaderboard: rows, chosen: { members: listed, temperature: 1 } }
+  const expected = setup.large && { seconds: members.reduce((sum, { cost }) => sum + cost, 0) }
+  if (!isEnsemble) return { leaderboard: rows, chosen: { ...expected, members: listed, temperature: 1 } }
   const { values, temperature } = averageOf(members, scores, setup)
   const total = (key: 'fitSeconds' | 'predictSeconds'): number => rows.reduce((sum, row) => sum + (row.weight ? row[key] : 0), 0)
   const times = { fitSeconds: total('fitSeconds'), predictSeconds: total('predictSeconds') }
@@ -96,7 +92,7 @@ export function outcomeOf(
   }
   const loss = scores.lossOf(values)
   const place = ranked.filter((entry) => entry.loss < loss).length
-  return { leaderboard: rows.toSpliced(place, 0, ensemble), chosen: { members: listed, temperature } }
+  return { leaderboard: rows.toSpliced(place, 0, ensemble), chosen: { ...expected, members: listed, temperature } }
 }
 
 /**
@@ -124,7 +120,8 @@ function cautiousWeights(
 /** @param ranked - Complete entries, from the best to the worst */
 function contendersOf(ranked: readonly Entry[], scores: FoldScores, setup: SearchSetup) {
   const isContender = (entry: Entry): boolean => ranked.filter(({ id }) => id === entry.id).indexOf(entry) < contendersPerFamily
-  return ranked.filter(isContender).map((entry) => ({ entry, cost: refitSeconds(entry, setup), ...scores.predictionsOf(entry) }))
+  const costOf = (entry: Entry): number => (setup.large ? finalSeconds(entry, setup.large) : refitSeconds(entry, setup))
+  return ranked.filter(isContender).map((entry) => ({ entry, cost: costOf(entry), ...scores.predictionsOf(entry) }))
 }
 
 /** The losses of an ensemble and of a single model on the last folds, if both are selected on the other folds only. */

@@ -12,6 +12,7 @@ import { type ColumnLayout, families, type TableShape } from './families.ts'
 import { estimatorFor } from './describe-member.ts'
 import { type MetricId, shownMetrics } from './search-metrics.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import type { LargeJob } from './final-time.ts'
 
 /** The input of the system `automl-autofit`. */
 export interface SearchRequest extends Pick<TrialSetup, 'preparation' | 'weights'> {
@@ -28,6 +29,7 @@ export interface SearchRequest extends Pick<TrialSetup, 'preparation' | 'weights
   readonly positive?: number | undefined
   /** The rows of each fit of the chosen model. The search leaves time for them. */
   readonly refitRows: readonly number[]
+  readonly large?: LargeJob | undefined
 }
 
 /** Everything that the decisions of a search depend on, apart from the results. */
@@ -58,7 +60,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   const { folds = holdOut(siteRows(site), { test: 0, seed }).folds(), estimators = defaultEstimators(task), fixed = {} } = input
   const { columns = { numbers: upTo(width), codes: [], fewCodes: [], unscaled: [] }, metric = shownMetrics[task][0] } = input
   const [workers, refitWorkers] = firstWorkers(site)
-  const { positive, preparation, weights, isEager, isPositive = false } = input
+  const { positive, preparation, weights, isEager, large, isPositive = false } = input
   return {
     shape: {
       ...columns,
@@ -69,7 +71,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
       isPositive,
     },
     ...{ folds, estimators, fixed, metric, workers, refitWorkers },
-    ...{ positive, preparation, weights, isEager },
+    ...{ positive, preparation, weights, isEager, large },
     refitRows: input.refitRows ?? [rows],
     seconds: options.seconds || undefined,
     trials: options.trials || undefined,

@@ -88,8 +88,13 @@ export async function importanceOf(
     const run = { system: 'permutation', systemOptions: { repeats: nRepeats }, rows: labelled, details: places } as const
     drops = await workOnWorkers({ ...run, model: model as unknown as Explainable }, places.length, how)
   } else drops = await workHere(shuffleColumns(model, some, nRepeats, seed, places), options)
+  return rankedColumns(some, places, drops)
+}
+
+/** Names and sorts the drops in the score for the columns at `places`. */
+export function rankedColumns({ featureNames }: Dataset, places: readonly number[], drops: ArrayLike<number>): Importance[] {
   return Array.from(drops, (drop, at) => ({
-    column: some.featureNames?.[places[at]] ?? `x${places[at]}`,
+    column: featureNames?.[places[at]] ?? `x${places[at]}`,
     // A difference this small is only rounding error.
     importance: Math.abs(drop) < 1e-12 ? 0 : drop,
   })).sort((a, b) => b.importance - a.importance)

@@ -7,7 +7,7 @@ import { widthOf } from '../../data/sparse.ts'
 import { alignRows, sampleRows } from './aligned-rows.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
-import { evenRows, evenSample } from '../trust/sample.ts'
+import { evenRows, evenSample, quotaOf } from '../trust/sample.ts'
 
 /** Some of the rows that have a rare value in one column. */
 export interface RareRows {
@@ -34,8 +34,9 @@ export const findRareRows: SplitTask<{ readonly usual: readonly UsualValues[]; r
   name: 'findRareRows',
   start:
     ({ usual, share }) =>
-    ({ rows, first }) => {
-      const numbers = evenRows(rows.rows, Math.round(share * (first + rows.rows)) - Math.round(share * first))
+    (split) => {
+      const { rows, first } = split
+      const numbers = evenRows(rows.rows, quotaOf(split, share))
       if (numbers.length === 0) return usual.map(() => numbers)
       const table = tableOf(share === 1 ? rows : evenSample(rows, numbers.length))
       return usual.map((own, at) => {

@@ -5,7 +5,7 @@ import type { HeldOut } from '../model-selection/hold-out.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
 import { formatPercent } from '../../base/text/format.ts'
-import { mainScore, scoreRows, type Scores } from './held-out-scores.ts'
+import { mainScore, type Scores } from './held-out-scores.ts'
 import { leakWarnings } from './leaks.ts'
 import { profileOf } from './profile.ts'
 import { rareClassWarnings } from './rare-classes.ts'
@@ -15,6 +15,7 @@ import { sizeText } from './verdict.ts'
 import type { Warning } from './warning.ts'
 import { extremeValueWarnings } from './extreme-values.ts'
 import { countValues } from './column-passes.ts'
+import { scoreRows } from './score-splits.ts'
 
 /** The best of many models beats the baseline a little even on noise, so it must be better by this many standard deviations of the folds. */
 const deviations = 1
@@ -49,7 +50,8 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   const noSignal = search ? noSignalWarnings(search) : []
   const extremes = extremeValueWarnings(all)
   if (!test) return [...leaks, ...extremes, ...noSignal]
-  const scores = known ?? (await scoreRows(model, test, train, parts.weights))
+  const { tables = parts, column: weight } = parts.weights ?? {}
+  const scores = known ?? (await scoreRows(model, tables.test!, tables.train, { weight })).scores
   const places = columns.map(({ at }) => at)
   return [
     ...leaks,

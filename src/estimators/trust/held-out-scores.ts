@@ -5,7 +5,7 @@ import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
 import type { Score } from '../../engine/records/record.ts'
 import type { Pipeline } from '../pipeline.ts'
-import { classTally, valueTally } from './tally.ts'
+import { classTally, valueTally, mostFrequent, type Tally } from './tally.ts'
 
 interface Scored {
   readonly rows: number
@@ -53,36 +53,40 @@ export interface ValueScores extends Scored, ValueErrors {
 /** The scores of a model on some rows. */
 export type Scores = ClassScores | ValueScores
 
-/** The weights of the scored rows and of the training rows. */
-type Weights = { readonly [Part in 'test' | 'train']?: Float64Array | undefined }
-
 /** Takes the place of the last step of a pipeline. It gets all rows in their order. */
 export type Predictor = { predict(x: Dataset): ArrayLike<number> | Promise<ArrayLike<number>> }
 
-/** Scores a fitted pipeline on `rows`. Memory does not grow with their number. @param train - The rows that define the baseline */
-export async function scoreRows(
+/** The prediction of the baseline, and for values the mean target of the scored rows. */
+export type Constants = Readonly<Record<'usual' | 'mean', number>>
+
+export const emptyTally = ({ classes }: Dataset, { usual, mean }: Constants): Tally =>
+  classes ? classTally(classes, usual) : valueTally(mean, usual)
+
+/** Scores a fitted pipeline in this thread. Memory does not grow with the number of rows. */
+export async function tallyRows(
   model: Pipeline,
-  rows: Dataset,
-  train: Dataset,
-  weights: Weights = {},
+  { rows, weights }: WeightedRows,
+  constants: Constants,
   predictor?: Predictor,
-): Promise<Scores> {
+): Promise<Tally> {
   const numbers = new Map(rows.classes?.map((name, at) => [name, at]))
   const places = rows.classes && model.classes_.map((name) => numbers.get(String(name))!)
-  const usual = usualTarget(train, weights.train)
-  const tally = rows.classes ? classTally(rows.classes, usual) : valueTally(usualTarget(rows, weights.test), usual)
+  const tally = emptyTally(rows, constants)
   let row = 0
-  await eachPrediction(
-    model,
-    rows,
-    (predicted, right) => tally.add(places ? places[predicted] : predicted, right, weights.test?.[row++] ?? 1),
-    predictor,
-  )
-  return tally.scores()
+  const add = (predicted: number, right: number) => tally.add(places ? places[predicted] : predicted, right, weights ? weights[row++] : 1)
+  await eachPrediction(model, rows, add, predictor)
+  return tally
 }
 
-/** The best constant prediction: the position of the most frequent class, or the mean. */
-export function usualTarget({ classes, target }: Pick<Dataset, 'classes' | 'target'>, weights?: ArrayLike<number>): number {
+export interface WeightedRows {
+  readonly rows: Dataset
+  readonly weights?: Float64Array | undefined
+}
+
+type Targets = Pick<Dataset, 'classes' | 'target'>
+
+/** The weight of each class, or the weighted sum of the values and the sum of the weights. Those of several splits can be added. */
+export function targetSums({ classes, target }: Targets, weights?: ArrayLike<number>): number[] {
   const counts = classes?.map(() => 0)
   let [row, sum, total] = [0, 0, 0]
   for (const values of storedValues(target!))
@@ -92,8 +96,13 @@ export function usualTarget({ classes, target }: Pick<Dataset, 'classes' | 'targ
       sum += weight * values[at]
       total += weight
     }
-  return counts ? counts.reduce((best, count, at) => (count > counts[best] ? at : best), 0) : sum / total
+  return counts ?? [sum, total]
 }
+
+export const usualOfSums = ({ classes }: Targets, sums: readonly number[]): number => (classes ? mostFrequent(sums) : sums[0] / sums[1])
+
+/** The best constant prediction: the position of the most frequent class, or the mean. */
+export const usualTarget = (rows: Targets, weights?: ArrayLike<number>): number => usualOfSums(rows, targetSums(rows, weights))
 
 /** The accuracy or R². */
 export const mainScore = (scores: Scores): number => (scores.task === 'classes' ? scores.accuracy : scores.r2)

@@ -6,6 +6,7 @@ import type { Pipeline } from '../pipeline.ts'
 import type { Predictor } from './held-out-scores.ts'
 import { evenRows, evenSample, evenValues } from './sample.ts'
 import { probabilitiesIfAny } from '../estimator-answers.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
 
 /** The outputs of a model for some of the scored rows. */
 export interface PredictedSample {
@@ -25,10 +26,14 @@ export interface PredictedSample {
 export const sampleSize = (classes: number): number => (classes === 0 ? mostDots : Math.min(10_000, Math.ceil(2 ** 19 / classes)))
 
 /** For nearest neighbours, whose predictions are costly: a predictor for `scoreRows` that keeps the probabilities of the sample. */
-export function sampleKeeper({ estimator_: last }: Pipeline, all: Dataset): (Predictor & { readonly values: Float64Array }) | undefined {
+export function sampleKeeper(
+  { estimator_: last }: Pipeline,
+  all: Dataset,
+  size: number,
+): (Predictor & { readonly values: Float64Array }) | undefined {
   if (!(last instanceof KNeighborsClassifier)) return undefined
   const width = last.classes_.length
-  const rows = evenRows(all.rows, sampleSize(width))
+  const rows = evenRows(all.rows, size)
   const values = new Float64Array(rows.length * width)
   let [first, kept] = [0, 0]
   const predict = async (x: Dataset): Promise<Int32Array> => {
@@ -41,10 +46,29 @@ export function sampleKeeper({ estimator_: last }: Pipeline, all: Dataset): (Pre
   return { predict, values }
 }
 
-/** Predicts a sample of the rows. @param kept - Its probabilities, from a {@link sampleKeeper} */
-export async function predictSample(model: Pipeline, all: Dataset, weights?: Float64Array, kept?: Float64Array): Promise<PredictedSample> {
+interface SampleOptions {
+  readonly weights?: Float64Array | undefined
+  /** The maximum number of rows (default: {@link sampleSize}). */
+  readonly size?: number
+  /** Their probabilities, from a {@link sampleKeeper}. */
+  readonly kept?: Float64Array | undefined
+}
+
+/** Joins the samples of consecutive splits. */
+export function joinSamples(samples: readonly PredictedSample[]): PredictedSample {
+  if (samples.length === 1) return samples[0]
+  const joined = (key: 'truth' | 'weights' | 'values'): Float64Array =>
+    concatenate(
+      Float64Array,
+      samples.map((sample) => new Float64Array(sample[key]!)),
+    )
+  return { ...samples[0], truth: joined('truth'), values: joined('values'), weights: samples[0].weights && joined('weights') }
+}
+
+/** Predicts a sample of the rows. */
+export async function predictSample(model: Pipeline, all: Dataset, { weights, size, kept }: SampleOptions = {}): Promise<PredictedSample> {
   const classes = all.classes ? model.classes_.map(String) : []
-  const rows = evenSample(all, sampleSize(classes.length))
+  const rows = evenSample(all, size ?? sampleSize(classes.length))
   const known = kept && { values: kept, areProbabilities: true }
   const found = all.classes ? (known ?? (await classScoresOf(model, rows))) : { values: Float64Array.from(await model.predict(rows)) }
   return { truth: rows.target!.values, weights: weights && evenValues(weights, rows.rows), classes, values: new Float64Array(0), ...found }

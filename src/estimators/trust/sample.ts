@@ -6,6 +6,8 @@ import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { type Column, tableOf } from '../../data/preprocessing/table.ts'
 import { word } from '../../base/rng.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import type { Split } from '../../data/splits/over-splits.ts'
+import { lazyWeightsOf } from '../../data/rows/lazy-weights.ts'
 
 const sampleStream = 42
 
@@ -14,6 +16,16 @@ export function evenRows(rows: number, most: number): Int32Array {
   const count = Math.min(most, rows)
   const startOf = (at: number): number => Math.floor((at * rows) / count)
   return new Int32Array(count).map((_, at) => startOf(at) + (word(1, sampleStream, at, 0) % (startOf(at + 1) - startOf(at))))
+}
+
+/** The number of rows that a split adds to a sample with this share of all rows. */
+export const quotaOf = ({ first, rows }: Split, share: number): number =>
+  Math.round(share * (first + rows.rows)) - Math.round(share * first)
+
+/** The weights that belong to the rows of {@link evenSample}. Those of a large table are not loaded. */
+export function evenWeights(weights: ArrayLike<number>, most: number): Float64Array {
+  const lazy = lazyWeightsOf(weights)
+  return lazy ? takeOf(lazy, evenRows(weights.length, most)).values : evenValues(weights, most)
 }
 
 /** The values that belong to the rows of {@link evenSample}. */

@@ -1,4 +1,4 @@
-import { tell } from '../../run/options/events.ts'
+import { tell, type RunEvent } from '../../run/options/events.ts'
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, TuttiError } from '../../base/errors.ts'
@@ -14,6 +14,7 @@ import {
   type SearchPlan,
   type SearchProgress,
   searchWorkers,
+  limitsOf,
 } from '../automl/search-models.ts'
 import type { AutofitOptions, Candidate, Workflow, WorkflowListener } from './workflow.ts'
 import { existsSync } from 'node:fs'
@@ -24,9 +25,8 @@ import { describeMember } from '../automl/describe-member.ts'
 import { costsOf } from '../automl/search-budget.ts'
 import { stdOf } from '../automl/search-setup.ts'
 import { withTargetInMemory } from '../matrix.ts'
-import { pick } from '../model-selection/rows.ts'
 import { modelFrom } from '../recipe.ts'
-import { evenRows } from '../trust/sample.ts'
+import { evenRows, evenWeights } from '../trust/sample.ts'
 import { atMostWorkers } from '../at-most-workers.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -41,12 +41,19 @@ import type { Member } from '../meta-estimator.ts'
 import { inLanes } from '../model-selection/in-lanes.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
+import { keepsLimit, overrunText } from '../automl/final-time.ts'
+import { formatSeconds } from '../../base/text/format.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { usesMpi } from '../../fabric/launch.ts'
+import { workersOfRows } from '../../data/splits/holders.ts'
+import type { FitOptions } from '../estimator.ts'
+import { mean } from '../../base/statistics.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
   const { parts, folder, listener, clock } = workflow
   const { signal } = how
-  const newPlan = () => planSearch(parts, how, (text) => listener.onNote(text), embedded)
+  const newPlan = () => planSearch(workflow, how, (text) => listener.onNote(text), embedded)
   const plan = folder ? folder.searchPlan(newPlan) : newPlan()
   clock.enter('search')
   await listener.onStage?.({ name: 'search' })
@@ -60,10 +67,13 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
   throwIfAborted(signal)
   if (found.run.summary.status === 'interrupted') throw new AbortError('interrupted')
 
+  const limit = 60 * (limitsOf(how).minutes ?? Number.POSITIVE_INFINITY)
+  const isInTime = keepsLimit(limit, clock.seconds, chosen.seconds ?? 0)
+  if (plan.large && !isInTime) listener.onNote(overrunText(plan.large, limit, clock.seconds, chosen.seconds ?? 0))
   clock.enter('train')
   await listener.onStage?.({ name: 'fit', rows: parts.train.rows })
   const choice = { ...found, plan, embedded }
-  const scored = await fitChosen(choice, parts.train, parts.weights?.train, how, listener)
+  const scored = await fitChosen(choice, parts.train, parts.weights?.forFit.train, how, listener)
   const seconds = (performance.now() - searched) / 1000
   folder?.file.save(scored)
   const [{ id }, ...others] = chosen.members
@@ -73,7 +83,16 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
     scored,
     seconds,
     search: { ...found, facts },
-    refit: () => fitChosen(choice, parts.all, parts.weights?.all, how, listener),
+    async refit() {
+      const need = (seconds * parts.all.rows) / parts.train.rows
+      // The forecast of the time can be wrong. On a large table, the held-out rows add little, unless they are the latest ones.
+      const isLate = plan.large && isInTime && parts.rule.kind !== 'last' && !keepsLimit(limit, clock.seconds, need)
+      if (!isLate) return await fitChosen(choice, parts.all, parts.weights?.forFit.all, how, listener)
+      listener.onNote(
+        `minutes: the model is not fitted again on all rows, because that needs about ${formatSeconds(need)} (raise --minutes)`,
+      )
+      return scored
+    },
   }
 }
 
@@ -138,7 +157,9 @@ async function saveEarlyModel(
     // Two classes with one score s get the logits −s and s, so the temperature 2 keeps their probabilities.
     const temperature = target.classes === 2 && 'decisionFunction' in modelFrom(member.model) ? 2 : 1
     const chosen = { members: [{ ...member, weight: 1, temperature }], temperature: 1 }
-    const model = await fitChosen({ chosen, encoder, plan, embedded }, sample, weights && pick(weights.train, numbers), { workers: 1 })
+    const model = await fitChosen({ chosen, encoder, plan, embedded }, sample, weights && evenWeights(weights.forFit.train, rows), {
+      workers: 1,
+    })
     model.save(folder.file.path)
     return folder.file.path
   } catch (error) {
@@ -151,26 +172,46 @@ async function saveEarlyModel(
 /** A model to fit, with the decisions about its preprocessing. */
 type Choice = Pick<Found, 'chosen' | 'encoder'> & { readonly plan: SearchPlan; readonly embedded: Embedded | undefined }
 
-/** Fits the model that a search has chosen, on threads of this machine. Its members are fitted at the same time. */
+/** The workers of a large table fit one member after the other. For a small table, threads of this machine fit them at the same time. */
+function spreadOf(data: Dataset, members: number, how: AutofitOptions): { readonly lanes: number; readonly spread: FitOptions } {
+  const isLarge = lazyOf(data.features) !== undefined
+  const { workers, fabric, threadsPerProcess, hosts, hostsFrom, minWorkers, restarts, mpirunArgs, timeoutMs } = how
+  if (isLarge && usesMpi(fabric)) {
+    const count = workers ?? (hostsFrom === undefined ? workersOfRows(data)?.count : undefined)
+    return {
+      lanes: 1,
+      spread: present({ workers: count, fabric, threadsPerProcess, hosts, hostsFrom, minWorkers, restarts, mpirunArgs, timeoutMs }),
+    }
+  }
+  const threads = Math.min(searchWorkers(how), availableCores())
+  const lanes = isLarge ? 1 : Math.min(threads, members)
+  return { lanes, spread: atMostWorkers(Math.floor(threads / lanes), { workers: 'auto' }) }
+}
+
+/** Fits the model that a search has chosen. */
 async function fitChosen(
   choice: Choice,
   data: Dataset,
-  weights: Float64Array | undefined,
+  weights: ArrayLike<number> | undefined,
   how: AutofitOptions,
   listener?: WorkflowListener,
 ): Promise<Pipeline> {
   const { chosen, plan } = choice
   const { first, members } = prepare(choice, changeDataset(data, { test: undefined, assumed: undefined }))
-  const threads = Math.min(searchWorkers(how), availableCores())
-  const lanes = Math.min(threads, members.length)
-  const each = atMostWorkers(Math.floor(threads / lanes), { workers: 'auto', ...(weights && { sampleWeight: relativeWeights(weights) }) })
+  const { lanes, spread } = spreadOf(data, members.length, how)
+  const each = { ...spread, ...(weights && { sampleWeight: relativeWeights(weights) }) }
   const fitted: Member[] = []
-  let done = 0
+  const shares = members.map(() => 0)
+  const advance = (at: number, share: number): void => {
+    shares[at] = share
+    listener?.onWork?.({ done: Math.floor(100 * mean(shares)), total: 100 })
+  }
   await inLanes(members, { lanes, signal: how.signal }, async ({ rows, selector }, signal, at) => {
-    const model = await modelFrom<AnyEstimator>(chosen.members[at].model).fit(rows, { ...each, signal })
+    const onEvent = (event: RunEvent): void => (event.type === 'step' ? advance(at, event.step / event.steps) : tell(event, {}))
+    const model = await modelFrom<AnyEstimator>(chosen.members[at].model).fit(rows, { ...each, signal, onEvent })
     if (plan.isPositive) (fittedSteps(model).at(-1) as AnyEstimator).keepAbove(0)
     fitted[at] = selector ? Pipeline.ofFitted([selector, model]) : model
-    listener?.onWork?.({ done: ++done, total: members.length })
+    advance(at, 1)
   })
   const model = combined(chosen, fitted, data.classes !== undefined)
   return Pipeline.ofFitted([...(first ? [first] : []), ...fittedSteps(model)] as unknown as [...Transformer[], AnyEstimator])

@@ -1,23 +1,24 @@
 import { widthOf } from '../../data/sparse.ts'
-import { evenSample, evenValues } from '../trust/sample.ts'
+import { evenSample, rowsAtHand } from '../trust/sample.ts'
 import { isBroad } from '../automl/fit-costs.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
-import { classNumbers, hasUnlabelled, labelledRows, rowsThatAre } from '../../data/rows/unlabelled.ts'
-import { type ImportanceOptions, importanceOf } from '../explain/permutation-importance.ts'
+import { labelledRows } from '../../data/rows/unlabelled.ts'
+import type { ImportanceOptions } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { fitWarnings } from '../trust/fit-warnings.ts'
-import { eachPrediction, mainScore, scoreRows } from '../trust/held-out-scores.ts'
+import type { Scores } from '../trust/held-out-scores.ts'
 import { type ColumnUse, columnUses } from '../trust/column-uses.ts'
 import { driversOf } from '../trust/drivers.ts'
-import { predictSample, sampleKeeper } from '../trust/predicted-sample.ts'
 import type { Findings } from '../trust/report/findings.ts'
-import { rankingOf, untested, verdictOf } from '../trust/verdict.ts'
+import { untested, verdictOf, type Verdict } from '../trust/verdict.ts'
 import type { Candidate, Workflow } from './workflow.ts'
 import { mutualInfoScore } from '../../data/metrics/cluster-agreement.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { predictionCost } from '../explain/prediction-cost.ts'
 import { extremeValueWarnings } from '../trust/extreme-values.ts'
+import { countPredictions, scoreRows, weightedRows } from '../trust/score-splits.ts'
+import { type Effort, rankColumns } from './rank-columns.ts'
 
 /** The training rows that a model without a target puts into one group. */
 export interface Cluster {
@@ -38,51 +39,60 @@ export interface Judgement extends Findings {
 
 /** Scores a model, and looks for reasons to doubt the scores. Without a run folder, it skips what only the report shows. */
 export async function judge(
-  { parts, task, folder, listener, clock }: Workflow,
-  { scored, search }: Candidate,
+  workflow: Workflow,
+  candidate: Candidate,
   table: Dataset,
   threads: Pick<ImportanceOptions, 'workers'>,
 ): Promise<Judgement> {
+  const { parts, task, folder, listener } = workflow
+  const { scored, search } = candidate
   // Scores and warnings need labels.
   const known = { ...parts, train: labelledRows(parts.train), all: labelledRows(parts.all) }
-  const rows = known.test ?? known.train
   const columns = folder && isTable(parts.all) ? columnUses(table, parts, scored) : undefined
   if (task === 'nothing') {
-    const clusters = folder && (await countClusters(scored, rows))
+    const clusters = folder && (await countClusters(scored, known.test ?? known.train))
     return { clusters, columns, warnings: extremeValueWarnings(parts.all), importances: [] }
   }
-  const trainWeights = parts.weights && labelledWeights(parts.train, parts.weights.train)
-  const weights = parts.weights?.test ?? trainWeights
-  const keeper = sampleKeeper(scored, rows)
-  const scores = (known.test ?? folder) && (await scoreRows(scored, rows, known.train, { test: weights, train: trainWeights }, keeper))
+  const { tables = known, column: weight } = parts.weights ?? {}
+  const rows = tables.test ?? labelledRows(tables.train)
+  const isSampled = folder !== undefined
+  const { scores, sample } = known.test || isSampled ? await scoreRows(scored, rows, tables.train, { weight, isSampled }) : {}
   const warnings = await fitWarnings(scored, known, scores, search)
-  if (!folder || !scores) return { scores, warnings, importances: [] }
-  const sample = await predictSample(scored, rows, weights, keeper?.values)
+  if (!sample || !scores) return { scores, warnings, importances: [] }
   if (task === 'values' && !search && hasWrongSigns(sample.values, known.all)) listener.onNote(wrongSigns)
   const verdict = known.test ? verdictOf(scores, sample, warnings) : untested('Score it on new rows with tutti evaluate.')
   const unranked = { scores, sample, verdict, columns, warnings, importances: [] }
-  if (!columns) return unranked
+  return columns
+    ? { ...unranked, ...(await findDrivers(workflow, candidate, { rows, train: known.train, scores, verdict }, threads)) }
+    : unranked
+}
 
+/** Ranks the columns, and describes the effects of the first ones. `judged.rows` still has its column of weights. */
+async function findDrivers(
+  { parts, listener, clock }: Workflow,
+  { scored, search }: Candidate,
+  judged: Readonly<{ rows: Dataset; train: Dataset; scores: Scores; verdict: Verdict }>,
+  threads: Pick<ImportanceOptions, 'workers'>,
+): Promise<Pick<Findings, 'importances' | 'drivers'>> {
   clock.enter('importances')
   await listener.onStage?.({ name: 'importances' })
-  let effort = search ? fullEffort : effortAfterFit(scored, rows, known.train)
-  if (search && isBroad(rows)) effort = await effortWithin(Math.max(2, search.seconds / 4), scored, rows, known.train)
-  const { maxSamples, nRepeats, places } = effort
-  const options: ImportanceOptions = { maxSamples, nRepeats, onProgress: (work) => listener.onWork?.(work) }
-  const sampled = weights && evenValues(weights, maxSamples)
-  const rankBy = (score: (x: Dataset) => Promise<number>) => importanceOf({ score }, evenSample(rows, maxSamples), options, places)
-  const importances = weights
-    ? await rankBy(async (x) => mainScore(await scoreRows(scored, x, x, { test: sampled })))
-    : await importanceOf(scored, rows, { ...options, ...threads }, places)
+  const { train, scores, verdict } = judged
+  const { rows, weights } = weightedRows(rowsAtHand(judged.rows), parts.weights?.column)
+  let effort = search ? fullEffort : effortAfterFit(scored, rows, train)
+  if (search && isBroad(rows)) effort = await effortWithin(Math.max(2, search.seconds / 4), scored, rows, train)
+  const { maxSamples, places } = effort
+  const options: ImportanceOptions = { ...threads, onProgress: (work) => listener.onWork?.(work) }
+  const ranking = { ...effort, rows, weights }
+  const importances = await rankColumns(scored, judged.rows, ranking, options)
   // The accuracy of a model that only ranks well hardly depends on any column.
   const ranksOnly = scores.task === 'classes' && verdict.code === 'ranks-better'
-  const ranked = ranksOnly ? await rankBy(async (x) => rankingOf(scores, await predictSample(scored, x, sampled)).area) : importances
+  const ranked = ranksOnly ? await rankColumns(scored, judged.rows, { ...ranking, byArea: scores }, options) : importances
   if (places)
     listener.onNote(
       `only the ${places.length} likeliest of ${widthOf(rows)} columns are ranked, to save time (permutationImportance ranks all)`,
     )
   const curveRows = maxSamples < Math.min(rows.rows, 1000) ? 30 : undefined
-  return { ...unranked, importances, drivers: await driversOf(scored, rows, ranked, verdict, curveRows) }
+  return { importances, drivers: await driversOf(scored, rows, ranked, verdict, curveRows) }
 }
 
 const wrongSigns =
@@ -90,29 +100,20 @@ const wrongSigns =
 
 /** Whether predictions are below 0 by more than a rounding error, although a sample of the targets has no negative value. */
 function hasWrongSigns(predicted: Float64Array, rows: Dataset): boolean {
-  return Math.min(...predicted) < -1e-3 * Math.max(0, ...predicted) && evenSample(rows, 5000).target!.values.every((value) => value >= 0)
+  return (
+    Math.min(...predicted) < -1e-3 * Math.max(0, ...predicted) &&
+    evenSample(rowsAtHand(rows), 5000).target!.values.every((value) => value >= 0)
+  )
 }
 
-const labelledWeights = (rows: Dataset, weights: Float64Array): Float64Array =>
-  hasUnlabelled(rows) ? Float64Array.from(rowsThatAre('labelled', classNumbers(rows)), (row) => weights[row]) : weights
-
 async function countClusters(model: Pipeline, rows: Dataset): Promise<Cluster[]> {
-  const sizes = new Map<number, number>()
-  await eachPrediction(model, rows, (cluster) => sizes.set(cluster, (sizes.get(cluster) ?? 0) + 1))
+  const sizes = await countPredictions(model, rows)
   const findsOutliers = 'decisionFunction' in model.estimator_
   const nameOf = (cluster: number): string => {
     if (findsOutliers) return cluster === -1 ? 'outliers' : 'others'
     return cluster === -1 ? 'noise' : `cluster ${cluster}`
   }
   return [...sizes].sort((a, b) => b[1] - a[1]).map(([cluster, size]) => ({ cluster, name: nameOf(cluster), rows: size }))
-}
-
-/** Limits the work on importances. Each shuffle of each column needs a prediction, so they could take far longer than the fit. */
-interface Effort {
-  readonly maxSamples: number
-  readonly nRepeats: number
-  /** The positions of the columns to shuffle (default: all). */
-  readonly places?: readonly number[]
 }
 
 const fullEffort: Effort = { maxSamples: 2000, nRepeats: 3 }
@@ -147,7 +148,7 @@ async function effortWithin(seconds: number, model: Pipeline, rows: Dataset, tra
 
 /** Orders the columns by their relation to the target. If the model has its own importances, the two orders alternate. */
 function likelyColumns({ estimator_: last }: Pipeline, train: Dataset): number[] {
-  const sample = evenSample(train, Math.max(fewest.rows, Math.floor(screenedValues / widthOf(train))))
+  const sample = evenSample(rowsAtHand(train), Math.max(fewest.rows, Math.floor(screenedValues / widthOf(train))))
   const { columns, read } = tableOf(sample)
   const bestFirst = (scores: number[]): number[] => [...scores.keys()].sort((a, b) => scores[b] - scores[a])
   const classes = sample.classes ? sample.target!.values : quartilesOf(Float64Array.from(sample.target!.values))

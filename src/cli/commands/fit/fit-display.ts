@@ -73,7 +73,7 @@ export class FitDisplay implements WorkflowListener, Disposable {
       case 'fit':
       case 'refit':
         if (estimator !== undefined) this.#run = this.#displayOf(stage)
-        else this.#progress = lateProgress(output, { title: `fitting the best model on ${formatCount(stage.rows)} rows`, unit: 'members' })
+        else this.#progress = lateProgress(output, { title: `fitting the best model on ${formatCount(stage.rows)} rows`, unit: '%' })
         return
       case 'score': {
         if (estimator === undefined) return

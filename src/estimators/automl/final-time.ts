@@ -1,0 +1,69 @@
+/** Forecasts the time of the work after a search from the times of its trials. On a large table, this work can take most of the limit. */
+import { mean } from '../../base/statistics.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { formatSeconds } from '../../base/text/format.ts'
+import type { Entry } from './fold-scores.ts'
+
+/** The work around a search on a large table. The time limit includes it. */
+export interface LargeJob {
+  /** The time before the search, such as for reading. */
+  readonly spentSeconds: number
+  /** The rows of each final fit, and the workers that share it. */
+  readonly refitRows: readonly number[]
+  readonly refitWorkers: number
+  readonly scoredRows: number
+}
+
+export type Timed = Pick<Entry, 'results' | 'rows' | 'growth' | 'input' | 'kind'>
+
+/** The expected time of all final fits of an entry, on one worker. */
+export function refitSeconds({ results, rows, growth }: Timed, { refitRows }: Pick<LargeJob, 'refitRows'>): number {
+  const seconds = mean(results.map(({ fitSeconds }) => fitSeconds))
+  return refitRows.reduce((sum, all) => sum + seconds * (all / rows) ** growth, 0)
+}
+
+/** The expected time of the preprocessing for all final fits of some entries. Entries with the same input share it. */
+export function prepareSeconds(entries: readonly Timed[], { refitRows }: Pick<LargeJob, 'refitRows'>): number {
+  // The first folds of a worker are slower, because its code is not compiled yet.
+  const perRow = new Map(entries.map(({ input, results, rows }) => [input, (results.at(-1)!.prepareSeconds ?? 0) / rows]))
+  return [...perRow.values()].reduce((a, b) => a + b, 0) * refitRows.reduce((a, b) => a + b, 0)
+}
+
+/** The speed of a final fit grows with this power of its workers. */
+const scaling = 0.8
+/** The importances predict about this many rows. */
+const shuffledRows = 100_000
+/** The time to draw the sample, start the workers, choose the ensemble and write the report. */
+const fixedSeconds = 3
+/** A job keeps its limit if it takes at most this many times as long. */
+const tolerance = 1.1
+
+/** The time that one member adds to the final fits and the scores. */
+export function finalSeconds(entry: Timed, job: LargeJob): number {
+  const predicting = ((entry.results[0].predictSeconds ?? 0) * (job.scoredRows + shuffledRows)) / 1000
+  return (refitSeconds(entry, job) + prepareSeconds([entry], job) + predicting) / job.refitWorkers ** scaling
+}
+
+/** The time that is left for trials and final fits. @param seconds - The time of the search so far */
+export const secondsToSpend = (job: LargeJob, limit: number, seconds: number): number => limit - job.spentSeconds - fixedSeconds - seconds
+
+/**
+ * The entries whose final fits take at most `seconds`. The first model always stays, so a tight limit never gives a worse one.
+ * @param entries - In the order in which they were tried
+ */
+export function affordable<Each extends Timed>(entries: readonly Each[], job: LargeJob, seconds: number): Each[] {
+  const first = entries.find(({ kind }) => kind !== 'baseline')
+  const most = Math.max(seconds, first ? finalSeconds(first, job) : 0)
+  return entries.filter((entry) => entry.kind === 'baseline' || finalSeconds(entry, job) <= most)
+}
+
+/** Whether a job that has taken `spent` seconds keeps its limit if it needs `more`. */
+export const keepsLimit = (limit: number, spent: number, more: number): boolean => spent + more <= tolerance * limit
+
+/** Says why a job will exceed its limit. */
+export function overrunText({ spentSeconds, refitRows }: LargeJob, limit: number, spent: number, more: number): string {
+  const [reading, search, fits] = [spentSeconds, Math.max(0, spent - spentSeconds), more].map((seconds) => formatSeconds(seconds))
+  const got = `${reading} for reading, ${search} for the search, and a need of about ${fits} for the final fits`
+  const fix = `raise --minutes to ${Math.ceil((1.5 * (spent + more)) / 60)}, or use ${refitRows.length > 1 ? '--no-refit, ' : ''}more workers or fewer rows`
+  return faultText('minutes: the table is too large for the time limit', `at most ${formatSeconds(limit)}`, got, fix)
+}
