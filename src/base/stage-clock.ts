@@ -36,12 +36,13 @@ export class StageClock {
     this.onStage?.(name)
   }
 
-  /** The time of each stage so far, in the order in which they began. */
+  /** The time of each stage so far, in the order in which they began, but with `report` last. */
   times(): StageTime[] {
     const sums = new Map<string, number>()
     for (const [at, { name, ms }] of this.#starts.entries())
       sums.set(name, (sums.get(name) ?? 0) + (this.#starts[at + 1]?.ms ?? this.#now()) - ms)
-    return Array.from(sums, ([name, ms]) => ({ name, seconds: ms / 1000 }))
+    const times = Array.from(sums, ([name, ms]) => ({ name, seconds: ms / 1000 }))
+    return times.sort((a, b) => Number(a.name === 'report') - Number(b.name === 'report'))
   }
 }
 

@@ -33,6 +33,7 @@ import { predictRowsOf, listOfRows } from '../nn/inference/predict-rows.ts'
 import { type ColumnBlock, isColumnBlock } from '../data/preprocessing/column-block.ts'
 import { remembered } from '../data/preprocessing/remembered.ts'
 import { estimatorRows } from './estimator-answers.ts'
+import { onSummarised, type TimedOptions } from '../run/options/time-stages.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -104,7 +105,8 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       else rows = step.fitTransform(rows, y as Target | undefined)
       before.push(step)
     }
-    const { partition } = how
+    const { partition, [onSummarised]: onFitted }: FitOptions & TimedOptions = how
+    onFitted?.()
     const isByName = partition?.kind === 'byGroup' && typeof partition.column === 'string'
     const own = isByName ? { ...how, partition: withGroups(partition, tableRows(x), (rows as Dataset).featureNames) } : how
     this.#fitted = { before, last: await last.fit(rows as Dataset, y, own) }

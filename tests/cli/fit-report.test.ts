@@ -70,6 +70,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
     return join(out, 'report.html')
   }
 
+  const ofTime = 'Time of each stage'
   const ofClasses = ['True (rows)', 'ROC curve', 'Precision, recall', 'Calibration'].map(
     (title) => expect.stringContaining(title) as string,
   )
@@ -77,10 +78,14 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
   it('shows the charts of two classes, with and without probabilities', async () => {
     const target = (row: number): string => (row % 60 < 20 ? markup : 'other')
     const { charts, text } = await inspect(await fitted('gaussian-nb', 300, target))
-    expect(charts).toEqual(['Feature importances', ...ofClasses])
+    expect(charts).toEqual(['Feature importances', ...ofClasses, ofTime])
     expect(text).toContain(`Predicting ${markup}! in table.csv`)
     expect(text).toContain('baseline 66.7 %')
-    expect((await inspect(await fitted('linear-svm', 300, target))).charts).toEqual(['Feature importances', ...ofClasses.slice(0, 3)])
+    expect((await inspect(await fitted('linear-svm', 300, target))).charts).toEqual([
+      'Feature importances',
+      ...ofClasses.slice(0, 3),
+      ofTime,
+    ])
   })
 
   it('stays small and readable with many classes and rows', async () => {
@@ -91,7 +96,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
 
   it('shows the charts of values', async () => {
     const path = await fitted('ridge', 20_000, (row) => 1000 * (row % 60) + row / 7)
-    expect((await inspect(path)).charts).toEqual(['Feature importances', 'Predicted against true values', 'Residuals'])
+    expect((await inspect(path)).charts).toEqual(['Feature importances', 'Predicted against true values', 'Residuals', ofTime])
     expect(statSync(path).size).toBeLessThan(300_000)
   })
 

@@ -71,7 +71,7 @@ export function startSearch(site: SearchSite): Searcher {
   return new ModelSearch(site)
 }
 
-class ModelSearch implements Searcher {
+export class ModelSearch implements Searcher {
   readonly #setup: SearchSetup
   readonly #scores: FoldScores
   readonly #seed: number

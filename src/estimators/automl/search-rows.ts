@@ -1,6 +1,6 @@
 /** The rows and the folds on which a search compares its models. */
 import { permutation, u } from '../../base/rng.ts'
-import type { Dataset } from '../../data/dataset.ts'
+import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 import { take, takeOf } from '../../data/rows/take.ts'
@@ -35,8 +35,7 @@ function foldsOfSample({ train, rule, weights }: HeldOut, seed: number): SearchR
   const size = Math.floor(mostRows(train))
   const data = evenSample(train, size)
   const ofAll = foldRuleOf(train)
-  const groups = typeof ofAll === 'function' && takeOf(ofAll.tensor!, evenRows(train.rows, size)).values
-  const keys = groups && Float64Array.from(groups, (group) => (Number.isNaN(group) ? Number.POSITIVE_INFINITY : group))
+  const keys = typeof ofAll === 'function' && groupsAt(ofAll, evenRows(train.rows, size))
   setFoldRule(data, keys ? () => keys : ofAll)
   const folds = (): readonly Fold[] =>
     keys
@@ -47,6 +46,12 @@ function foldsOfSample({ train, rule, weights }: HeldOut, seed: number): SearchR
     folds: foldsOf({ train: data, all: data, rule, folds }, seed),
     weights: weights && evenWeights(weights.forFit.train, size),
   }
+}
+
+/** All missing values form one group. */
+function groupsAt(rule: (() => ArrayLike<unknown>) & { readonly tensor?: Tensor | undefined }, numbers: Int32Array): Float64Array {
+  const groups = rule.tensor ? takeOf(rule.tensor, numbers).values : pick(rule() as ArrayLike<number>, numbers)
+  return Float64Array.from(groups, (group) => (Number.isNaN(group) ? Number.POSITIVE_INFINITY : group))
 }
 
 function sampleOfFolds(parts: HeldOut, seed: number): SearchRows {

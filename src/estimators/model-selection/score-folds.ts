@@ -6,6 +6,7 @@ import type { Fold } from './folds.ts'
 import { inLanes } from './in-lanes.ts'
 import { pick, pickRows } from './rows.ts'
 import type { AnyModel, Scorer } from './scoring.ts'
+import { talliedScores } from './tallied-scores.ts'
 
 /** The result of one model on one fold. */
 export interface FoldScore {
@@ -73,8 +74,11 @@ async function scoreFold(
     const found: Record<string, number> = {}
     const { sampleWeight } = some.how
     const isEmpty = sampleWeight && Array.from(sampleWeight).every((weight) => weight === 0)
+    const tallied = some.y || sampleWeight ? undefined : await talliedScores(estimator, some.x, scorers, how.signal)
     for (const [name, scorer] of scorers)
-      found[name] = isEmpty ? Number.NaN : await scorer(estimator, some.x, some.y, sampleWeight ? { sampleWeight } : {})
+      found[name] = isEmpty
+        ? Number.NaN
+        : (tallied?.get(name) ?? (await scorer(estimator, some.x, some.y, sampleWeight ? { sampleWeight } : {})))
     return found
   }
   const testScores = await scoresOf(test)

@@ -199,7 +199,7 @@ async function fitChosen(
   const { chosen, plan } = choice
   const { first, members } = prepare(choice, changeDataset(data, { test: undefined, assumed: undefined }))
   const { lanes, spread } = spreadOf(data, members.length, how)
-  const each = { ...spread, ...(weights && { sampleWeight: relativeWeights(weights) }) }
+  const each = { ...spread, ...(weights && { sampleWeight: relativeWeights(Float64Array.from(weights)) }) }
   const fitted: Member[] = []
   const shares = members.map(() => 0)
   const advance = (at: number, share: number): void => {

@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest'
+import { upTo } from '../../base/up-to.ts'
+import { keepsLimit, overrunText } from './final-time.ts'
+import { ModelSearch } from './model-search.ts'
+import type { SearchSite } from './search-setup.ts'
+
+const targets = Float64Array.from(upTo(200), Math.sin)
+const halves = [0, 100].map((first) => Int32Array.from(upTo(100), (row) => first + row))
+const folds = [halves, halves.toReversed()]
+/** The forest is better than the first estimator, but slower. */
+const trials: Record<string, { seconds: number; quality: number }> = {
+  DummyRegressor: { seconds: 0, quality: 0 },
+  Ridge: { seconds: 0.5, quality: 0.5 },
+  RandomForestRegressor: { seconds: 2, quality: 0.9 },
+}
+
+/** Plays a search of one minute with made-up times. @param growth - The rows of the final fit, divided by those of a trial */
+function search(growth: number, spentSeconds: number) {
+  const large = { spentSeconds, refitRows: [100 * growth], refitWorkers: 1, scoredRows: 0 }
+  const columns = { numbers: [], codes: [], fewCodes: [], unscaled: [] }
+  const input = { folds, columns, large, estimators: ['ridge', 'random-forest'], isEager: true }
+  const options = { seconds: 60, trials: 0, members: 7, heldOutFolds: 0 }
+  const site = { rows: 200, width: 1, classes: 0, seed: 1, worldSize: 1, data: { targets }, journal: { next() {}, append() {} } }
+  const searcher = new ModelSearch({ ...site, input, options } as unknown as SearchSite)
+  let now = 0
+  for (let trial = searcher.next(now); trial; trial = searcher.next(now)) {
+    const { seconds, quality } = trials[trial.model.kind]
+    const predictions = Float64Array.from(folds[trial.fold][1], (row) => quality * targets[row])
+    now += seconds
+    searcher.done(trial, { scores: [], predictions, fitSeconds: seconds, scoreSeconds: 0 })
+  }
+  const { chosen, skipped } = searcher.outcome()
+  return { ids: chosen.members.map(({ id }) => id), skipped, large, spent: spentSeconds + now, more: chosen.seconds! }
+}
+
+it.each([
+  [15, 5, 'random-forest'],
+  [15, 30, 'ridge'],
+  [60, 5, 'ridge'],
+])('keeps the limit with %i times the rows, after %i s of reading', (growth, reading, id) => {
+  const { ids, skipped, spent, more } = search(growth, reading)
+  expect(ids).toEqual([id])
+  expect(Math.abs(spent + more - 60)).toBeLessThan(6)
+  expect(skipped.map(({ reason }) => reason)).toEqual(id === 'ridge' ? ['its final fits are too slow for the time limit'] : [])
+})
+
+it('ends after the first model if even that cannot keep the limit, and says why', () => {
+  const { ids, large, spent, more } = search(400, 5)
+  expect([ids, spent, more, keepsLimit(60, spent, more)]).toEqual([['ridge'], 6, 200, false])
+  expect(overrunText(large, 60, spent, more)).toContain('raise --minutes to 6')
+})
