@@ -2,7 +2,7 @@
 export const fewRows = 20
 
 /** Number of rows to check. Values that are unique in this many rows are assumed to be unique in all. */
-const judgedRows = 2 ** 17
+export const judgedRows = 2 ** 17
 
 /**
  * Whether a column identifies the rows instead of describing them. Its values must be present and unique. They must also be texts, or

@@ -11,6 +11,8 @@ import { transformerFrom } from '../data/preprocessing/column-transformer.ts'
 import type { TargetUse } from '../data/preprocessing/fit-target.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { Transformer, type TransformerJSON } from '../data/preprocessing/transformer.ts'
+import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
+import { resumesUnsplitPreparation } from '../run/launch/same-rows.ts'
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
@@ -101,8 +103,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       const step = given === 'auto' ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps }) : given.clone()
       if (!(step instanceof Transformer))
         rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
-      else if (step.usesTarget) rows = step.crossFit(rows, y as Target | undefined, targetUseOf(last))
-      else rows = step.fitTransform(rows, y as Target | undefined)
+      else rows = withoutSplits(resumesUnsplitPreparation(how.resume), () => fitTransformer(step, rows, y as Target | undefined, last))
       before.push(step)
     }
     const { partition, [onSummarised]: onFitted }: FitOptions & TimedOptions = how
@@ -295,6 +296,10 @@ const listOfSteps: Kind = {
 function tableRows(x: RawRows): Dataset | TableRows {
   if (isDataset(x)) return x.assumed || x.test ? changeDataset(x, { assumed: undefined, test: undefined }) : x
   return Array.isArray(x) && !ArrayBuffer.isView(x[0]) ? (x as TableRows) : setFoldRule(rowsAsDataset(x as Rows), foldRuleOf(x))
+}
+
+function fitTransformer(step: Transformer, rows: TableRows, y: Target | undefined, last: AnyEstimator): Dataset {
+  return step.usesTarget ? step.crossFit(rows, y, targetUseOf(last)) : step.fitTransform(rows, y)
 }
 
 /** Integers may be classes or values, and only the last step knows which. */

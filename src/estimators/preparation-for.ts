@@ -5,7 +5,8 @@ import type { FitTarget } from '../data/preprocessing/fit-target.ts'
 import { legacyPreparation } from '../data/preprocessing/legacy-preparation.ts'
 import { type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { AutomaticTarget } from '../data/preprocessing/telling-gaps.ts'
-import { resumesLegacyPreparation } from '../run/launch/same-rows.ts'
+import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
+import { resumesLegacyPreparation, resumesUnsplitPreparation } from '../run/launch/same-rows.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import type { AnyEstimator } from './table.ts'
 
@@ -36,7 +37,8 @@ export function preparationFor(
 ): ColumnTransformer {
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
   const target = targetFor(estimator, rows, y as FitTarget | undefined)
-  return automaticPreparation(rows, hasMoreSteps ? estimator.takes : inputOf(estimator), embedded, target)
+  const takes = hasMoreSteps ? estimator.takes : inputOf(estimator)
+  return withoutSplits(resumesUnsplitPreparation(resume), () => automaticPreparation(rows, takes, embedded, target))
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */
@@ -51,6 +53,6 @@ function targetFor(estimator: AnyEstimator, rows: TableRows, y: FitTarget | unde
   const task = estimator['task']
   if (task === 'nothing' || takesUnlabelled(estimator)) return null
   const isOnePerRow = y?.length === ('rows' in rows ? rows.rows : rows.length) && !kinds.array.fits(y[0])
-  const read = y ? isOnePerRow && (() => y) : ownTarget(rows)?.read
-  return read ? { hasClasses: task === 'classes', read } : null
+  const target = y ? isOnePerRow && { read: () => y } : ownTarget(rows)
+  return target ? { ...target, hasClasses: task === 'classes' } : null
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ColumnTransformer, crossValScore, data, Pipeline, Ridge, StandardScaler, StringEncoder, TargetEncoder } from '../../dist/index.js'
-import { autofit, crossValidate, GridSearchCV, GroupKFold, TimeSeriesSplit } from '../../dist/index.js'
+import { autofit, crossValidate, GridSearchCV, GroupKFold, holdOut, TimeSeriesSplit } from '../../dist/index.js'
 import { u } from '../../src/base/rng.ts'
 import { slow } from '../slow.ts'
 
@@ -40,9 +40,11 @@ it('workers get cross-fitted rows from the disk, and cross-fit in their folds', 
   writeFileSync(path, ['shop,guest,sales', ...rows.map(({ shop, guest }, row) => `${shop},${guest},${sales[row]}.5`)].join('\n'))
   const read = () => data.readCsv(path, { target: 'sales', categorical: ['shop', 'guest'] })
   const how = { workers: 2, fabric: 'threads' } as const
-  const expected = await pipeline.clone().fit(await read())
+  // Only consecutive folds are the same in memory and on the disk.
+  const inOrder = async () => holdOut(await read(), { split: 'last' }).train
+  const expected = await pipeline.clone().fit(await inOrder())
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
-  const model = await pipeline.clone().fit(await read(), how)
+  const model = await pipeline.clone().fit(await inOrder(), how)
   expect([...model.estimator_.coef_]).toEqual([...expected.estimator_.coef_].map((value) => expect.closeTo(value, 3)))
   expect(Math.min(...(await crossValScore(pipeline, await read(), { cv: 2, ...how })))).toBeGreaterThan(0.95)
 })

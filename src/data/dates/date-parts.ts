@@ -59,6 +59,58 @@ export function datePart(days: number, part: DatePart, isRounded = false): numbe
   return partOfDate(onNumbers, isRounded ? Math.fround(days) : days, part, isRounded)
 }
 
+/** The formulas run on this many dates at once. Their intermediate results reuse the arrays of `chunks`. */
+const chunkLength = 256
+const chunks: Float64Array[] = []
+let usedChunks = 0
+
+function nextChunk(): Float64Array {
+  chunks[usedChunks] ??= new Float64Array(chunkLength)
+  return chunks[usedChunks++]!
+}
+
+const onChunks: Arithmetic<Float64Array> = {
+  add(a, b, factor = 1) {
+    const into = nextChunk()
+    if (typeof b === 'number') for (let i = 0; i < chunkLength; i++) into[i] = a[i] + factor * b
+    else for (let i = 0; i < chunkLength; i++) into[i] = a[i] + factor * b[i]
+    return into
+  },
+  times(a, factor) {
+    const into = nextChunk()
+    for (let i = 0; i < chunkLength; i++) into[i] = a[i] * factor
+    return into
+  },
+  quotient(a, divisor) {
+    const into = nextChunk()
+    for (let i = 0; i < chunkLength; i++) into[i] = Math.floor(a[i] / divisor)
+    return into
+  },
+  abs(a) {
+    const into = nextChunk()
+    for (let i = 0; i < chunkLength; i++) into[i] = Math.abs(a[i])
+    return into
+  },
+  sin(a) {
+    const into = nextChunk()
+    for (let i = 0; i < chunkLength; i++) into[i] = Math.sin(a[i])
+    return into
+  },
+}
+
+/** {@link datePart} for a column. */
+export function datePartOfAll(days: Float64Array, part: DatePart, isRounded = false): Float64Array {
+  if (days.length < chunkLength) return days.map((each) => datePart(each, part, isRounded))
+  const parts = new Float64Array(isRounded ? new Float32Array(days) : days)
+  for (let first = 0; first < parts.length; first += chunkLength) {
+    usedChunks = 0
+    const [own, chunk] = [parts.subarray(first, first + chunkLength), nextChunk()]
+    chunk.set(own)
+    own.set(partOfDate(onChunks, chunk, part, isRounded).subarray(0, own.length))
+  }
+  return parts
+}
+
 /** The pairs of date columns whose difference is a feature: at most 15, and neighbours first. Times of day only pair with each other. */
 export function datePairs(columns: readonly { readonly date?: string }[]): [number, number][] {
   const dates = columns.flatMap(({ date }, at) => (date ? [at] : [])).slice(0, 30)

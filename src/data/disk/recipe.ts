@@ -44,6 +44,10 @@ export interface PreparedRecipe {
   readonly table: Omit<DatasetParts, 'features'>
   /** The result of `Transformer.toJSON`. */
   readonly preparation: object
+  /** For training rows: the encodings that cross-fitted steps have learned for each fold. */
+  readonly trainings?: object | undefined
+  /** The group of each row, if it decides the fold. */
+  readonly other?: Recipe | undefined
   readonly isSparse: boolean
 }
 

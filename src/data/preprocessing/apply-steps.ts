@@ -2,6 +2,8 @@
 import type { DataError } from '../../base/errors.ts'
 import { areFinite, suitsKernel } from '../../base/kernels/row-steps.ts'
 import { cellFault } from '../cell-fault.ts'
+import { foldsAt, type RowPlace } from '../rows/fold-plan.ts'
+import type { TargetRule } from './cross-fitting.ts'
 import { blockOfPieces, type Piece } from './feature-writer.ts'
 import { remembered } from './remembered.ts'
 import { asDense, countRows, type Floats, type RowBlock, valuesOf } from './row-block.ts'
@@ -29,13 +31,13 @@ function hasFiniteSum(values: Floats): boolean {
 function infiniteFault(table: Table, at: number, row: number, value: number): DataError {
   const column = table.columns[at].name
   const what = `data: column ${column} of ${table.name} contains an infinite number`
-  return cellFault(row, column, what, 'finite numbers', value, 'correct it, or leave the field empty')
+  return cellFault((table.first ?? 0) + row, column, what, 'finite numbers', value, 'correct it, or leave the field empty')
 }
 
 /** @throws {DataError} if a step would get an infinite number, which would make the mean or the range of its column useless */
-export function readColumn(table: Table, at: number, start: number, end: number, steps: readonly Step[], into?: Float64Array): Column {
+export function readColumn(table: Table, at: number, start: number, end: number, steps?: readonly Step[], into?: Float64Array): Column {
   const values = table.read(at, start, end, into)
-  const wrong = steps.length === 0 ? -1 : firstInfinite(values)
+  const wrong = steps?.length === 0 || table.columns[at].words ? -1 : firstInfinite(values)
   if (wrong >= 0) throw infiniteFault(table, at, start + wrong, values[wrong])
   // A spread with further fields takes several times as long, which matters for a single row.
   return Object.assign({}, table.columns[at], { values, isScratch: values === into })
@@ -59,23 +61,50 @@ export function readStored(table: Table, start: number, end: number): RowBlock {
   throw infiniteFault(table, block.starts ? block.columns[wrong] : wrong % block.width, start + row, valuesOf(block)[wrong])
 }
 
-/** Applies fitted steps to columns, in order. @param reach - Called before each step with its input columns */
+export function placeOfRows({ first = 0, groups }: Table, start: number, end: number): RowPlace {
+  return { first: first + start, count: end - start, groups: groups?.read(0, start, end) }
+}
+
+/** Tells the cross-fitted steps which of the training rows they get. */
+export function atRows(steps: readonly Step[], table: Table, start: number, end: number): readonly Step[] {
+  return steps.map((step) => (step.training ? { ...step, place: placeOfRows(table, start, end) } : step))
+}
+
+/** Applies a step that treats each column separately to its input column number `at`. */
+function applyToColumn(step: Step, column: Column, at: number): readonly Column[] {
+  const { options, place } = step
+  const [rule, fact] = [step.rule as TargetRule, step.facts![at]]
+  if (!place) return rule.apply(column, fact, options)
+  const training = step.training![at]
+  if ('plan' in training) return rule.apply(column, fact, options, { folds: foldsAt(training.plan, place), ofFolds: training.ofFolds })
+  return rule.apply({ ...column, values: new Float64Array(0) }, fact, options).map(({ name }, output) => {
+    const [values, read] = [new Float64Array(place.count), training.readers[output]]
+    for (let i = 0; i < values.length; i++) values[i] = read(place.first + i)
+    return { name, values, isScratch: true }
+  })
+}
+
+/**
+ * Applies fitted steps to columns, in order.
+ * @param reach - Called before each step with its input columns
+ * @param dtype - The dtype in which steps combine columns
+ */
 export function applySteps(
   columns: readonly Column[],
   steps: readonly Step[],
   reach?: (step: Step, columns: readonly ColumnInfo[]) => void,
+  dtype: DType = 'float64',
 ): readonly Column[] {
   return steps.reduce((current, step) => {
     reach?.(step, current)
-    const { rule, facts, options } = step
-    if (!isRowRule(rule)) {
+    if (!isRowRule(step.rule)) {
       const made: Column[] = []
-      for (let at = 0; at < current.length; at++) for (const column of rule.apply(current[at], facts![at], options)) made.push(column)
+      for (let at = 0; at < current.length; at++) for (const column of applyToColumn(step, current[at], at)) made.push(column)
       return made
     }
     const { values } = current[0]
     if (values.length === 0) return namesAfter(step).map((name) => ({ name, values }))
-    return columnsAfter(step, applyToRows(blockOfPieces(densePieces(current), 'float64', false), step))
+    return columnsAfter(step, applyToRows(blockOfPieces(densePieces(current), dtype, false), step))
   }, columns)
 }
 

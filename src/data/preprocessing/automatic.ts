@@ -1,6 +1,6 @@
 /** Chooses the preprocessing of a table. docs/estimators/automatic.md lists what each kind of column becomes. */
 import { isDataset } from '../dataset.ts'
-import { datePairs, type DatePart, datePart } from '../dates/date-parts.ts'
+import { datePairs, type DatePart, datePartOfAll } from '../dates/date-parts.ts'
 import { rowLength } from '../disk/lazy-tensor.ts'
 import { codesPart } from './declared-codes.ts'
 import { type ColumnKind, columnKinds, presentIn } from './column-kinds.ts'
@@ -12,6 +12,8 @@ import { legacyPreparation } from './legacy-preparation.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
+import { classCounts } from '../rows/class-counts.ts'
+import { ifLarge } from './passes/unsplit.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
 import { StringEncoder } from './string-encoder.ts'
@@ -82,6 +84,8 @@ export function automaticPreparation(
   const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target }
   const numeric = [...new Set([...places('number', 'code', 'date'), ...tellingIds(table, target)])]
   const many = places('code', 'many categories', 'text')
+  const needsOnlyCodes = isForTrees && ifLarge(rows) ? places('many categories').filter((at) => hasFrequentCodes(table, at)) : []
+  const spelled = places('many categories', 'text').filter((at) => !needsOnlyCodes.includes(at))
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
   const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
   const entries: ColumnSteps[] = [
@@ -95,7 +99,7 @@ export function automaticPreparation(
       places('category'),
     ],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
-    ...(isLean ? [] : places('many categories', 'text')).map((at) => stringSteps(at, takes, encodings)),
+    ...(isLean ? [] : spelled).map((at) => stringSteps(at, takes, encodings)),
     ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
     ...embeddingSteps(takes, embedded),
   ]
@@ -105,7 +109,15 @@ export function automaticPreparation(
 /** The target of a dataset. Encoders cannot use one with several columns. */
 export function ownTarget(rows: TableRows): AutomaticTarget | null {
   if (!isDataset(rows) || !rows.target || rowLength(rows.target) !== 1) return null
-  return { hasClasses: rows.classes !== undefined, read: () => targetOf('auto', rows, rows.rows, undefined) }
+  return { hasClasses: rows.classes !== undefined, read: () => targetOf('auto', rows, rows.rows, undefined), large: ifLarge(rows) }
+}
+
+/** Unlabelled rows count as one class. */
+function hasFewClasses({ large, read }: AutomaticTarget): boolean {
+  if (!large?.classes) return new Set(read() as Iterable<unknown>).size <= mostClasses
+  if (large.classes.length < mostClasses) return true
+  const { sizes, unlabelled } = classCounts(large)
+  return [...sizes, unlabelled].filter((size) => size > 0).length <= mostClasses
 }
 
 /** The steps for the values of a column that repeat. @param sharers - The number of columns that share {@link mostSparse} */
@@ -119,7 +131,7 @@ function categorySteps(
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
   if (isLean) return table.columns[at].words ? [[`ranks ${at}`, new OrdinalEncoder({ unknownValue: Number.NaN }), [at]]] : []
-  const usesTarget = target && (!target.hasClasses || new Set(target.read() as Iterable<unknown>).size <= mostClasses)
+  const usesTarget = target && (!target.hasClasses || hasFewClasses(target))
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
   const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
@@ -131,6 +143,12 @@ function categorySteps(
     [`${codesPart} ${at}`, new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN }), [at]],
   ]
 }
+
+/** With this many rows for each category on average, trees learn nothing more from its spelling. */
+const rowsPerCode = 1000
+
+const hasFrequentCodes = ({ columns, rows }: Table, at: number): boolean =>
+  columns[at].words!.length < Math.min(mostCodes, rows / rowsPerCode)
 
 /** The step for the parts of the words in names and free text. */
 function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target }: Encodings): ColumnSteps {
@@ -181,7 +199,7 @@ function datePartSteps(table: Table, at: number, { isForTrees, isWide, numbers }
   const isRounded = table.dtype === 'float32'
   const days = presentIn(table, at).sort()
   const span = table.columns[at].date === 'time' ? 1 : days[days.length - 1] - days[0]
-  const varies = (part: DatePart): boolean => days.some((each) => datePart(each, part, isRounded) !== datePart(days[0], part, isRounded))
+  const varies = (part: DatePart): boolean => datePartOfAll(days, part, isRounded).some((each, _, all) => each !== all[0])
   const useful = dateChoices.filter((choice) => span >= choice.span && varies(choice.part))
   const parts = useful.map(({ part }) => part)
   const entry = (name: string, own: readonly DatePart[], after: Encodings['numbers']): ColumnSteps[] =>
@@ -190,8 +208,7 @@ function datePartSteps(table: Table, at: number, { isForTrees, isWide, numbers }
   const oneHot = parts.filter((part) => part === 'hour' || part === 'weekday' || (isWide && part === 'month'))
   // A linear model cannot combine two columns, but Sunday morning differs from Monday morning.
   if (isWide && parts.includes('hour') && parts.includes('weekday')) oneHot.push('hourOfWeek')
-  const isFrequent = (part: DatePart): boolean =>
-    days.length >= rowsPerValue * new Set(days.map((each) => datePart(each, part, isRounded))).size
+  const isFrequent = (part: DatePart): boolean => days.length >= rowsPerValue * new Set(datePartOfAll(days, part, isRounded)).size
   const cycles = useful.flatMap(({ cycle = [] }) => cycle)
   return [...entry('date cycles', cycles, numbers), ...entry('date parts', oneHot.filter(isFrequent), [new OneHotEncoder()])]
 }

@@ -51,7 +51,8 @@ const isTable = (rows: TableRows | Table): rows is Table => typeof (rows as Part
 
 function tableOfBlock({ name, rows, columns, isNamed, dtype, byColumn }: ColumnBlock): Table {
   const read: Table['read'] = (column, start, end, into = new Float64Array(end - start)) => {
-    for (let i = 0, from = column * rows + start; i < end - start; i++) into[i] = byColumn[from + i]
+    if (end - start === 1) into[0] = byColumn[column * rows + start]
+    else into.set(byColumn.subarray(column * rows + start, column * rows + end))
     return into
   }
   return { name, rows, columns, isNamed, dtype, read }

@@ -1,5 +1,8 @@
 /** Judges what the columns of a table contain. The judgement never uses the target. */
-import { fewRows, isCodeName, isIdName, isRowId } from '../row-id.ts'
+import { fewRows, isCodeName, isIdName, isRowId, judgedRows } from '../row-id.ts'
+import type { RowRange } from '../rows/row-numbers.ts'
+import { rowsInRuns, sampledRuns } from './sampled-rows.ts'
+import { withoutMissing } from './passes/spread.ts'
 import type { Table } from './table.ts'
 
 /** A `code` is an integer that names something, such as a postcode. `many categories` includes unique names and titles. */
@@ -36,26 +39,29 @@ export function idColumns(table: Table, kept: readonly number[] = []): string[] 
   return columnKinds(table).flatMap(({ name, kind }, at) => (kind === 'id' && !kept.includes(at) ? [name] : []))
 }
 
-/** The values of a column. A long table gives 64 runs of rows from its start to its end, because files are often sorted. */
-export function sampleOf({ rows, read }: Table, at: number): Float64Array {
-  const [runs, runRows] = [64, 512]
-  if (rows <= runs * runRows) return read(at, 0, rows)
-  const sample = new Float64Array(runs * runRows)
-  for (let run = 0; run < runs; run++) {
-    const start = Math.floor((run * (rows - runRows)) / (runs - 1))
-    sample.set(read(at, start, start + runRows), run * runRows)
+/** The values of a column in the {@link sampledRuns}. */
+export const sampleOf = (table: Table, at: number): Float64Array => valuesInRuns(table, at, sampledRuns(table.rows))
+
+function valuesInRuns({ read, readRuns }: Table, at: number, runs: readonly RowRange[]): Float64Array {
+  if (readRuns) return readRuns(at, runs)
+  const values = new Float64Array(rowsInRuns(runs))
+  let done = 0
+  for (const { start, end } of runs) {
+    values.set(read(at, start, end), done)
+    done += end - start
   }
-  return sample
+  return values
 }
 
 /** The values of {@link sampleOf} that are not missing. */
-export const presentIn = (table: Table, at: number): Float64Array => sampleOf(table, at).filter((value) => !Number.isNaN(value))
+export const presentIn = (table: Table, at: number): Float64Array => withoutMissing(sampleOf(table, at))
 
 /** Applies {@link isRowId} to a column. Most columns are ruled out by their first rows, so rows are read only when they are needed. */
-export function isUniqueId({ rows, columns, read }: Table, at: number): boolean {
+export function isUniqueId(table: Table, at: number): boolean {
+  const { rows, columns } = table
   let values: Float64Array = new Float64Array(0)
   return isRowId(columns[at], rows, (row) => {
-    if (row >= values.length) values = read(at, 0, Math.min(rows, 8 * row + 64))
+    if (row >= values.length) values = valuesInRuns(table, at, [{ start: 0, end: Math.min(rows, judgedRows, 14 * row + 64) }])
     return values[row]
   })
 }
@@ -83,7 +89,7 @@ function kindOfWords(table: Table, at: number): ColumnKind {
   if (declared === 'text') return 'text'
   if (words.length < fewRows) return 'category'
   const sample = sampleOf(table, at)
-  const present = sample.filter((code) => !Number.isNaN(code))
+  const present = withoutMissing(sample)
   const codes = [...new Set(present)]
   const isMany = codes.length > fewCategories || (codes.length >= fewRows && codes.length > present.length / 2)
   if (!isMany) return 'category'

@@ -13,7 +13,7 @@ import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
 import { PolynomialFeatures } from './polynomial-features.ts'
 import { RobustScaler } from './robust-scaler.ts'
-import type { Part, Step } from './rule.ts'
+import type { Part, PlainStep, Step } from './rule.ts'
 import { SelectKBest } from './selection/select-k-best.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
@@ -79,7 +79,7 @@ export class ColumnTransformer extends Transformer {
   }
 
   protected override rules(): readonly Step['rule'][] {
-    return transformers.flatMap((Each) => new Each().steps.map(({ rule }) => rule))
+    return allRules()
   }
 
   protected override partsOf(table: Table): readonly Part[] {
@@ -119,6 +119,15 @@ const transformers: readonly (new (options?: object) => Transformer)[] = [
   DateDifference,
   MissingIndicator,
 ]
+
+let rules: readonly Step['rule'][] | undefined
+
+function allRules(): readonly Step['rule'][] {
+  rules ??= transformers.flatMap((Each) => new Each().steps.map(({ rule }) => rule))
+  return rules
+}
+
+export const stepFrom = ({ kind, ...step }: PlainStep): Step => ({ ...step, rule: allRules().find((rule) => rule.kind === kind)! })
 
 /** Restores any saved transformer with its steps, so that it can transform or be fitted again. @throws {CheckpointError} for other JSON */
 export function transformerFrom(json: TransformerJSON): ColumnTransformer {

@@ -9,7 +9,10 @@ import { warn } from '../../base/warn.ts'
 import { consecutiveFolds, groupFolds, rowsBy, stratifiedFolds } from '../rows/fold-numbers.ts'
 import { drawnOrder } from '../rows/order.ts'
 import type { GivenTarget } from './fit-target.ts'
-import type { Rule } from './rule.ts'
+import type { FoldPlan } from '../rows/fold-plan.ts'
+import type { Learning } from './passes/pass.ts'
+import type { Spread } from './passes/spread.ts'
+import type { LearnedColumn, Rule } from './rule.ts'
 import type { Column } from './table.ts'
 
 /** The options of all cross-fitted steps. */
@@ -35,15 +38,29 @@ export const crossFitOptions = {
   randomState: kinds.wholeNumber,
 } as const
 
-/** The learned state of one column. `training` has a function for each output column, which gives the value of a training row. */
-export interface CrossFitted<Fact> {
-  readonly fact: Fact
-  readonly training: readonly ((row: number) => number)[]
+/** For each output column, a function that gives the value of a training row. */
+export type Readers = readonly ((row: number) => number)[]
+
+/** The fold of each row of a block. `ofFolds` has, for each output column and fold, the numbers that were learned without that fold. */
+export interface OutOfFold {
+  readonly folds: Uint8Array
+  readonly ofFolds: readonly (readonly Float64Array[])[]
 }
 
-/** A {@link Rule} that is cross-fitted. `crossFit` reads the target once, and returns a function that fits a column. */
-export interface TargetRule<Options = object, Fact = unknown> extends Omit<Rule<Options, Fact>, 'learn'> {
-  crossFit(target: GivenTarget, options: Options): (column: Column) => CrossFitted<Fact>
+/** How the training rows of a column are encoded. A large table has the second form, which is plain data. */
+export type Training = { readonly readers: Readers } | ({ readonly plan: FoldPlan } & Pick<OutOfFold, 'ofFolds'>)
+
+/** The learned state of one column. `spreads` describes its output columns in the training rows of a large table. */
+export interface CrossFitted<Fact> {
+  readonly fact: Fact
+  readonly training: Training
+  readonly spreads?: readonly Spread[]
+}
+
+/** A {@link Rule} that is cross-fitted. `crossFit` returns a function that fits a column. */
+export interface TargetRule<Options = object, Fact = unknown> extends Omit<Rule<Options, Fact>, 'learn' | 'apply'> {
+  crossFit(target: GivenTarget, options: Options): (column: LearnedColumn) => Learning<CrossFitted<Fact>>
+  apply(column: Column, fact: Fact, options: Options, training?: OutOfFold): readonly Column[]
 }
 
 type Label = number | string
@@ -60,6 +77,10 @@ export interface FoldedTarget {
   readonly folds: Uint8Array
   /** Whether the folds are groups or periods. Their mean targets then differ, and an encoding must not reveal that. */
   readonly followsSplit: boolean
+  /** For a large table, each row here is a cell that stands for this many rows, and `values` has their mean. */
+  readonly counts?: Float64Array
+  /** The sum of the squared distances from the mean in each cell. */
+  readonly squares?: Float64Array | undefined
 }
 
 /** The stream of `KFold`, so that the same seed gives the same folds. */
@@ -67,11 +88,18 @@ const foldStream = 13
 /** More distinct integers than this are probably counts or prices. */
 const manyClasses = 20
 
+export const targetFault = (who: string, expected: string, got: string | number): DataError =>
+  new DataError(faultText(`${who}: the target cannot be used`, expected, got, 'check the target and targetType'))
+
+export function typeOfClasses(who: string, numClasses: number, { targetType }: CrossFitOptions): FoldedTarget['type'] {
+  if (targetType === 'binary' && numClasses > 2) throw targetFault(who, '2 classes', numClasses)
+  return numClasses > 2 || targetType === 'multiclass' ? 'multiclass' : 'binary'
+}
+
 /** @throws {DataError} if the target is missing, or does not suit `targetType` */
 export function foldedTarget(who: string, given: GivenTarget, options: CrossFitOptions): FoldedTarget {
   const { targetType = 'auto', cv: numFolds = 5, shuffle = true, seed = options.randomState ?? 1 } = options
-  const refuse = (expected: string, got: string | number): DataError =>
-    new DataError(faultText(`${who}: the target cannot be used`, expected, got, 'check the target and targetType'))
+  const refuse = (expected: string, got: string | number): DataError => targetFault(who, expected, got)
   const all = given.read(who)
   const rows = given.labelledRows(who)
   if (rows.length === 0) throw refuse('some labelled rows', 'none')
@@ -81,7 +109,7 @@ export function foldedTarget(who: string, given: GivenTarget, options: CrossFitO
   const hasClasses = targetType === 'auto' ? (given.hasClasses ?? labels.every(isClass)) : targetType !== 'continuous'
   const byClass = rowsBy(hasClasses ? labels : [])
   const classes = [...byClass.keys()].sort((a, b) => (a < b ? -1 : 1))
-  if (targetType === 'binary' && classes.length > 2) throw refuse('2 classes', classes.length)
+  const type = hasClasses ? typeOfClasses(who, classes.length, options) : 'continuous'
   if (targetType === 'auto' && given.hasClasses === undefined && typeof classes[0] === 'number' && classes.length > manyClasses)
     warn(`${who}: the integers of the target count as ${classes.length} classes (set targetType to 'continuous' or 'multiclass')`)
 
@@ -96,8 +124,7 @@ export function foldedTarget(who: string, given: GivenTarget, options: CrossFitO
     if (!Number.isFinite(values[row])) throw refuse('finite numbers', `${shown(named(labels[at]))} in row ${row}`)
     folds[row] = ofLabelled[at]
   })
-  const ofClasses = classes.length > 2 || targetType === 'multiclass' ? 'multiclass' : 'binary'
-  return { type: hasClasses ? ofClasses : 'continuous', classes: classes.map(named), values, numFolds, folds, followsSplit: !!ofSplit }
+  return { type, classes: classes.map(named), values, numFolds, folds, followsSplit: !!ofSplit }
 }
 
 /** The folds of `rows`, if they are in order of time or have several groups. */
@@ -120,14 +147,18 @@ export const outputOf = ({ type, values }: FoldedTarget, at: number): Float64Arr
 export type Moments = Readonly<Record<'counts' | 'means' | 'squares', Float64Array>>
 
 /** The moments of the labelled rows outside of `fold`. @param groups - The group of each row (default: one group) */
-export function momentsOf(y: Float64Array, { folds, numFolds }: FoldedTarget, fold: number, groups?: Int32Array, numGroups = 1): Moments {
+export function momentsOf(y: Float64Array, target: FoldedTarget, fold: number, groups?: Int32Array, numGroups = 1): Moments {
+  const { folds, numFolds, counts: sizes, squares: within } = target
   const [counts, means, squares] = [new Float64Array(numGroups), new Float64Array(numGroups), new Float64Array(numGroups)]
   for (let row = 0; row < y.length; row++) {
     if (folds[row] === fold || folds[row] === numFolds) continue
     const group = groups ? groups[row] : 0
+    const size = sizes ? sizes[row] : 1
     const distance = y[row] - means[group]
-    means[group] += distance / ++counts[group]
-    squares[group] += distance * (y[row] - means[group])
+    counts[group] += size
+    // In this order, the first mean is exact. Its rounding error would otherwise be multiplied by the whole target.
+    means[group] += distance / (counts[group] / size)
+    squares[group] += size * distance * (y[row] - means[group]) + (within ? within[row] : 0)
   }
   return { counts, means, squares }
 }

@@ -1,10 +1,11 @@
 /** The steps that only automatic preprocessing uses. They learn nothing from the rows. */
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import { kinds } from '../../base/option-checks.ts'
-import { type Arithmetic, type DatePart, datePart, partOfDate } from '../dates/date-parts.ts'
+import { type Arithmetic, type DatePart, datePartOfAll, partOfDate } from '../dates/date-parts.ts'
 import { valuesOf, zerosLike } from './row-block.ts'
 import type { RowRule } from './row-rule.ts'
-import { elementKinds, type Learning, type Rule } from './rule.ts'
+import type { Learning } from './passes/pass.ts'
+import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
 function* learnNothing(): Learning<null> {
@@ -22,7 +23,7 @@ const splitting: Rule<DateOptions, null> = {
   kind: 'DateParts',
   learn: learnNothing,
   apply: ({ name, values }, _, { parts = [], isRounded }) =>
-    parts.map((part) => ({ name: `${name}_${part}`, values: values.map((days) => datePart(days, part, isRounded)), isScratch: true })),
+    parts.map((part) => ({ name: `${name}_${part}`, values: datePartOfAll(values, part, isRounded), isScratch: true })),
   lower(x, { onnx, dtype, options: { parts = [], isRounded = false } }) {
     const days = onnx.emit('Cast', [x], { to: elementKinds.float64 })
     const columns = parts.map((part) => partOfDate(onGraph(onnx), days, part, isRounded))
@@ -54,8 +55,9 @@ const subtracting: RowRule<DateOptions> = {
   takesSparse: false,
   learn: ({ columns: [first, second] }) => ({ names: [`${second.name}_since_${first.name}`] }),
   transform(block, _, { isRounded }) {
-    const days = isRounded ? valuesOf(block).map(Math.fround) : valuesOf(block)
-    return { width: 1, matrix: zerosLike(block, 1).map((_, row) => days[2 * row + 1] - days[2 * row]) }
+    const [days, matrix] = [isRounded ? new Float32Array(valuesOf(block)) : valuesOf(block), zerosLike(block, 1)]
+    for (let row = 0; row < matrix.length; row++) matrix[row] = days[2 * row + 1] - days[2 * row]
+    return { width: 1, matrix }
   },
   lower: (x, { onnx }) => onnx.emit('Sub', onnx.node('Split', [x], { axis: 1 }, 2).toReversed()),
 }
@@ -70,7 +72,11 @@ export class DateDifference extends Transformer {
 const indicating: Rule<object, null> = {
   kind: 'MissingIndicator',
   learn: learnNothing,
-  apply: ({ name, values }) => [{ name: `${name}_missing`, values: values.map((value) => Number(Number.isNaN(value))) }],
+  apply(column) {
+    const [from, { values }] = [column.values, resultOf(column)]
+    for (let i = 0; i < values.length; i++) values[i] = Number.isNaN(from[i]) ? 1 : 0
+    return [{ name: `${column.name}_missing`, values, isScratch: true }]
+  },
   lower: (x, { onnx, dtype }) => onnx.emit('Cast', [onnx.emit('IsNaN', [x])], { to: elementKinds[dtype] }),
 }
 

@@ -46,7 +46,7 @@ export function blockOfPieces(pieces: readonly Piece[], dtype: Table['dtype'], t
 export function countFilled(pieces: readonly Piece[]): number {
   let filled = 0
   for (const piece of pieces) {
-    if ('places' in piece) for (const place of piece.places) filled += place < 0 ? 0 : 1
+    if ('places' in piece) for (let at = 0; at < piece.places.length; at++) filled += piece.places[at] < 0 ? 0 : 1
     else {
       const values = 'matrix' in piece ? piece.matrix : piece.values
       for (let at = 0; at < values.length; at++) filled += values[at] === 0 ? 0 : 1
@@ -66,8 +66,8 @@ export function denseWriter({ rows, dtype, name }: Written, width: number): Feat
   }
 }
 
-/** Writes the rows of some pieces to the start of an array of zeros. Returns their number of columns. */
-export function writeDense(pieces: readonly Piece[], width: number, values: NumericArray): number {
+/** Writes the rows of some pieces to the start of an array of zeros. */
+export function writeDense(pieces: readonly Piece[], width: number, values: NumericArray): void {
   let to = 0
   for (const piece of pieces) {
     if ('places' in piece) {
@@ -84,53 +84,101 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
     }
     to += piece.width
   }
-  return to
 }
 
 /** {@link writeDense} for row-major input with `columns` values per row. */
-export function writeRows(rows: Floats, columns: number, width: number, values: NumericArray): number {
+function writeRows(rows: Floats, columns: number, width: number, values: NumericArray): void {
   if (columns === width) values.set(rows)
   else for (let from = 0, to = 0; from < rows.length; to += width) for (let j = 0; j < columns; j++) values[to + j] = rows[from++]
-  return columns
 }
 
 export function sparseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
+  const join = sparseJoiner(dtype)
   const starts = new Int32Array(rows + 1)
-  const [columns, values] = [new GrowableArray('int32', 16), new GrowableArray(dtype, 16)]
+  const [columns, values] = [new GrowableArray('int32', 0), new GrowableArray(dtype, 0)]
+  let whole: SparseRows | undefined
   return {
     add(pieces, start) {
-      const count = pieces.length === 0 ? 0 : rowsIn(pieces[0])
-      for (let i = 0; i < count; i++) {
-        let at = 0
-        for (const piece of pieces) {
-          if (piece.starts) {
-            for (let entry = piece.starts[i]; entry < piece.starts[i + 1]; entry++) {
-              columns.push(at + piece.columns[entry])
-              values.push(piece.values[entry])
-            }
-            at += piece.width
-            continue
-          }
-          if ('matrix' in piece) {
-            const { matrix, width: own } = piece
-            for (let from = i * own, last = at + own; at < last; at++, from++) {
-              if (matrix[from] === 0) continue
-              columns.push(at)
-              values.push(matrix[from])
-            }
-            continue
-          }
-          const place = 'places' in piece ? piece.places[i] : 0
-          const value = 'places' in piece ? 1 : piece.values[i]
-          if (place >= 0 && value !== 0) {
-            columns.push(at + place)
-            values.push(value)
-          }
-          at += piece.width
-        }
-        starts[start + i + 1] = columns.length
+      const block = join(pieces)
+      if (block.starts.length === starts.length) {
+        whole = block
+        return
       }
+      for (let i = 1; i < block.starts.length; i++) starts[start + i] = columns.length + block.starts[i]
+      columns.append(block.columns)
+      values.append(block.values)
     },
-    finish: () => sparseFeatures({ starts, columns: columns.toArray(), values: values.toArray() }, width, name),
+    finish: () => sparseFeatures(whole ?? { starts, columns: columns.toArray(), values: values.toArray() }, width, name),
+  }
+}
+
+/** Returns a function that joins pieces into sparse rows. Its next call overwrites them. */
+export function sparseJoiner(dtype: Table['dtype']): (pieces: readonly Piece[]) => SparseRows {
+  const Values = dtype === 'float64' ? Float64Array : Float32Array
+  let room: Omit<SparseRows, 'starts'> | undefined
+  return (pieces) => {
+    // Element i + 1 is first the length of row i, then the position of its next value, and so finally its end.
+    const starts = new Int32Array(rowsIn(pieces[0]) + 1)
+    for (const piece of pieces) addLengths(piece, starts)
+    let entries = 0
+    for (let i = 1; i < starts.length; i++) {
+      const length = starts[i]
+      starts[i] = entries
+      entries += length
+    }
+    if (!room || room.columns.length < entries) room = { columns: new Int32Array(entries), values: new Values(entries) }
+    const rows = { starts, columns: room.columns.subarray(0, entries), values: room.values.subarray(0, entries) }
+    let first = 0
+    for (const piece of pieces) {
+      if ('places' in piece) appendOnes(piece.places, first, rows)
+      else if (piece.starts) appendSparse(piece, first, rows)
+      else appendDense('matrix' in piece ? piece.matrix : piece.values, piece.width, first, rows)
+      first += piece.width
+    }
+    return rows
+  }
+}
+
+function addLengths(piece: Piece, lengths: Int32Array): void {
+  const { starts, width } = piece
+  if ('places' in piece) for (let i = 0, { places } = piece; i < places.length; i++) lengths[i + 1] += ~places[i] >>> 31
+  else if (starts) for (let i = 1; i < starts.length; i++) lengths[i] += starts[i] - starts[i - 1]
+  else {
+    const own = 'matrix' in piece ? piece.matrix : piece.values
+    for (let i = 1, from = 0; i < lengths.length; i++) {
+      let length = width
+      for (const end = from + width; from < end; from++) if (own[from] === 0) length--
+      lengths[i] += length
+    }
+  }
+}
+
+function appendOnes(places: Int32Array, first: number, { starts, columns, values }: SparseRows): void {
+  for (let i = 0; i < places.length; i++) {
+    if (places[i] < 0) continue
+    const to = starts[i + 1]++
+    columns[to] = first + places[i]
+    values[to] = 1
+  }
+}
+
+function appendSparse(own: SparseRows, first: number, { starts, columns, values }: SparseRows): void {
+  for (let i = 1; i < starts.length; i++)
+    for (let from = own.starts[i - 1]; from < own.starts[i]; from++) {
+      const to = starts[i]++
+      columns[to] = first + own.columns[from]
+      values[to] = own.values[from]
+    }
+}
+
+function appendDense(own: Floats, width: number, first: number, { starts, columns, values }: SparseRows): void {
+  for (let i = 1, from = 0; i < starts.length; i++) {
+    let to = starts[i]
+    for (let column = first; column < first + width; column++, from++) {
+      if (own[from] === 0) continue
+      columns[to] = column
+      values[to++] = own[from]
+    }
+    starts[i] = to
   }
 }

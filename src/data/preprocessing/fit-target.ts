@@ -1,9 +1,10 @@
-import { isDataset } from '../dataset.ts'
+import { type Dataset, isDataset } from '../dataset.ts'
 import { copiedRows } from '../disk/blocks.ts'
 import { lazyOf, rowLength } from '../disk/lazy-tensor.ts'
 import { DataError, ShapeError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
+import { ifLarge } from './passes/unsplit.ts'
 import type { TableRows } from './table.ts'
 import { type FoldRule, foldRuleOf } from '../rows/fold-rule.ts'
 
@@ -21,6 +22,8 @@ export interface GivenTarget {
   /** The names of the classes, if the values are class numbers. */
   readonly classes: readonly string[] | undefined
   readonly foldRule: FoldRule | undefined
+  /** The dataset, if the target is its own and workers can summarise it. */
+  readonly large: Dataset | undefined
   read(who: string): FitTarget
   labelledRows(who: string): Int32Array
 }
@@ -35,6 +38,7 @@ export function givenTarget(rows: TableRows, count: number, y: FitTarget | undef
     hasClasses: use ? use !== 'values' : dataset && classes !== undefined,
     classes,
     foldRule: foldRuleOf(rows),
+    large: ifLarge(dataset),
     read,
     labelledRows(who) {
       const values = read(who)

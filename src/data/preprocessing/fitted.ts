@@ -8,13 +8,13 @@ import type { Dataset } from '../dataset.ts'
 import { cutRange, denseRows, type LazyRows } from '../disk/lazy-tensor.ts'
 import { DataError } from '../../base/errors.ts'
 import type { ScaledColumns } from '../../base/kernels/scale-columns.ts'
-import type { NumericArray } from '../../base/memory/dtype.ts'
-import { applySteps, areInOrder, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
-import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
+import { sparseFeatures } from '../sparse.ts'
+import { applySteps, areInOrder, atRows, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
+import { countFilled, denseWriter, type Piece, sparseJoiner, sparseWriter, writeDense } from './feature-writer.ts'
 import { matchedTable, type ColumnBlock } from './column-block.ts'
 import { remembered } from './remembered.ts'
 import { featuresOf, type RowBlock } from './row-block.ts'
-import { isRowRule, type Part } from './rule.ts'
+import { isRowRule, type Part, type Step } from './rule.ts'
 import { scaledPart } from './scaled-part.ts'
 import type { ColumnInfo, Table, TableRows } from './table.ts'
 
@@ -23,8 +23,16 @@ export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
   readonly parts: readonly Part[]
 }
 
-/** For each part with a cross-fitted step: the output of that step for the training rows, and the steps that follow it. */
-export type Training = Map<Part, { readonly table: Table; readonly part: Part }>
+/** The `training` of each step of each part. */
+export type Trainings = readonly (readonly Step['training'][])[]
+
+/** The parts for the training rows, or without `trainings`, for all other rows. */
+export function withTrainings(parts: readonly Part[], trainings?: Trainings): Part[] {
+  return parts.map((part, at) => ({
+    ...part,
+    steps: part.steps.map(({ training: _, ...step }, i) => (trainings?.[at][i] ? { ...step, training: trainings[at][i] } : step)),
+  }))
+}
 
 /** Like `flat`, which is slow for long lists. */
 const joined = <T>(lists: readonly (readonly T[])[]): T[] => ([] as T[]).concat(...lists)
@@ -62,13 +70,13 @@ export function outputColumns(table: Pick<Table, 'columns'>, { columns, steps }:
 const judgedValues = 2 ** 20
 
 /** The number of rows in a block of about {@link judgedValues} values, at the widest point of the parts. */
-export function rowsPerBlock(parts: readonly Part[], numUsed: number): number {
+export function rowsPerBlock(parts: readonly Pick<Part, 'steps'>[], numUsed: number): number {
   const widths = parts.flatMap(({ steps }) => steps.filter(({ rule }) => isRowRule(rule)).map((step) => namesAfter(step).length))
   return Math.max(1, Math.floor(judgedValues / Math.max(numUsed, costlyColumns(parts), ...widths)))
 }
 
 /** The number of columns that costly steps compute, such as text embeddings. */
-export function costlyColumns(parts: readonly Part[]): number {
+export function costlyColumns(parts: readonly Pick<Part, 'steps'>[]): number {
   let columns = 0
   for (const { steps } of parts)
     for (const { rule, facts } of steps) if (rule.costlyWidth) for (const fact of facts!) columns += rule.costlyWidth(fact)
@@ -86,7 +94,6 @@ const usageOf = remembered(({ parts, columns }: Fitted) => {
 export class Transformation {
   readonly #table: Table
   readonly #parts: readonly Part[]
-  readonly #training: Training | undefined
   readonly #width: number
   readonly #judgedRows: number
   readonly #blockRows: number
@@ -94,12 +101,11 @@ export class Transformation {
   readonly #scratch: Float64Array
 
   /** @throws {DataError} if the columns do not match the training columns */
-  constructor(given: TableRows | Table | ColumnBlock, fitted: Fitted, training?: Training) {
+  constructor(given: TableRows | Table | ColumnBlock, fitted: Fitted, trainings?: Trainings) {
     const { needed, judgedRows, mostRows } = usageOf(fitted)
     const rows = matchedTable(given, fitted, needed)
     this.#table = rows
-    this.#parts = fitted.parts
-    this.#training = training
+    this.#parts = trainings ? withTrainings(fitted.parts, trainings) : fitted.parts
     this.#width = outputNames(fitted).length
     if (this.#width === 0)
       throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
@@ -134,56 +140,45 @@ export class Transformation {
     return piecesOfRows(readStored(table, 0, table.rows), part.steps, table.dtype)[0] as RowBlock
   }
 
-  /** Whether {@link all} would give sparse rows if the table were in memory. */
-  isSparse(sparseThreshold: number): boolean {
+  /** Whether {@link all} would give sparse rows if the table were in memory. @param mostRows - Limits the rows that are judged */
+  isSparse(sparseThreshold: number, mostRows = this.#judgedRows): boolean {
+    const rows = Math.min(mostRows, this.#judgedRows)
     let filled = 0
-    for (const { start, end } of cutRange({ start: 0, end: this.#judgedRows }, this.#blockRows))
-      filled += countFilled(this.#pieces(start, end))
-    return filled < sparseThreshold * this.#width * this.#judgedRows
+    for (const { start, end } of cutRange({ start: 0, end: rows }, this.#blockRows)) filled += countFilled(this.#pieces(start, end))
+    return filled < sparseThreshold * this.#width * rows
   }
 
   /** Rows that are computed whenever they are read. */
   lazy(isSparse: boolean): LazyRows {
     const [table, width, blockRows] = [this.#table, this.#width, this.#blockRows]
     const type = { dtype: table.dtype, shape: [table.rows, width] }
+    const kernels = this.#parts.map((part) => scaledPart(table, part))
     if (!isSparse) {
-      const kernels = this.#parts.map((part) => scaledPart(table, part))
-      const rows = denseRows(type, (start, end, into) => this.#writeBlock(start, end, into.fill(0), kernels))
+      const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end, kernels), width, into.fill(0)))
       return { ...rows, blockRows: Math.min(rows.blockRows, blockRows) }
     }
-    const read = (start: number, end: number): Dataset['features'] => {
-      const write = sparseWriter({ ...table, rows: end - start }, width)
-      write.add(this.#pieces(start, end), 0)
-      return write.finish()
-    }
-    return { ...type, blockRows, isSparse, read }
-  }
-
-  #writeBlock(start: number, end: number, into: NumericArray, kernels: readonly (ScaledColumns | undefined)[]): void {
-    let column = 0
-    for (const [at, part] of this.#parts.entries()) {
-      const scaled = kernels[at]?.scale(this.#table.floats!.read(start, end))
-      const rest = into.subarray(column)
-      column += scaled
-        ? writeRows(scaled, part.columns.length, this.#width, rest)
-        : writeDense(this.#pieces(start, end, [part]), this.#width, rest)
+    const join = sparseJoiner(table.dtype)
+    return {
+      ...type,
+      blockRows,
+      isSparse,
+      read: (start, end) => sparseFeatures(join(this.#pieces(start, end, kernels)), width, table.name),
     }
   }
 
-  #pieces(start: number, end: number, parts = this.#parts): readonly Piece[] {
+  #pieces(start: number, end: number, kernels: readonly (ScaledColumns | undefined)[] = []): readonly Piece[] {
     let used = 0
     const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
     const table = this.#table
-    const ofPart = (part: Part): readonly Piece[] => {
-      const crossed = this.#training?.get(part)
-      if (crossed) {
-        const encoded = crossed.part.columns.map((at) => readColumn(crossed.table, at, start, end, []))
-        return piecesOf(encoded, crossed.part.steps, table.dtype)
-      }
-      if (readsStored(table, part)) return piecesOfRows(readStored(table, start, end), part.steps, table.dtype)
-      const columns = part.columns.map((at) => readColumn(table, at, start, end, part.steps, room()))
-      return piecesOf(columns, part.steps, table.dtype)
+    const ofPart = (part: Part, place: number): readonly Piece[] => {
+      const scaled = kernels[place]?.scale(table.floats!.read(start, end))
+      // All kernels write into the same memory.
+      if (scaled) return [{ width: part.columns.length, matrix: kernels.findLastIndex(Boolean) > place ? scaled.slice() : scaled }]
+      const steps = atRows(part.steps, table, start, end)
+      if (readsStored(table, part)) return piecesOfRows(readStored(table, start, end), steps, table.dtype)
+      const columns = part.columns.map((at) => readColumn(table, at, start, end, steps, room()))
+      return piecesOf(columns, steps, table.dtype)
     }
-    return joined(parts.map(ofPart))
+    return joined(this.#parts.map(ofPart))
   }
 }

@@ -1,7 +1,9 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, oneOf } from '../../base/option-checks.ts'
 import { upTo } from '../../base/up-to.ts'
-import { atOnce, elementKinds, requireNumbers, type Rule } from './rule.ts'
+import { learnValues } from './passes/learn-column.ts'
+import { summaryOf } from './passes/pass.ts'
+import { elementKinds, requireNumbers, type Rule } from './rule.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
 
@@ -13,7 +15,7 @@ export interface KBinsDiscretizerOptions {
   readonly strategy?: 'quantile' | 'uniform'
   /** `onehot` outputs one column per bin, and `ordinal` outputs the bin number (default: `onehot`). */
   readonly encode?: 'onehot' | 'ordinal'
-  /** Has no effect, because the bins are computed from all rows instead of a random sample. It is accepted as in scikit-learn. */
+  /** Has no effect, because the bins come from all rows, or from a fixed sample of a large table. It is accepted as in scikit-learn. */
   readonly randomState?: number | null
 }
 
@@ -23,22 +25,21 @@ type Edges = readonly number[]
 const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   kind: 'KBinsDiscretizer',
 
-  learn: atOnce((column, { nBins = 5, strategy = 'quantile' }) => {
-    const values = requireNumbers('KBinsDiscretizer', column)
-      .values.filter((value) => !Number.isNaN(value))
-      .sort()
-    const [first = 0, last = 0] = [values[0], values.at(-1)]
-    if (first === last) return []
+  *learn(column, { nBins = 5, strategy = 'quantile' }) {
+    requireNumbers('KBinsDiscretizer', column)
+    const { min: first, max: last } = yield* summaryOf({ kind: 'range' })
+    if (first >= last) return []
+    const values = strategy === 'uniform' ? undefined : (yield* learnValues(column)).sort()
     const step = strategy === 'uniform' ? (last - first) / nBins : 100 / nBins
     const edges = Array.from({ length: nBins + 1 }, (_, i) => {
       if (i === nBins) return last
-      return strategy === 'uniform' ? first + i * step : quantileOf(values, (i * step) / 100)
+      return values && i > 0 ? quantileOf(values, (i * step) / 100) : first + i * step
     })
     // Many equal values would create empty bins, so close edges are merged as in scikit-learn. Here the limit shrinks for columns of tiny
     // numbers.
     const least = 1e-8 * Math.min(1, last - first)
     return strategy === 'uniform' ? edges : edges.filter((edge, i) => i === 0 || edge - edges[i - 1] > least)
-  }),
+  },
 
   apply(column, edges, options) {
     const bins = binsOf(column, edges)

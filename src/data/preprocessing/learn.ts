@@ -3,34 +3,32 @@ import { cutRange } from '../disk/lazy-tensor.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { DataError } from '../../base/errors.ts'
 import { upTo } from '../../base/up-to.ts'
-import { applySteps, namesAfter, piecesOf, readColumn, readsStored, readStored } from './apply-steps.ts'
-import type { CrossFitted, TargetRule } from './cross-fitting.ts'
+import { atRows, namesAfter, piecesOf, readColumn, readsStored, readStored } from './apply-steps.ts'
+import type { Dataset } from '../dataset.ts'
+import { type Asking, type CrossFits, type Fitting, learnSteps, together } from './learn-steps.ts'
+import { summariseSplits, summariseTable } from './passes/summarise.ts'
 import { blockOfPieces } from './feature-writer.ts'
 import type { GivenTarget } from './fit-target.ts'
-import { type Fitted, outputColumns, rowsPerBlock, type Training, Transformation } from './fitted.ts'
+import { type Fitted, outputColumns, rowsPerBlock, Transformation } from './fitted.ts'
 import { remembered } from './remembered.ts'
 import { asDense, type RowBlock } from './row-block.ts'
 import type { LearnedRows, RowRule } from './row-rule.ts'
-import { addBlock, isRowRule, isTargetRule, type Part, type Pass, requireNumbers, type Rule, type Step } from './rule.ts'
-import { sumByKernel } from './scaled-part.ts'
-import { type Column, type ColumnInfo, type Table, tableOf } from './table.ts'
+import { isRowRule, type Part, requireNumbers, type Step } from './rule.ts'
+import { type ColumnInfo, type Table, tableOf } from './table.ts'
 
 const mostUnusedWords = 10_000
 
-/** The results of cross-fitted first steps on one table, which several transformers may share. */
-export type CrossFits = Map<string, { readonly facts: unknown[]; readonly readers: Readers }>
-
-/** Fits the steps of every part. @throws {DataError} if a step cannot be fitted to a column */
-export function learn(
-  table: Table,
-  parts: readonly Part[],
-  target: GivenTarget,
-  known?: CrossFits,
-): { readonly fitted: Fitted; readonly training: Training } {
+/**
+ * Fits the steps of every part. All parts share each pass over the rows. Cross-fitted steps get their `training`.
+ * @param large - The dataset of the table, if its splits are summarised
+ * @throws {DataError} if a step cannot be fitted to a column
+ */
+export function learn(table: Table, parts: readonly Part[], target: GivenTarget, large?: Dataset, known?: CrossFits): Fitted {
   const { isNamed, dtype } = table
-  const training: Training = new Map()
-  const learned = parts.map((part) => learnPart(table, part, target, training, known))
-  return { fitted: { columns: storedColumns(table, parts), isNamed, dtype, parts: learned }, training }
+  const asking = together(parts.map((part) => learnPart({ table, target, known, isLarge: large !== undefined }, part)))
+  let state = asking.next()
+  while (!state.done) state = asking.next(large ? summariseSplits(large, table, state.value) : summariseTable(table, state.value))
+  return { columns: storedColumns(table, parts), isNamed, dtype, parts: state.value }
 }
 
 const hasWords = remembered((columns: readonly ColumnInfo[]) => columns.some(({ words }) => words))
@@ -45,28 +43,25 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
   return table.columns.map((column, at) => (isDropped(column, at) ? { ...column, words: [] } : column))
 }
 
-/**
- * Fits the steps up to the first one that combines columns or is cross-fitted. If more steps follow, they are fitted to its output, which
- * is computed once. A part with a cross-fitted step is added to `training`.
- */
-function learnPart(table: Table, part: Part, target: GivenTarget, training: Training, known?: CrossFits): Part {
-  const cut = part.steps.findIndex(({ rule }) => isRowRule(rule) || isTargetRule(rule))
-  if (cut < 0) return learnColumns(table, part)
-  const [step, ...rest] = part.steps.slice(cut)
-  const before = cut === 0 ? { ...part, steps: [] } : learnColumns(table, { ...part, steps: part.steps.slice(0, cut) })
-  const key = known ? JSON.stringify([part.columns, cut, step.rule.kind, step.options]) : ''
-  const crossed = isTargetRule(step.rule) ? (known?.get(key) ?? crossFit(table, before, step, target)) : undefined
-  if (crossed && cut === 0) known?.set(key, crossed)
+/** Fits the steps of a part that follow `done`. Until a step has combined them, the columns are read one at a time. */
+function* learnPart(fitting: Fitting, part: Part, done: readonly Step[] = []): Asking<Part> {
+  const { table, target, isLarge } = fitting
+  const { columns } = part
+  const open = part.steps.slice(done.length)
+  const cut = open.findIndex(({ rule }) => isRowRule(rule))
+  const separate = cut < 0 ? open : open.slice(0, cut)
+  const sources = () => (done.length > 0 ? [{ columns, steps: done }] : columns.map((at) => ({ columns: [at], steps: [] })))
+  const before = { ...part, steps: separate.length === 0 ? done : [...done, ...(yield* learnSteps(fitting, sources(), separate))] }
+  if (cut < 0) return before
+  const [step, ...rest] = open.slice(cut)
   const rule = step.rule as RowRule
-  const facts = crossed?.facts ?? [rule.learn({ ...rowsFor(rule, table, before, part), target: target.read }, step.options)]
-  const done = { ...part, steps: [...before.steps, { ...step, facts }] }
-  if (!crossed && rest.length === 0) return done
-  const next = crossed ? tableOfReaders(table, outputColumns(table, done), crossed.readers) : tableAfter(table, done)
-  const after = learnPart(next, { ...part, columns: upTo(next.columns.length), steps: rest }, target, training)
-  const whole = { ...part, steps: [...done.steps, ...after.steps] }
-  const source = training.get(after) ?? (crossed && { table: next, part: after })
-  if (source) training.set(whole, source)
-  return whole
+  const fact = rule.learn({ ...rowsFor(rule, table, before, part), target: target.read }, step.options)
+  const steps = [...before.steps, { ...step, facts: [fact] }]
+  if (isLarge || rest.length === 0) return yield* learnPart(fitting, part, steps)
+  // A table in memory takes several passes, so the output of the step is computed once for all of them.
+  const next = tableAfter(table, { ...part, steps })
+  const [after] = learn(next, [{ ...part, columns: upTo(next.columns.length), steps: rest }], target).parts
+  return { ...part, steps: [...steps, ...after.steps] }
 }
 
 function tableAfter(table: Table, part: Part): Table {
@@ -75,25 +70,9 @@ function tableAfter(table: Table, part: Part): Table {
   return tableOf(makeDataset({ name, features, featureNames: namesAfter(part.steps.at(-1)!) }))
 }
 
-type Readers = CrossFitted<unknown>['training']
-
-function crossFit(table: Table, before: Part, step: Step, target: GivenTarget): { readonly facts: unknown[]; readonly readers: Readers } {
-  const raw = before.columns.map((at) => readColumn(table, at, 0, table.rows, [step]))
-  const columns = applySteps(raw, before.steps).map((step.rule as TargetRule).crossFit(target, step.options))
-  return { facts: columns.map(({ fact }) => fact), readers: columns.flatMap(({ training }) => training) }
-}
-
-function tableOfReaders({ name, rows, dtype }: Table, columns: readonly ColumnInfo[], readers: Readers): Table {
-  const read: Table['read'] = (column, start, end, into = new Float64Array(end - start)) => {
-    for (let row = start; row < end; row++) into[row - start] = readers[column](row)
-    return into
-  }
-  return { name, rows, dtype, columns, isNamed: true, read }
-}
-
 /** The output of `before`, which has the fitted first steps of `part`. @throws {DataError} unless it has numeric columns only */
 function rowsFor(rule: RowRule, table: Table, before: Part, part: Part): Omit<LearnedRows, 'target'> {
-  const isStored = readsStored(table, part)
+  const isStored = before.steps.length === 0 && readsStored(table, part)
   const columns = isStored ? table.columns : outputColumns(table, before)
   if (hasWords(columns)) for (const column of columns) requireNumbers(rule.kind, column)
   if (columns.length === 0) throw new DataError(`${rule.kind}: no column is left — expected at least one with a value, got none`)
@@ -102,7 +81,7 @@ function rowsFor(rule: RowRule, table: Table, before: Part, part: Part): Omit<Le
   const read = (start: number, end: number): RowBlock => {
     if (isStored) return readStored(table, start, end)
     const raw = part.columns.map((at) => readColumn(table, at, start, end, part.steps))
-    return blockOfPieces(piecesOf(raw, before.steps, table.dtype), table.dtype, rule.takesSparse)
+    return blockOfPieces(piecesOf(raw, atRows(before.steps, table, start, end), table.dtype), table.dtype, rule.takesSparse)
   }
   return {
     columns,
@@ -113,47 +92,3 @@ function rowsFor(rule: RowRule, table: Table, before: Part, part: Part): Omit<Le
     },
   }
 }
-
-/** Fits steps that treat each column separately. */
-function learnColumns(table: Table, { name, columns, steps }: Part): Part {
-  const facts: unknown[][] = steps.map(() => [])
-  const blockRows = table.blockRows ?? Math.min(table.rows, Math.max(256, Math.floor(cachedValues / table.columns.length)))
-  const scratch = new Float64Array(blockRows)
-  // For each raw column, the steps that have been fitted so far.
-  const learned = columns.map((): Step[] => [])
-  const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
-    applySteps([readColumn(table, columns[i], start, end, steps, into)], learned[i])
-  const makePass = (passes: readonly (readonly (Pass | undefined)[])[]): void => {
-    if (sumByKernel(table, columns, learned, passes)) return
-    for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
-      for (const [i, own] of passes.entries()) {
-        const made = read(i, start, end, scratch.subarray(0, end - start))
-        for (const [j, pass] of own.entries()) if (pass) addBlock(pass, made[j].values)
-      }
-    }
-  }
-  for (const [at, step] of steps.entries()) {
-    let place = 0
-    const learners = columns.map((_, i) =>
-      read(i, 0, 0).map((column, j) => {
-        const learning = (step.rule as Rule).learn(
-          { ...column, rows: table.rows, whole: () => read(i, 0, table.rows)[j] },
-          step.options,
-          place++,
-        )
-        return { learning, state: learning.next() }
-      }),
-    )
-    // All columns share each pass, so that rows on the disk are read once for all of them.
-    while (learners.some((own) => own.some(({ state }) => !state.done))) {
-      makePass(learners.map((own) => own.map(({ state }) => (state.done ? undefined : state.value))))
-      for (const learner of learners.flat()) if (!learner.state.done) learner.state = learner.learning.next()
-    }
-    for (const [i, own] of learners.entries()) learned[i].push({ ...step, facts: own.map(({ state }) => state.value) })
-    facts[at] = learners.flat().map(({ state }) => state.value)
-  }
-  return { name, columns, steps: steps.map((step, at) => ({ ...step, facts: facts[at] })) }
-}
-
-/** This many values of a table fit into the CPU cache. */
-const cachedValues = 2 ** 16

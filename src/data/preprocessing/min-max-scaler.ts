@@ -1,4 +1,5 @@
 import { type Kind, kinds } from '../../base/option-checks.ts'
+import { summaryOf } from './passes/pass.ts'
 import { numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
@@ -26,14 +27,8 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
   kind: 'MinMaxScaler',
 
   *learn(column) {
-    let [min, max] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
     requireNumbers('MinMaxScaler', column)
-    yield (values) => {
-      for (let i = 0; i < values.length; i++) {
-        if (values[i] < min) min = values[i]
-        if (values[i] > max) max = values[i]
-      }
-    }
+    const { min, max } = yield* summaryOf({ kind: 'range' })
     // A column without any value has no range, so all its later values become missing values.
     return min > max ? { min: Number.NaN, max: Number.NaN } : { min, max }
   },

@@ -6,6 +6,7 @@ import { fromArrays } from '../convert/from-arrays.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { isSparse } from '../sparse.ts'
 import { split } from '../rows/split.ts'
+import { withoutSplits } from './passes/unsplit.ts'
 import { z } from '../../base/rng.ts'
 import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OneHotEncoder, SimpleImputer, StandardScaler } from './index.ts'
 
@@ -43,10 +44,13 @@ it.each([
 ])('a table on the disk is preprocessed as in memory: %s', (_, transformer) => {
   const [inMemory, onDisk] = tables()
   const [expected, got] = [inMemory, onDisk].map((rows) => {
-    const made = transformer.fitTransform(rows)
+    const made = withoutSplits(true, () => transformer.fitTransform(rows))
     return [transformer.toJSON(), made.hash, split(made)[1].hash, isSparse(made.features)]
   })
   expect(got).toEqual(expected)
+  // The sums of splits differ in their last digits.
+  const [exact, merged] = [inMemory, onDisk].map((rows) => transformer.fitTransform(rows).features.values)
+  expect(merged.findIndex((value, at) => !(Math.abs(value - exact[at]) < 1e-6))).toBe(-1)
   expect(lazyOf(onDisk.features)).toBeDefined()
 })
 

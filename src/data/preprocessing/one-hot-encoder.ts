@@ -2,7 +2,8 @@ import { faultText, listed } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { remembered } from './remembered.ts'
-import { elementKinds, type Learning, type Lowered, type Rule } from './rule.ts'
+import { type Learning, summaryOf } from './passes/pass.ts'
+import { elementKinds, type Lowered, type Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import type { Column, ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -64,7 +65,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   apply(column, fact, options) {
     const { places } = this.places!(column, fact, options)
     const outputs = namesOf(column.name, fact).map((name) => ({ name, values: new Float64Array(places.length) }))
-    for (const [row, place] of places.entries()) if (place >= 0) outputs[place].values[row] = 1
+    for (let row = 0; row < places.length; row++) if (places[row] >= 0) outputs[places[row]].values[row] = 1
     return outputs
   },
 
@@ -84,22 +85,19 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   places({ name, words, values }, fact, options) {
     const known = placesOf(fact)
     const other = placeOfUnknown(fact, options)
-    const placeOf = (category: Category): number => {
-      const place = known.get(comparable(category)) ?? other
-      if (place === undefined) throw unknownCategory(name, category, [...known.keys()])
-      return place
-    }
-    // Each text category is looked up once and cached. Numbers are looked up in every row, because they may all differ.
-    const ofWords = words && values.length > 1 ? new Int32Array(words.length).fill(unasked) : undefined
+    const ofCodes = values.length > 1 ? placesOfCodes(fact)(words ?? noWords) : noPlaces
     const places = new Int32Array(values.length)
     for (let i = 0; i < values.length; i++) {
       const value = values[i]
-      if (!ofWords || Number.isNaN(value)) {
-        places[i] = placeOf(Number.isNaN(value) ? null : (words?.[value] ?? value))
-        continue
+      const slot = (value + 1) | 0
+      const isCode = slot >= 0 && slot < ofCodes.length && (slot === 0 ? Number.isNaN(value) : slot - 1 === value)
+      let place = isCode ? ofCodes[slot] : unasked
+      if (place === unasked) {
+        place = known.get(comparable(categoryOf(value, words))) ?? -1
+        if (isCode) ofCodes[slot] = place
       }
-      if (ofWords[value] === unasked) ofWords[value] = placeOf(words![value])
-      places[i] = ofWords[value]
+      if (place < 0 && other === undefined) throw unknownCategory(name, categoryOf(value, words), [...known.keys()])
+      places[i] = place < 0 ? other! : place
     }
     return { width: fact.own.length + Math.min(1, fact.infrequent.length), places }
   },
@@ -170,6 +168,18 @@ export function columnOfPlaces(column: ColumnInfo, own: readonly Category[], pla
 const missingKey = -(2 ** 127)
 const unasked = -2
 
+const categoryOf = (value: number, words: ColumnInfo['words']): Category => (Number.isNaN(value) ? null : (words?.[value] ?? value))
+
+const noWords: readonly string[] = []
+const noPlaces = new Int32Array(0)
+/** In a numeric column, the integers below this count as codes. */
+const smallIntegers = 4096
+
+/** The output positions that were looked up so far: that of a missing value, and then that of each code. Unknown categories have −1. */
+const placesOfCodes = remembered((_: Categories) =>
+  remembered((words: readonly string[]) => new Int32Array(1 + (words === noWords ? smallIntegers : words.length)).fill(unasked)),
+)
+
 /** The code of each text category. Undefined for a numeric column. */
 function codesOfWords({ words }: ColumnInfo): ReadonlyMap<Category, number> | undefined {
   return words && new Map(words.map((word, code) => [word, code]))
@@ -204,19 +214,8 @@ function namesOf(name: string, { own, infrequent }: Categories): string[] {
 }
 
 function* countCategories({ words }: ColumnInfo): Learning<Map<Category, number>> {
-  const counts = new Map<Category, number>()
-  const ofWords = new Uint32Array(words?.length ?? 0)
-  let missing = 0
-  yield (values) => {
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i]
-      if (Number.isNaN(value)) missing++
-      else if (words) ofWords[value]++
-      else counts.set(value, (counts.get(value) ?? 0) + 1)
-    }
-  }
-  for (const [code, count] of ofWords.entries()) if (count > 0) counts.set(words![code], count)
-  return missing > 0 ? counts.set(null, missing) : counts
+  const { values, counts } = yield* summaryOf({ kind: 'counts' })
+  return new Map(Array.from(values, (value, at) => [categoryOf(value, words), counts[at]]))
 }
 
 /** Sorts numbers and texts in ascending order, with missing values last. */

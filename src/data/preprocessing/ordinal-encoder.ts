@@ -36,9 +36,9 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
     const { places } = encoding.places!(column, fact, forPlaces(options))
     const { unknown, missing } = codesOf(options)
     const placeOfMissing = fact.own.indexOf(null)
-    const codeOf = (place: number): number => (place < 0 ? unknown : place === placeOfMissing ? missing : place)
     const result = resultOf(column)
-    for (let i = 0; i < places.length; i++) result.values[i] = codeOf(places[i])
+    const { values } = result
+    for (let i = 0; i < places.length; i++) values[i] = places[i] < 0 ? unknown : places[i] === placeOfMissing ? missing : places[i]
     return [result]
   },
 

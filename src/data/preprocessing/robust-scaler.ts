@@ -1,7 +1,8 @@
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import { ofUnsorted } from '../../base/quantile.ts'
 import { normalQuantile } from './distributions.ts'
-import { atOnce, numberOf, requireNumbers, type Rule } from './rule.ts'
+import { learnValues } from './passes/learn-column.ts'
+import { numberOf, requireNumbers, type Rule } from './rule.ts'
 import { shiftAndDivide } from './shift-and-divide.ts'
 import { Transformer } from './transformer.ts'
 
@@ -26,15 +27,15 @@ interface Spread {
 const scaling: Rule<RobustScalerOptions, Spread> = {
   kind: 'RobustScaler',
 
-  learn: atOnce((column, { quantileRange: [low, high] = [25, 75], unitVariance = false }) => {
-    const values = withoutMissing(requireNumbers('RobustScaler', column).values)
+  *learn(column, { quantileRange: [low, high] = [25, 75], unitVariance = false }) {
+    const values = yield* learnValues(requireNumbers('RobustScaler', column))
     // A column without any value has no median, so all its later values become missing values.
     if (values.length === 0) return { center: Number.NaN, scale: Number.NaN }
     const center = ofUnsorted(values, 0.5)
     const range = ofHalves(values, high / 100) - ofHalves(values, low / 100)
     const ofNormal = unitVariance ? normalQuantile(high / 100) - normalQuantile(low / 100) : 1
     return { center, scale: (range === 0 ? 1 : range) / ofNormal }
-  }),
+  },
 
   ...shiftAndDivide<RobustScalerOptions, Spread>(({ center, scale }, { withCentering = true, withScaling = true }) => ({
     shift: withCentering ? numberOf(center) : 0,
@@ -47,14 +48,6 @@ function ofHalves(values: Float64Array, share: number): number {
   const [middle, position] = [(values.length - 1) >> 1, (values.length - 1) * share]
   const [half, first] = position < middle ? [values.subarray(0, middle + 1), 0] : [values.subarray(middle), middle]
   return ofUnsorted(half, (position - first) / Math.max(1, half.length - 1))
-}
-
-function withoutMissing(values: Float64Array): Float64Array {
-  if (!values.includes(Number.NaN)) return values.slice()
-  const present = new Float64Array(values.length)
-  let count = 0
-  for (let i = 0; i < values.length; i++) if (!Number.isNaN(values[i])) present[count++] = values[i]
-  return present.subarray(0, count)
 }
 
 const percents = (areEndsValid: boolean): Kind => ({

@@ -1,7 +1,9 @@
 import { DataError } from '../../base/errors.ts'
-import type { ColumnSums, Scaling } from '../../base/kernels/scale-columns.ts'
+import type { Scaling } from '../../base/kernels/scale-columns.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
-import type { TargetRule } from './cross-fitting.ts'
+import type { TargetRule, Training } from './cross-fitting.ts'
+import type { RowPlace } from '../rows/fold-plan.ts'
+import type { Learning } from './passes/pass.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import type { RowRule } from './row-rule.ts'
 import type { Column, ColumnInfo } from './table.ts'
@@ -9,32 +11,12 @@ import type { Column, ColumnInfo } from './table.ts'
 /** A column to which a step is fitted. */
 export interface LearnedColumn extends ColumnInfo {
   readonly rows: number
+  /** Whether workers summarise the splits of the table. Each pass is then slow, and `whole` may not fit into memory. */
+  readonly isLarge: boolean
+  /** The number of input columns of the step. */
+  readonly numColumns: number
   /** Loads all values. Use passes instead where possible, because they need no memory. */
   whole(): Column
-}
-
-/**
- * One pass over a column. It is either a function that receives all values block by block, or sums of x − origin that the pass fills in.
- */
-export type Pass = ((values: Float64Array) => void) | (ColumnSums & { readonly origin: number })
-
-/** A generator that fits a step to one column. It yields each pass that it needs, and returns the learned state. */
-export type Learning<Fact> = Generator<Pass, Fact, void>
-
-/** `learn` for a step that needs all values at once. */
-export function atOnce<Options, Fact>(learn: (column: Column, options: Options, place: number) => Fact): Rule<Options, Fact>['learn'] {
-  return function* (column, options, place) {
-    yield* []
-    return learn(column.whole(), options, place)
-  }
-}
-
-/** Fits a rule to a column that is in memory. */
-export function learnWhole<Options, Fact>(rule: Rule<Options, Fact>, column: Column, options: Options): Fact {
-  const learning = rule.learn({ ...column, rows: column.values.length, whole: () => column }, options, 0)
-  let state = learning.next()
-  for (; !state.done; state = learning.next()) addBlock(state.value, column.values)
-  return state.value
 }
 
 /** The column into which a step writes one number for each value of `column`. */
@@ -77,7 +59,16 @@ export interface Step {
   readonly rule: Rule | RowRule | TargetRule
   readonly options: object
   readonly facts?: readonly unknown[]
+  /** For each input column of a cross-fitted step. It is present only while the training rows are transformed. */
+  readonly training?: readonly Training[] | undefined
+  /** The position of the rows that a step with `training` gets. */
+  readonly place?: RowPlace
 }
+
+/** A step for another process. */
+export type PlainStep = Omit<Step, 'rule'> & { readonly kind: string }
+
+export const plainStep = ({ rule, ...step }: Step): PlainStep => ({ ...step, kind: rule.kind })
 
 /** A group of columns, given by their positions in the table, and the steps that are applied to them. */
 export interface Part {
@@ -108,31 +99,3 @@ export function requireNumbers<Given extends ColumnInfo>(who: string, column: Gi
 
 /** Reads a learned number. In a saved file, NaN is written as null. */
 export const numberOf = (learned: number | null): number => learned ?? Number.NaN
-
-/** Sums of x − origin over the values that are not missing. */
-export function* learnSums(origin: number): Learning<ColumnSums> {
-  const sums = { origin, count: 0, sum: 0, squares: 0 }
-  yield sums
-  return sums
-}
-
-/** Mean of the values that are not missing; null if all are. */
-export function* learnMean(): Learning<number | null> {
-  const { count, sum } = yield* learnSums(0)
-  return count === 0 ? null : sum / count
-}
-
-/** Adds one block of values to a pass. */
-export function addBlock(pass: Pass, values: Float64Array): void {
-  if (typeof pass === 'function') {
-    pass(values)
-    return
-  }
-  for (let i = 0; i < values.length; i++) {
-    const distance = values[i] - pass.origin
-    if (Number.isNaN(distance)) continue
-    pass.count++
-    pass.sum += distance
-    pass.squares += distance * distance
-  }
-}

@@ -1,9 +1,11 @@
 /**
  * The fast path for large tables. If the steps only fill and scale float32 columns, a kernel processes whole rows, with the same results.
  */
-import { cutRange } from '../disk/lazy-tensor.ts'
 import { mostScaled, ScaledColumns, type Scaling } from '../../base/kernels/scale-columns.ts'
-import type { Part, Pass, Step } from './rule.ts'
+import type { Summary } from './passes/pass.ts'
+import { firstPresent, spreadOfSums } from './passes/spread.ts'
+import type { Request } from './passes/summarise.ts'
+import type { Part, Step } from './rule.ts'
 import type { Table } from './table.ts'
 
 /** The combined effect of the steps on the column with index `at`. Undefined unless they only fill it and then scale it. */
@@ -38,25 +40,30 @@ export function scaledPart(table: Table, { columns, steps }: Part): ScaledColumn
   return kernelFor(table, columns, (at) => scalingOf(steps, at))
 }
 
-/**
- * Runs the passes of all columns in a kernel, if they all need only sums. Returns whether it did.
- * @param learned - For each column, the fitted steps before the current one
- * @param passes - For each column, the passes of the columns that those steps have made of it
- */
-export function sumByKernel(
-  table: Table,
-  columns: readonly number[],
-  learned: readonly (readonly Step[])[],
-  passes: readonly (readonly (Pass | undefined)[])[],
-): boolean {
-  const kernel = kernelFor(table, columns, (at) => {
-    const [before, pass] = [scalingOf(learned[at], 0), passes[at][0]]
-    return before && !('shift' in before) && typeof pass === 'object' ? { ...before, shift: pass.origin } : undefined
-  })
-  if (!kernel) return false
-  for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows!)) kernel.add(table.floats!.read(start, end))
-  // If a value is infinite, the ordinary path runs instead, because its error names the row.
-  if (!columns.every((_, at) => Number.isFinite(kernel.sums(at).sum))) return false
-  for (const [at, [pass]] of passes.entries()) Object.assign(pass!, kernel.sums(at))
-  return true
+/** How the kernel gets the sums for a request; undefined if it cannot. `shift` is their origin. */
+function summing(table: Table, { columns: [column], steps, passes: [{ pass }] }: Request): Scaling | undefined {
+  if (pass.kind !== 'sums' && pass.kind !== 'spread') return undefined
+  const before = scalingOf(steps, 0)
+  if (!before || 'shift' in before) return undefined
+  const shift = pass.kind === 'sums' ? pass.origin : firstPresent(table.read(column, 0, Math.min(table.rows, table.blockRows!)))
+  return Number.isFinite(shift) ? { ...before, shift: shift! } : undefined
+}
+
+/** A kernel for those requests that need only the sums of one column, if there are any. */
+export function summingKernel(table: Table, requests: readonly Request[]) {
+  if (!table.floats) return undefined
+  const summed = requests.map((request) => ({ request, scaling: summing(table, request) })).filter(({ scaling }) => scaling)
+  const columns = summed.map(({ request }) => request.columns[0])
+  const kernel = kernelFor(table, columns, (at) => summed[at].scaling)
+  if (!kernel) return undefined
+  const places = new Map(summed.map(({ request }, at) => [request, at]))
+  return {
+    has: (request: Request): boolean => places.has(request),
+    add: (start: number, end: number): void => kernel.add(table.floats!.read(start, end)),
+    isFinite: (): boolean => summed.every((_, at) => Number.isFinite(kernel.sums(at).sum)),
+    summary(request: Request): Summary {
+      const at = places.get(request)!
+      return request.passes[0].pass.kind === 'sums' ? kernel.sums(at) : spreadOfSums(kernel.sums(at), summed[at].scaling!.shift!)
+    },
+  }
 }

@@ -1,6 +1,8 @@
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
-import { learnMean, requireNumbers, resultOf, type Rule } from './rule.ts'
+import { learnMean, learnValues } from './passes/learn-column.ts'
+import { type Summaries, summaryOf } from './passes/pass.ts'
+import { requireNumbers, resultOf, type Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import type { ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -20,15 +22,14 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
   kind: 'SimpleImputer',
 
   *learn(column, { strategy = 'mean', fillValue }) {
-    const mean = yield* learnMean()
+    const mean = yield* learnMean(column)
     if (mean === null) return null
     if (strategy === 'constant') return constantFor(column, fillValue)
-    if (strategy !== 'most_frequent') requireNumbers(`SimpleImputer: ${strategy}`, column)
+    if (strategy === 'most_frequent') return mostFrequent(yield* summaryOf({ kind: 'counts' }), column.words)
+    requireNumbers(`SimpleImputer: ${strategy}`, column)
     if (strategy === 'mean') return mean
-    const values = column.whole().values.filter((value) => !Number.isNaN(value))
-    values.sort()
-    if (strategy === 'median') return (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2
-    return mostFrequent(values, column.words)
+    const values = (yield* learnValues(column)).sort()
+    return (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2
   },
 
   scaling: (filler) => (typeof filler === 'number' ? { filler } : undefined),
@@ -86,12 +87,9 @@ function constantFor({ name, words }: ColumnInfo, fillValue: SimpleImputerOption
   })
 }
 
-/** The most frequent of the sorted values. In a tie, the smallest number or the alphabetically first text wins. */
-function mostFrequent(values: Float64Array, words?: readonly string[]): number | string {
-  const counts = new Map<number, number>()
-  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)
-  let most = 0
-  for (const count of counts.values()) most = Math.max(most, count)
-  const all = [...counts].filter(([, count]) => count === most).map(([value]) => value)
-  return words ? all.map((code) => words[code]).sort()[0] : all[0]
+/** The most frequent value. In a tie, the smallest number or the alphabetically first text wins. */
+function mostFrequent({ values, counts }: Summaries['counts'], words?: readonly string[]): number | string {
+  const most = counts.reduce((largest, count, at) => (Number.isNaN(values[at]) ? largest : Math.max(largest, count)), 0)
+  const all = values.filter((value, at) => counts[at] === most && !Number.isNaN(value))
+  return words ? Array.from(all, (code) => words[code]).sort()[0] : all.sort()[0] || 0
 }

@@ -1,5 +1,6 @@
 import { kinds } from '../../base/option-checks.ts'
-import { learnMean, learnSums, numberOf, requireNumbers, type Rule } from './rule.ts'
+import { learnSpread } from './passes/learn-column.ts'
+import { numberOf, requireNumbers, type Rule } from './rule.ts'
 import { shiftAndDivide } from './shift-and-divide.ts'
 import { Transformer } from './transformer.ts'
 
@@ -23,11 +24,10 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
 
   *learn(column) {
     requireNumbers('StandardScaler', column)
-    const mean = yield* learnMean()
+    const { count, mean, squares } = yield* learnSpread(column)
     // A column without any value has no mean, so all its later values become missing values.
-    if (mean === null) return { mean: Number.NaN, variance: Number.NaN, scale: Number.NaN }
-    const { count, squares, sum: rest } = yield* learnSums(mean)
-    const variance = (squares - rest ** 2 / count) / count
+    if (count === 0) return { mean: Number.NaN, variance: Number.NaN, scale: Number.NaN }
+    const variance = squares / count
     // Rounding leaves a tiny variance in a constant column, which must count as 0.
     const isConstant = variance <= count * Number.EPSILON * variance + (count * mean * Number.EPSILON) ** 2
     return { mean, variance, scale: isConstant ? 1 : Math.sqrt(variance) }

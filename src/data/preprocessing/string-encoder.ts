@@ -3,14 +3,17 @@ import { integerIn, oneOf } from '../../base/option-checks.ts'
 import { permutation } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type CrossFitOptions, type CrossFitted, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
-import { foldedTarget, outputOf, type TargetRule } from './cross-fitting.ts'
-import { elementKinds } from './rule.ts'
+import { outputOf, type TargetRule } from './cross-fitting.ts'
+import { crossFitter, type Encoded } from './cross-fitter.ts'
+import { learnValues } from './passes/learn-column.ts'
+import type { Learning } from './passes/pass.ts'
+import { distinctTexts, encodeColumn } from './strings/encode-column.ts'
+import { elementKinds, type LearnedColumn } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { ridgeFitter, singularWeights } from './strings/directions.ts'
-import { commonHashes, emptyTexts, encodeTexts, hashGrams, type Projection, projectAll, renumber } from './strings/grams.ts'
+import { commonHashes, hashGrams, type Projection, projectAll, renumber } from './strings/grams.ts'
 import { lowerStrings } from './strings/lower-strings.ts'
 import type { Column } from './table.ts'
-import { textsOf } from './terms.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link StringEncoder}. */
@@ -27,6 +30,8 @@ const kind = 'StringEncoder'
 /** Texts with more characters than this on average are split into words. */
 const longText = 50
 const mostTokens = 100_000
+/** If a column of a large table has more different texts than this, a sample of as many rows is used. */
+const mostTexts = 200_000
 
 const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
   kind,
@@ -36,18 +41,18 @@ const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
     const { maxScores, nComponents } = options
     if (maxScores === 0 && nComponents === 0)
       throw new ConfigError(`${kind}: no column is left — expected nComponents or maxScores above 0, got 0 for both`)
-    const hasScores = nComponents === 0 || (maxScores !== 0 && given.exists && given.labelledRows(kind).length > 0)
-    const target = hasScores ? foldedTarget(kind, given, options) : undefined
-    return (column) => fitColumn(column, target, options)
+    const withoutScores = (column: LearnedColumn) => fitComponents(column, options)
+    if (nComponents !== 0 && (maxScores === 0 || !given.exists)) return withoutScores
+    return crossFitter(given, options, {
+      kind,
+      share: ({ words = [], rows }) => (words.length > mostTexts ? mostTexts / rows : 1),
+      fit: (column, target) => fitColumn(column, target, options),
+      unlabelled: nComponents === 0 ? undefined : withoutScores,
+    })
   },
 
-  apply(column, fact) {
-    const { texts, places } = distinctTexts(column)
-    return encodeTexts(texts, fact).map((ofTexts, at) => ({
-      name: column.name + fact.outputs[at].ending,
-      values: column.values.map((_, row) => ofTexts[places[row]]),
-    }))
-  },
+  apply: (column, fact, _, training) =>
+    encodeColumn(column, fact, training).map((values, at) => ({ name: column.name + fact.outputs[at].ending, values, isScratch: true })),
 
   lower(x, { onnx, dtype, columns, facts }) {
     const each = facts.map((fact, at) => lowerStrings(onnx, lowerKept(onnx, x, [at]), columns[at], fact))
@@ -55,19 +60,15 @@ const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
   },
 }
 
-/** The texts of the rows in order of appearance, and the position of each row's text. A missing value is an empty text. */
-function distinctTexts(column: Column): { readonly texts: readonly string[]; readonly places: Int32Array } {
-  const words = column.values.every(Number.isNaN) ? [] : textsOf(kind, column)
-  const [empty, found] = [new Set(emptyTexts(column)), new Map<string, number>()]
-  const places = new Int32Array(column.values.length)
-  column.values.forEach((code, row) => {
-    const text = Number.isNaN(code) || empty.has(words[code]) ? '' : words[code]
-    places[row] = found.get(text) ?? found.set(text, found.size).size - 1
-  })
-  return { texts: [...found.keys()], places }
+/** Fits a column without the target, so all its rows form one fold. */
+function* fitComponents(column: LearnedColumn, options: StringEncoderOptions): Learning<CrossFitted<Projection>> {
+  const { isLarge, rows } = column
+  const texts = isLarge ? { ...column, values: yield* learnValues(column) } : column.whole()
+  const { fact, readers, ofFolds } = fitColumn(texts, undefined, options)
+  return { fact, training: isLarge ? { plan: { by: 'time', numFolds: 1, seed: 0, rows }, ofFolds } : { readers } }
 }
 
-function fitColumn(column: Column, target: FoldedTarget | undefined, options: StringEncoderOptions): CrossFitted<Projection> {
+function fitColumn(column: Column, target: FoldedTarget | undefined, options: StringEncoderOptions): Encoded<Projection> {
   const { analyzer: chosen = 'auto', nComponents = target ? 8 : 30, maxScores = 16, seed = options.randomState ?? 1 } = options
   const { texts, places } = distinctTexts(column)
   const areLong = texts.reduce((sum, { length }) => sum + length, 0) > longText * texts.length
@@ -79,23 +80,27 @@ function fitColumn(column: Column, target: FoldedTarget | undefined, options: St
   const rarity = new Float64Array(counts).map((count) => count && (Math.log(1 + texts.length / count) / Math.log(1 + texts.length)) ** 2)
 
   const outputs: Projection['outputs'][number][] = []
-  const training: ((row: number) => number)[] = []
+  const ofFolds: Float64Array[][] = []
+  const readers: ((row: number) => number)[] = []
   if (target) {
     const fit = ridgeFitter(rows, rarity, places, target, seed)
     const isCapped = endingsOf(target).length > maxScores
     for (const [at, ending] of (isCapped ? upTo(maxScores) : endingsOf(target)).entries()) {
-      const { weights, scores } = fit(isCapped ? randomHalf(target, at, seed) : outputOf(target, at))
+      const { weights, scores, ofFolds: own } = fit(isCapped ? randomHalf(target, at, seed) : outputOf(target, at))
       outputs.push({ ending: `_score${ending}`, weights: rounded(weights) })
-      training.push((row) => scores[row])
+      ofFolds.push(own)
+      readers.push((row) => scores[row])
     }
   }
   for (const [at, exact] of singularWeights(rows, rarity, nComponents, seed).entries()) {
     const weights = rounded(exact)
-    const ofTexts = projectAll(rows, new Float64Array(weights))
+    const own = new Float64Array(weights)
+    const ofTexts = projectAll(rows, own)
     outputs.push({ ending: `_svd${at}`, weights })
-    training.push((row) => ofTexts[places[row]])
+    ofFolds.push(Array(target?.numFolds ?? 1).fill(own))
+    readers.push((row) => ofTexts[places[row]])
   }
-  return { fact: { analyzer, tokens: [...ids.keys()], hashes, outputs }, training }
+  return { fact: { analyzer, tokens: [...ids.keys()], hashes, outputs }, readers, ofFolds }
 }
 
 /** Whether each row is in a random half of the classes. A few such scores tell many classes apart. */

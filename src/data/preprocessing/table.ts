@@ -18,6 +18,8 @@ import { warningOfRounding, withZeros } from './lost-digits.ts'
 import { remembered } from './remembered.ts'
 import { blockOf, type RowBlock } from './row-block.ts'
 import { plainOrder, withRules } from '../dates/date-order.ts'
+import type { RowRange } from '../rows/row-numbers.ts'
+import { sampledColumn } from './sampled-rows.ts'
 import { dateMatcher } from './date-matcher.ts'
 
 /** The name and the type of a column. */
@@ -60,12 +62,20 @@ export interface Table {
   readonly dtype: 'float32' | 'float64'
   /** Present if the rows are on the disk. It is then fastest to read all columns of this many rows before the next rows. */
   readonly blockRows?: number | undefined
+  /** For a split: the number of its first row in the whole table (default: 0). */
+  readonly first?: number
+  /** One column with the group of each row, if the folds of cross-fitted steps follow from it. */
+  readonly groups?: Table
+  /** For rows on the disk: a faster `read` for a few runs of rows, which it remembers. */
+  readonly readRuns?: ((column: number, runs: readonly RowRange[]) => Float64Array) | undefined
   /** Direct access to blocks of rows, if they are float32 on the disk. `places` is undefined for a column whose values `read` converts. */
-  readonly floats?: {
-    readonly width: number
-    readonly places: readonly (number | undefined)[]
-    read(start: number, end: number): Float32Array
-  }
+  readonly floats?:
+    | {
+        readonly width: number
+        readonly places: readonly (number | undefined)[]
+        read(start: number, end: number): Float32Array
+      }
+    | undefined
   /** Returns all columns of some rows as they are stored. Present if they are floating-point numbers that need no conversion. */
   readonly readRows?: ((start: number, end: number) => RowBlock) | undefined
   /** Whether `readRows` returns sparse rows (default: false). */
@@ -116,6 +126,7 @@ function tableOfDataset(dataset: Dataset): Table {
     isNamed: featureNames !== undefined,
     dtype: features.dtype === 'float64' ? 'float64' : 'float32',
     blockRows: lazy?.blockRows,
+    ...(lazy && isUnscaled && { readRuns: (column, runs) => new Float64Array(sampledColumn(features, column, runs)) }),
     ...(features.dtype.startsWith('float') &&
       isUnscaled && {
         readRows: (start, end) => (lazy ? blockOf(lazy.read(start, end) as Dataset['features']) : blockOf(features, start, end)),
@@ -222,13 +233,14 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   const readers = like.columns.map((column, at) => {
     const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
     const { translate, ...rest } = column.words ? asWords(own, column) : { translate: asNumbers(table.name, own, column) }
-    const mayBeRounded = translate && table.dtype === 'float32' && !own.words && (column.words ?? column.date)
+    const mayBeRounded = typeof translate === 'function' && table.dtype === 'float32' && !own.words && (column.words ?? column.date)
     return { ...column, ...rest, translate: mayBeRounded ? warningOfRounding(column, translate) : translate }
   })
   const isSame = places.length === table.columns.length && readers.every(({ translate }, at) => !translate && places[at] === at)
   return {
     ...table,
     isNamed: like.isNamed,
+    readRuns: undefined,
     readRows: isSame ? table.readRows : undefined,
     ...(table.floats && {
       floats: { ...table.floats, places: readers.map(({ translate }, at) => (translate ? undefined : table.floats!.places[places[at]])) },
@@ -237,7 +249,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     read(column, start, end, into) {
       const values = table.read(places[column], start, end, into)
       const translate = readers[column].translate
-      return translate ? values.map((value, i) => (Number.isNaN(value) ? value : translate(value, start + i))) : values
+      return translate ? translated(values, translate, start, into) : values
     },
   }
 }
@@ -252,6 +264,19 @@ const isPlain = ({ words, date, missing, isAmount, decimal }: ColumnInfo): boole
 const areAllPlain = remembered((columns: readonly ColumnInfo[]) => columns.every(isPlain))
 
 type Translate = (value: number, row: number) => number
+
+/** @param by - A function, or the new value of each code */
+function translated(
+  values: Float64Array,
+  by: Translate | Float64Array,
+  first: number,
+  into: Float64Array = new Float64Array(values.length),
+): Float64Array {
+  if (typeof by === 'function')
+    for (let i = 0; i < values.length; i++) into[i] = Number.isNaN(values[i]) ? values[i] : by(values[i], first + i)
+  else for (let i = 0; i < values.length; i++) into[i] = Number.isNaN(values[i]) ? values[i] : by[values[i] | 0]
+  return into
+}
 
 /** The texts that mark a missing value in these columns. A text that is a known category of any of them is excluded. */
 export function missingTexts(columns: readonly ColumnInfo[]): string[] {
@@ -304,13 +329,38 @@ const wordsByValue = remembered((known: readonly string[]) =>
   remembered((format: ColumnInfo) => new Map(known.map((word) => [keyOf(meaningOf(word, format)), word]))),
 )
 
-function asWords(own: ColumnInfo, column: ColumnInfo): { readonly words: readonly string[]; readonly translate?: Translate } {
+interface MatchedWords {
+  readonly words: readonly string[]
+  readonly translate?: Translate | Float64Array
+}
+
+/** The blocks and splits of a table share their words, so those are matched once. A reader may add words, and `count` shows that. */
+const matchesOf = remembered((_: ColumnInfo) => new WeakMap<readonly string[], { readonly count: number; readonly match: MatchedWords }>())
+
+function asWords(own: ColumnInfo, column: ColumnInfo): MatchedWords {
   if (own.words === column.words) return { words: column.words! }
-  const { words, ofText, ofNumber } = categoryCoder(column)
-  if (!own.words) return { words, translate: (value) => ofNumber(value, own) }
-  const numbers = numbersOfWords(column.words!)
-  const translated = own.words.map((word) => numbers.get(word) ?? ofText(word))
-  return translated.every((number, code) => number === code) ? { words } : { words, translate: (code) => translated[code] }
+  if (!own.words) {
+    const { words, ofNumber } = categoryCoder(column)
+    return { words, translate: (value) => ofNumber(value, own) }
+  }
+  const [known, count] = [matchesOf(column), own.words.length]
+  if (known.get(own.words)?.count !== count) known.set(own.words, { count, match: matchWords(own.words, column) })
+  return known.get(own.words)!.match
+}
+
+function matchWords(own: readonly string[], column: ColumnInfo): MatchedWords {
+  const known = column.words!
+  const [numbers, missing] = [numbersOfWords(known), missingOf(column)]
+  let coder: ReturnType<typeof categoryCoder> | undefined
+  const codes = own.map((word, code) => {
+    // A model does not list free texts, so they keep their codes.
+    if (known.length === 0) return missing.includes(word) ? Number.NaN : code
+    if (numbers.has(word)) return numbers.get(word)!
+    coder ??= categoryCoder(column)
+    return coder.ofText(word)
+  })
+  const words = known.length === 0 ? own : (coder?.words ?? known)
+  return codes.every((number, code) => number === code) ? { words } : { words, translate: new Float64Array(codes) }
 }
 
 /** Whether one column has dates and the other has times of day, whose numbers cannot be compared. */

@@ -3,10 +3,13 @@ import { type Kind, kinds } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { upTo } from '../../base/up-to.ts'
 import { warn } from '../../base/warn.ts'
-import { type CrossFitOptions, crossFitOptions, endingsOf, type FoldedTarget, foldedTarget } from './cross-fitting.ts'
+import { type CrossFitOptions, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
 import { type Moments, momentsOf, outputOf, type TargetRule } from './cross-fitting.ts'
 import { type Categories, type Category, encoding, lowerPlaces } from './one-hot-encoder.ts'
-import { learnWhole } from './rule.ts'
+import { learnWhole } from './passes/learn-column.ts'
+import { crossFitter, type Encoded } from './cross-fitter.ts'
+import { remembered } from './remembered.ts'
+import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link TargetEncoder}. */
@@ -30,45 +33,16 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
   kind: 'TargetEncoder',
 
   crossFit(given, options) {
-    const target = foldedTarget(this.kind, given, options)
-    const { type, classes, folds, numFolds } = target
-    if (classes.length > mostClasses) {
-      const fix = "for a regression target, set targetType: 'continuous'"
-      throw new DataError(faultText('TargetEncoder: the target has too many classes', `at most ${mostClasses}`, classes.length, fix))
-    }
-    return (column) => {
-      const categories = learnWhole(encoding, column, {})
-      const { places, width } = encoding.places!(column, categories, {})
-      const pooled = options.poolRare ? pooledPlaces(places, width, target) : undefined
-      const groups = pooled ? places.map((place) => pooled[place]) : places
-      const isSmallPool = pooled && groups.filter((group, row) => group === width && folds[row] < numFolds).length < fewestPooled
-      // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
-      const outputs = endingsOf(target).map((_, at) => {
-        const y = outputOf(target, at)
-        const ofFolds = upTo(numFolds + 1).map((fold) => {
-          const [moments, all] = [momentsOf(y, target, fold, groups, width + 1), momentsOf(y, target, fold)]
-          if (isSmallPool) moments.counts[width] = 0
-          return { means: shrunkMeans(moments, all, options), level: all.means[0] }
-        })
-        const whole = ofFolds[numFolds]
-        return ofFolds.map(({ means: own, level }) => {
-          const means = target.followsSplit ? own.map((mean) => mean - level + whole.level).fill(whole.means[width], width) : own
-          return pooled ? means.map((_, place) => means[pooled[place]]) : means
-        })
-      })
-      return {
-        fact: { ...categories, type, classes, encodings: outputs.map((ofFolds) => Array.from(ofFolds[numFolds])) },
-        training: outputs.map((ofFolds) => (row) => ofFolds[folds[row]][places[row]]),
-      }
-    }
+    return crossFitter(given, options, { kind: this.kind, fit: (column, target) => fitColumn(column, target, options) })
   },
 
-  apply(column, fact) {
+  apply(column, fact, _, training) {
     const { places, width } = encoding.places!(column, fact, {})
+    const folds = training?.folds
     return endingsOf(fact).map((ending, at) => {
-      const [values, means] = [new Float64Array(places.length), fact.encodings[at]]
-      for (let row = 0; row < values.length; row++) values[row] = means[places[row] < 0 ? width : places[row]]
-      return { name: column.name + ending, values }
+      const [values, means] = [new Float64Array(places.length), (training?.ofFolds ?? asOneFold(fact))[at]]
+      for (let row = 0; row < values.length; row++) values[row] = means[folds ? folds[row] : 0][places[row] < 0 ? width : places[row]]
+      return { name: column.name + ending, values, isScratch: true }
     })
   },
 
@@ -80,6 +54,40 @@ const targetEncoding: TargetRule<TargetEncoderOptions, Encodings> = {
     )
     return onnx.emit('Concat', columns, { axis: 1 })
   },
+}
+
+const asOneFold = remembered(({ encodings }: Encodings) => encodings.map((means) => [new Float64Array(means)]))
+
+function fitColumn(column: Column, target: FoldedTarget, options: TargetEncoderOptions): Encoded<Encodings> {
+  const { type, classes, folds, numFolds } = target
+  if (classes.length > mostClasses) {
+    const fix = "for a regression target, set targetType: 'continuous'"
+    throw new DataError(faultText('TargetEncoder: the target has too many classes', `at most ${mostClasses}`, classes.length, fix))
+  }
+  const categories = learnWhole(column, (whole) => encoding.learn(whole, {}, 0))
+  const { places, width } = encoding.places!(column, categories, {})
+  const pooled = options.poolRare ? pooledPlaces(places, width, target) : undefined
+  const groups = pooled ? places.map((place) => pooled[place]) : places
+  const isSmallPool = pooled && momentsOf(target.values, target, numFolds, groups, width + 1).counts[width] < fewestPooled
+  // The fold of the unlabelled rows leaves out nothing, so it also gives the encoding for new rows.
+  const outputs = endingsOf(target).map((_, at) => {
+    const y = outputOf(target, at)
+    const ofFolds = upTo(numFolds + 1).map((fold) => {
+      const [moments, all] = [momentsOf(y, target, fold, groups, width + 1), momentsOf(y, target, fold)]
+      if (isSmallPool) moments.counts[width] = 0
+      return { means: shrunkMeans(moments, all, options), level: all.means[0] }
+    })
+    const whole = ofFolds[numFolds]
+    return ofFolds.map(({ means: own, level }) => {
+      const means = target.followsSplit ? own.map((mean) => mean - level + whole.level).fill(whole.means[width], width) : own
+      return pooled ? means.map((_, place) => means[pooled[place]]) : means
+    })
+  })
+  return {
+    fact: { ...categories, type, classes, encodings: outputs.map((ofFolds) => Array.from(ofFolds[numFolds])) },
+    ofFolds: outputs,
+    readers: outputs.map((ofFolds) => (row) => ofFolds[folds[row]][places[row]]),
+  }
 }
 
 /** The place of each category, or `width` if no other fold can tell its mean. New categories have that place too. */

@@ -1,9 +1,11 @@
 /** Decides which columns get a missing indicator. */
-import { isDataset } from '../dataset.ts'
+import { type Dataset, isDataset } from '../dataset.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
 import { sparseOf } from '../sparse.ts'
 import { sampleOf } from './column-kinds.ts'
 import type { FitTarget } from './fit-target.ts'
+import { upTo } from '../../base/up-to.ts'
+import { sampledColumn, sampledRuns } from './sampled-rows.ts'
 import type { Table, TableRows } from './table.ts'
 
 /** The target that automatic preprocessing may use. */
@@ -11,6 +13,8 @@ export interface AutomaticTarget {
   readonly hasClasses: boolean
   /** Loads one value per row. Tables of plain numbers never need it. */
   read(): FitTarget
+  /** The dataset, if the target is its own and is too large to load. */
+  readonly large?: Dataset | undefined
 }
 
 /** A quick test that spares most tables the search for gaps in each column. */
@@ -33,11 +37,16 @@ export function tellingGaps(table: Table, places: readonly number[], target: Aut
 }
 
 /** The target in the rows of `sampleOf`: its values, or for each of the first 20 classes whether a row has it. */
-export function sampledOutputs(table: Table, { hasClasses, read }: AutomaticTarget): Float64Array[] {
-  const rows = sampleOf({ ...table, read: (_, start, end) => new Float64Array(end - start).map((_, i) => start + i) }, 0)
+export function sampledOutputs(table: Table, target: AutomaticTarget): Float64Array[] {
+  const y = sampledTarget(table, target)
+  if (!target.hasClasses) return [new Float64Array(y.map(Number))]
+  return [...new Set(y)].slice(0, 20).map((label) => new Float64Array(y.map((own) => Number(own === label))))
+}
+
+function sampledTarget({ rows }: Table, { large, read }: AutomaticTarget): (number | string)[] {
+  if (lazyOf(large?.target)) return Array.from(sampledColumn(large!.target!, 0, sampledRuns(rows)))
   const y = read()
-  if (!hasClasses) return [rows.map((row) => Number(y[row]))]
-  return [...new Set(Array.from(rows, (row) => y[row]))].slice(0, 20).map((label) => rows.map((row) => Number(y[row] === label)))
+  return sampledRuns(rows).flatMap(({ start, end }) => upTo(end - start).map((i) => y[start + i]))
 }
 
 /** Whether the mean of `y` in at least five gaps is more than 2.5 standard errors from its mean in all rows. */

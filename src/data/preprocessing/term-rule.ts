@@ -3,7 +3,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { GrowableArray } from '../growable-array.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import { lowerTerms } from './lower-terms.ts'
-import { atOnce, type Rule } from './rule.ts'
+import type { Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { learnVocabulary, termFinder, textsOf, type Vocabulary, type Weighting } from './terms.ts'
 
@@ -13,7 +13,7 @@ export function termRule(kind: string, fixed: Weighting): Rule<Weighting, Vocabu
     kind,
     takesTexts: true,
 
-    learn: atOnce((column, options) => learnVocabulary(kind, column, { ...options, ...fixed })),
+    learn: (column, options) => learnVocabulary(kind, column, { ...options, ...fixed }),
 
     apply(column, fact, options) {
       const rows = column.values.length
@@ -49,7 +49,8 @@ function weighTerms(texts: readonly string[], codes: Float64Array, { terms, idf 
   const placesIn = termFinder(terms, options)
   const starts = new Int32Array(codes.length + 1)
   const [found, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32'), new GrowableArray('float64')]
-  for (const [row, code] of codes.entries()) {
+  for (let row = 0; row < codes.length; row++) {
+    const code = codes[row]
     found.truncate(0)
     for (const place of Number.isNaN(code) ? [] : placesIn(texts[code])) if (place >= 0) found.push(place)
     const sorted = found.view().sort()

@@ -1,6 +1,8 @@
 /** Splits texts into terms, and chooses the terms of a vocabulary. */
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { type Learning, type Summaries, summaryOf } from './passes/pass.ts'
+import type { LearnedColumn } from './rule.ts'
 import { remembered } from './remembered.ts'
 import { englishStopWords } from './stop-words.ts'
 import type { Column } from './table.ts'
@@ -88,48 +90,69 @@ export function textsOf(who: string, { name, words }: Pick<Column, 'name' | 'wor
 }
 
 /** The terms of some texts, numbered in order of appearance. */
-interface Counted {
+export interface TermCounts {
   readonly numbers: ReadonlyMap<string, number>
   /** For each term, the number of rows that contain it, and the number of its occurrences. */
   readonly inTexts: readonly number[]
   readonly inAll: readonly number[]
-  /** The numbers of the terms in each text. */
-  readonly ofTexts: ReadonlyMap<string, readonly number[]>
 }
 
-function countTerms(texts: readonly string[], codes: Float64Array, options: Weighting): Counted {
-  // A text that occurs in several rows is split only once.
-  const rowsOfText = new Uint32Array(texts.length)
-  for (const code of codes) if (!Number.isNaN(code)) rowsOfText[code]++
-  const [numbers, ofTexts] = [new Map<string, number>(), new Map<string, readonly number[]>()]
-  const [inTexts, inAll, lastText]: number[][] = [[], [], []]
-  let size = 0
-  for (const [code, rows] of rowsOfText.entries()) {
-    if (rows === 0) continue
-    const own = termsIn(texts[code], options).map((term) => {
-      let number = numbers.get(term)
-      if (number === undefined) {
-        number = lastText.push(-1) - 1
-        numbers.set(term, number)
-        inTexts.push(0)
-        inAll.push(0)
+/** The numbers of the terms in each text. */
+type TermsOfTexts = Map<string, readonly number[]>
+
+export class TermCounter {
+  readonly counts = { numbers: new Map<string, number>(), inTexts: [] as number[], inAll: [] as number[] }
+  readonly #lastText: number[] = []
+
+  /** Splits each text once, however many rows have it. @param ofTexts - Receives the terms of the first texts */
+  add(texts: readonly string[], { values: codes, counts }: Summaries['counts'], options: Weighting, ofTexts?: TermsOfTexts): void {
+    const { inTexts, inAll } = this.counts
+    let size = 0
+    for (const [at, code] of codes.entries()) {
+      if (Number.isNaN(code)) continue
+      const own = termsIn(texts[code], options).map((term) => this.#numberOf(term))
+      for (const number of own) {
+        inAll[number] += counts[at]
+        if (this.#lastText[number] !== code) inTexts[number] += counts[at]
+        this.#lastText[number] = code
       }
-      inAll[number] += rows
-      if (lastText[number] !== code) inTexts[number] += rows
-      lastText[number] = code
-      return number
-    })
-    size += own.length + 16
-    if (size < mostRemembered) ofTexts.set(texts[code], own)
+      size += own.length + 16
+      if (size < mostRemembered) ofTexts?.set(texts[code], own)
+    }
   }
-  return { numbers, inTexts, inAll, ofTexts }
+
+  merge({ numbers, inTexts, inAll }: TermCounts): void {
+    for (const [term, theirs] of numbers) {
+      const number = this.#numberOf(term)
+      this.counts.inTexts[number] += inTexts[theirs]
+      this.counts.inAll[number] += inAll[theirs]
+    }
+  }
+
+  #numberOf(term: string): number {
+    const { numbers, inTexts, inAll } = this.counts
+    const known = numbers.get(term)
+    if (known !== undefined) return known
+    numbers.set(term, numbers.size)
+    inTexts.push(0)
+    inAll.push(0)
+    return this.#lastText.push(-1) - 1
+  }
+}
+
+function* countTerms(who: string, column: LearnedColumn, options: Weighting, ofTexts: TermsOfTexts): Learning<TermCounts> {
+  const texts = textsOf(who, column)
+  if (column.isLarge) return yield* summaryOf({ kind: 'terms', options })
+  const counter = new TermCounter()
+  counter.add(texts, yield* summaryOf({ kind: 'counts' }), options, ofTexts)
+  return counter.counts
 }
 
 /** The terms of the training texts are kept up to about this number, so that `fitTransform` splits each text only once. */
 const mostRemembered = 2 ** 23
 
 /** The result of the last fit. The reference is weak, so its memory is freed after the caller has finished. */
-let lastFit: WeakRef<Pick<Counted, 'ofTexts'> & { readonly terms: readonly string[]; readonly places: Int32Array }> | undefined
+let lastFit: WeakRef<{ readonly ofTexts: TermsOfTexts; readonly terms: readonly string[]; readonly places: Int32Array }> | undefined
 
 const placesOfTerms = remembered((terms: readonly string[]): ReadonlyMap<string, number> => {
   const places = new Map<string, number>()
@@ -149,12 +172,13 @@ export function termFinder(terms: readonly string[], options: Weighting): (text:
 }
 
 /** @throws {DataError} if no term is left */
-export function learnVocabulary(who: string, column: Column, options: Weighting): Vocabulary {
+export function* learnVocabulary(who: string, column: LearnedColumn, options: Weighting): Learning<Vocabulary> {
   const { minDf = 1, maxDf = 1, maxFeatures, binary = false, hasIdf = false, useIdf = true, smoothIdf = true } = options
   if (options.stopWords && options.analyzer?.startsWith('char'))
     throw new ConfigError(faultText(`${who}: stopWords needs words`, "the analyzer 'word'", `'${options.analyzer}'`, 'leave out stopWords'))
-  const { numbers, inTexts, inAll, ofTexts } = countTerms(textsOf(who, column), column.values, options)
-  const rows = column.values.length
+  const ofTexts: TermsOfTexts = new Map()
+  const { numbers, inTexts, inAll } = yield* countTerms(who, column, options, ofTexts)
+  const { rows } = column
   const [least, most] = [minDf < 1 ? minDf * rows : minDf, maxDf <= 1 ? maxDf * rows : maxDf]
   const kept: string[] = []
   for (const [term, number] of numbers) if (inTexts[number] >= least && inTexts[number] <= most) kept.push(term)

@@ -6,9 +6,13 @@ import { type KnownOptions, kinds, requireKind, requireOptions } from '../../bas
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
 import { declaredCodes } from './declared-codes.ts'
-import { costlyColumns, type Fitted, outputNames, type Training, Transformation } from './fitted.ts'
+import { costlyColumns, type Fitted, outputNames, type Trainings, Transformation, withTrainings } from './fitted.ts'
 import { invert, type TransformedRows } from './invert.ts'
-import { type CrossFits, learn } from './learn.ts'
+import { learn } from './learn.ts'
+import type { CrossFits } from './learn-steps.ts'
+import { isPortable } from './passes/summarise.ts'
+import { ifLarge } from './passes/unsplit.ts'
+import { groupsOf, usedCategories, withGroups } from './training-table.ts'
 import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
@@ -26,6 +30,9 @@ export interface TransformerJSON extends Omit<Fitted, 'parts'> {
     readonly steps: readonly { kind: string; options: object; facts: readonly unknown[] }[]
   })[]
 }
+
+/** The driver reads this many rows of a large table to decide whether its features are sparse. */
+const judgedRows = 1024
 
 /** Respells words, and removes options that are null, like Python's `None`. Options that give null a meaning keep it. */
 function plainOptions(options: object, known: KnownOptions): object {
@@ -91,12 +98,12 @@ export abstract class Transformer {
     return this
   }
 
-  #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse, known?: CrossFits): Training {
+  #learn(rows: TableRows, y: FitTarget | undefined, use?: TargetUse, known?: CrossFits): Trainings {
     using _warnings = warningScope()
-    const table = tableOf(rows)
-    const { fitted, training } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use), known)
-    this.#fitted = fitted
-    return training
+    const table = withGroups(tableOf(rows), groupsOf(rows))
+    const { parts, ...fitted } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use), ifLarge(rows), known)
+    this.#fitted = { ...fitted, parts: withTrainings(parts) }
+    return parts.map(({ steps }) => steps.map(({ training }) => training))
   }
 
   /**
@@ -119,9 +126,9 @@ export abstract class Transformer {
     return this.transform === Transformer.prototype.transform
   }
 
-  #transform(rows: TableRows | ColumnBlock, training?: Training): Dataset {
+  #transform(rows: TableRows | ColumnBlock, trainings?: Trainings): Dataset {
     const featureNames = outputNames(this.fitted)
-    const features = this.#features(rows, training)
+    const features = this.#features(rows, trainings)
     const test = isDataset(rows) ? rows.test && this.transform(rows.test) : undefined
     return withColumns(rows, { features, featureNames, declared: declaredCodes(this.fitted), test })
   }
@@ -138,23 +145,23 @@ export abstract class Transformer {
   }
 
   /** Rows on the disk are transformed when they are read. Their recipe lets each worker do that for its own rows. */
-  #features(rows: TableRows | ColumnBlock, training?: Training): Dataset['features'] {
-    const transformation = new Transformation(rows, this.fitted, training)
+  #features(rows: TableRows | ColumnBlock, trainings?: Trainings): Dataset['features'] {
+    const groups = trainings?.flat().some(Boolean) ? groupsOf(rows) : undefined
+    const transformation = new Transformation(groups ? withGroups(tableOf(rows as Dataset), groups) : rows, this.fitted, trainings)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
     if (!raw || costlyColumns(this.fitted.parts) > 0) return transformation.all(this.sparseThreshold)
-    const isSparse = transformation.isSparse(this.sparseThreshold)
+    const isSparse = transformation.isSparse(this.sparseThreshold, ifLarge(rows) && judgedRows)
     const lazy = transformation.lazy(isSparse)
-    // Workers cannot compute cross-fitted values from the saved steps. Without a recipe, they get the rows through a scratch file.
-    if (training?.size) return lazyTensor(lazy)
-    const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
-    // An unused column may have an id for every row. Its categories are dropped, because the workers do not need them.
+    // Workers cannot compute values from a list of folds. Without a recipe, they get the rows through a scratch file.
+    if (!withTrainings(this.fitted.parts, trainings).every(({ steps }) => steps.every(isPortable))) return lazyTensor(lazy)
+    const { name, featureNames, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
     const { columns, parts, isNamed } = this.fitted
     const used = new Set(parts.flatMap((part) => part.columns))
     const isUnused = (at: number): boolean => !used.has(at) && (isNamed ? columns[at]?.name === featureNames?.[at] : !featureNames)
-    const needed = categories?.map((words, at) => (words && isUnused(at) ? [] : words))
+    const needed = usedCategories(rows as Dataset, (at) => !isUnused(at))
     const table = { name, featureNames, categories: needed, dates, amounts, missingTexts, decimal, normalize }
     const made = { kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, table, preparation: this.toJSON(), isSparse } as const
-    return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, of: raw.recipe } })
+    return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, trainings, of: raw.recipe, other: lazyOf(groups)?.recipe } })
   }
 
   /** Fits the transformer and transforms the same rows. `TargetEncoder` and `StringEncoder` encode each row without its own target. */

@@ -1,7 +1,8 @@
 /** A split by time or by groups marks its rows, so that cross-fitted encoders divide them alike. Copies and selections keep the mark. */
+import type { Tensor } from '../dataset.ts'
 
-/** Either the rows are in order of time, or a function loads the group of each row. */
-export type FoldRule = 'time' | (() => ArrayLike<unknown>)
+/** Either the rows are in order of time, or a function loads the group of each row. `tensor` has the groups for the workers. */
+export type FoldRule = 'time' | { (): ArrayLike<unknown>; readonly tensor?: Tensor }
 
 const rules = new WeakMap<object, FoldRule>()
 

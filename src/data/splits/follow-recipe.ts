@@ -6,20 +6,18 @@
  * 2. the file or generator from which they came;
  * 3. the driver, which sends only the rows that the process asks for.
  */
-import type { Dataset, Tensor } from '../dataset.ts'
+import type { Tensor } from '../dataset.ts'
 import { copiedRows, copyTensor, sparseBlockRows } from '../disk/blocks.ts'
 import { cutRange, denseBytes, denseRows, type LazyRows, lazyTensor } from '../disk/lazy-tensor.ts'
-import type { PreparedRecipe, Recipe, StoredRecipe } from '../disk/recipe.ts'
+import type { Recipe, StoredRecipe } from '../disk/recipe.ts'
 import { RowSet } from '../disk/row-set.ts'
 import { storedRows } from '../disk/row-writer.ts'
 import { ScratchFile } from '../disk/scratch-file.ts'
-import { makeDataset } from '../make-dataset.ts'
 import type { SomeRows } from '../registry/read-rows.ts'
 import type { RowRange } from '../rows/row-numbers.ts'
 import { fromZero, type SparseRows, sparseFeatures } from '../sparse.ts'
 import { DataError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
-import type { TransformerJSON } from '../preprocessing/transformer.ts'
 import { inputRange, viewRows } from '../rows/views.ts'
 import { askDriverWith } from '../files/file-refs.ts'
 import { answerBytes, type BytesQuestion, type RowsQuestion } from './answer-worker.ts'
@@ -67,8 +65,11 @@ export class RecipeFollower {
         const needed = inputRange(recipe, range)
         return viewRows(recipe, await this.follow(recipe.of, needed), recipe.other && (await this.follow(recipe.other, needed)))
       }
-      case 'prepared':
-        return await prepared(recipe, await this.follow(recipe.of, range))
+      case 'prepared': {
+        // Most workers need no preprocessing, and start faster without its code.
+        const { preparedRows } = await import('../preprocessing/prepared-rows.ts')
+        return preparedRows(recipe, await this.follow(recipe.of, range), recipe.other && (await this.follow(recipe.other, range)))
+      }
       case 'sparse':
         return await this.#sparse(recipe, range)
     }
@@ -157,13 +158,4 @@ export class RecipeFollower {
     }
     return { dtype, shape, blockRows: sparseBlockRows, isSparse: true, read }
   }
-}
-
-async function prepared({ table, preparation, isSparse }: PreparedRecipe, raw: LazyRows): Promise<LazyRows> {
-  // Most workers need no preprocessing, and start faster without its code.
-  const { transformerFrom } = await import('../preprocessing/column-transformer.ts')
-  const { Transformation } = await import('../preprocessing/fitted.ts')
-  const { tableOf } = await import('../preprocessing/table.ts')
-  const rows: Dataset = makeDataset({ ...table, features: lazyTensor(raw) })
-  return new Transformation(tableOf(rows), transformerFrom(preparation as TransformerJSON).fitted).lazy(isSparse)
 }

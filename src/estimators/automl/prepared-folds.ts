@@ -1,6 +1,6 @@
 /** Fits the automatic preprocessing inside each fold of a search, so that the test rows of a fold are as new as rows to predict. */
 import { serialize } from 'node:v8'
-import type { CrossFits } from '../../data/preprocessing/learn.ts'
+import type { CrossFits } from '../../data/preprocessing/learn-steps.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { emptyArray } from '../../data/disk/lazy-tensor.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -56,7 +56,8 @@ export class PreparedFolds {
       padded(rows, fixed?.width),
     )
     let bytes = bytesOf(train) + bytesOf(test)
-    for (const { facts, readers } of known.values()) bytes += serialize(facts).length + 8 * train.rows * readers.length
+    for (const { fact, training } of known.values())
+      bytes += serialize(fact).length + ('readers' in training ? 8 * train.rows * training.readers.length : serialize(training).length)
     return { name, train, test, known, bytes, seconds: (performance.now() - started) / 1000 }
   }
 }

@@ -3,7 +3,7 @@ import { changeDataset } from '../../data/make-dataset.ts'
 import { automaticPreparation, type Embedded, type ModelInput } from '../../data/preprocessing/automatic.ts'
 import { type ColumnTransformer, transformerFrom } from '../../data/preprocessing/column-transformer.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
-import type { CrossFits } from '../../data/preprocessing/learn.ts'
+import type { CrossFits } from '../../data/preprocessing/learn-steps.ts'
 import { MemberColumns } from './member-columns.ts'
 
 /** The fitted first step of a model, and the training rows of each member. `selector` picks its columns from the output of `first`. */

@@ -5,6 +5,7 @@ import { changeDataset } from '../../data/make-dataset.ts'
 import { findSpelling } from '../../data/spellings.ts'
 import { split } from '../../data/rows/split.ts'
 import { columnMoments } from '../../data/standardise.ts'
+import { momentsOfSplits } from '../../data/preprocessing/moments-of-splits.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { GraphBuilder } from '../../nn/graph/builder.ts'
@@ -18,7 +19,8 @@ import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { partWidths } from '../../data/preprocessing/fitted.ts'
 import { legacyPreparation } from '../../data/preprocessing/legacy-preparation.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
-import { resumesLegacyPreparation } from '../launch/same-rows.ts'
+import { withoutSplits } from '../../data/preprocessing/passes/unsplit.ts'
+import { resumesLegacyPreparation, resumesUnsplitPreparation } from '../launch/same-rows.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../nn/inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
@@ -39,7 +41,10 @@ export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'val
  * Fits the preprocessing on the training rows only, applies it to all rows, and builds the model for the resulting columns.
  * @returns the new spec, and what the trained model needs to accept raw rows
  */
-export function preprocess({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
+export const preprocess = (spec: TrainSpec): ReturnType<typeof prepareSpec> =>
+  withoutSplits(resumesUnsplitPreparation(spec.resume), () => prepareSpec(spec))
+
+function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
   readonly table: ModelTable
   /** The model that the run returns, if the workers train a shortened one. */
@@ -104,7 +109,10 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
       ...spec,
       ...rows,
       ...(spec.partition && { partition: withGroups(spec.partition, raw, data.featureNames) }),
-      model: prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy' ? inUnitsOf(model, data) : model,
+      model:
+        prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy'
+          ? inUnitsOf(model, data, momentsOfSplits)
+          : model,
     },
     table: { preparation, ...pretrained, ...(classes ? { classes } : {}) },
   }
@@ -186,9 +194,9 @@ function modelFor(
  * Scales the output of a regression model by the mean and standard deviation of the target, so that targets near 200,000 are as easy to
  * learn as 0.2.
  */
-export function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
+export function inUnitsOf(model: Model, { target, classes }: Dataset, momentsOf = columnMoments): Model {
   if (!target || classes || target.dtype === 'int32') return model
-  const { mean, std } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })
+  const { mean, std } = momentsOf({ features: target, normalize: { scale: 1, shift: 0 } })
   const builder = GraphBuilder.from(model.graph)
   const output = builder.value(outputNamed(model.graph, 'output').value)
   const width = output.shape.slice(1).map(Number)

@@ -22,7 +22,8 @@ function addText({ starts, grams, scales }: Grams, text: number, times: number, 
 
 /**
  * Returns a function that fits a ridge model for each fold, by dual coordinate descent. Its result has the mean weights of these models,
- * and the score of each row from the model that has not seen it. Scores are in standard deviations of `y`.
+ * and the score of each row from the model that has not seen it. Scores are in standard deviations of `y`. For the cells of a large
+ * table, it also has the weights of each model.
  * @param texts - The text of each row. Rows with the same text count as one weighted row.
  */
 export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array, target: FoldedTarget, seed: number) {
@@ -51,27 +52,31 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
       }
   }
 
-  return (y: Float64Array): { readonly weights: Float64Array; readonly scores: Float32Array } => {
+  return (y: Float64Array): { readonly weights: Float64Array; readonly scores: Float32Array; readonly ofFolds: Float64Array[] } => {
     const all = momentsOf(y, target, numFolds)
     const deviation = Math.sqrt(all.squares[0] / all.counts[0]) || 1
     const standard = y.map((value) => (value - all.means[0]) / deviation)
     const [weights, scores] = [new Float64Array(own.length), new Float32Array(y.length)]
+    const ofFolds: Float64Array[] = []
     for (let fold = 0; fold < numFolds; fold++) {
       const { counts, means } = momentsOf(standard, target, fold, texts, squares.length)
       solve(counts, means)
+      if (target.counts) ofFolds.push(own.slice())
       for (let at = 0; at < own.length; at++) weights[at] += own[at] / numFolds
       for (let row = 0; row < y.length; row++) if (folds[row] === fold) scores[row] = project(rows, texts[row], own)
     }
     for (let row = 0; row < y.length; row++) if (folds[row] === numFolds) scores[row] = project(rows, texts[row], weights)
     // A model would give noise a weight of any sign, and that weight would multiply the much larger scores of the training texts.
-    return isNoise(scores, standard, target) ? { weights: weights.fill(0), scores: scores.fill(0) } : { weights, scores }
+    if (isNoise(scores, standard, target)) for (const numbers of [weights, scores, ...ofFolds]) numbers.fill(0)
+    return { weights, scores, ofFolds }
   }
 }
 
 /** Whether the correlation of the scores with the standardised target may be chance. */
 function isNoise(scores: Float32Array, standard: Float64Array, target: FoldedTarget): boolean {
-  const { counts, squares } = momentsOf(new Float64Array(scores), target, target.numFolds)
-  const product = scores.reduce((sum, score, row) => (target.folds[row] < target.numFolds ? sum + score * standard[row] : sum), 0)
+  const { folds, numFolds, counts: sizes } = target
+  const { counts, squares } = momentsOf(new Float64Array(scores), { ...target, squares: undefined }, numFolds)
+  const product = scores.reduce((sum, score, row) => (folds[row] < numFolds ? sum + score * standard[row] * (sizes?.[row] ?? 1) : sum), 0)
   return counts[0] >= fewestJudged && product < leastErrors * Math.sqrt(squares[0])
 }
 

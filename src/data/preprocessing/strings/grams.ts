@@ -104,15 +104,17 @@ export function renumber({ grams }: Grams, hashes: readonly number[]): void {
 
 const unpacked = remembered(({ tokens, outputs }: Projection) => ({
   ids: new Map(tokens.map((token, at) => [token, tokenIds.first + at])),
-  weights: outputs.map(({ weights }) => new Float64Array(weights)),
+  weights: outputs.map(({ weights }) => [new Float64Array(weights)]),
 }))
 
-/** For each output column, the value of each text. */
-export function encodeTexts(texts: readonly string[], fact: Projection): Float64Array[] {
-  const { ids, weights } = unpacked(fact)
-  const rows = hashGrams(texts, fact.analyzer, ids)
+/** The weights of each output column, as those of a single fold. */
+export const weightsOf = (fact: Projection): readonly Float64Array[][] => unpacked(fact).weights
+
+/** The n-grams of new texts, numbered like the weights. */
+export function gramsOf(texts: readonly string[], fact: Projection): Grams {
+  const rows = hashGrams(texts, fact.analyzer, unpacked(fact).ids)
   renumber(rows, fact.hashes)
-  return weights.map((own) => projectAll(rows, own))
+  return rows
 }
 
 /** The texts that count as empty. They do not depend on the categories, because a saved model may not list those. */

@@ -2,7 +2,7 @@ import type { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { lowerTokens, spellingsInGraph } from '../lower-terms.ts'
 import { elementKinds } from '../rule.ts'
 import type { ColumnInfo } from '../table.ts'
-import { analyzers, emptyTexts, encodeTexts, hashFactor, numHashes, type Projection, tokenIds } from './grams.ts'
+import { analyzers, emptyTexts, gramsOf, project, weightsOf, hashFactor, numHashes, type Projection, tokenIds } from './grams.ts'
 
 /** Adds the nodes of {@link encodeTexts} for one text column, `[batch, 1]`. The result is float32 `[batch, outputs]`. */
 export function lowerStrings(onnx: OnnxBuilder, x: string, column: ColumnInfo, fact: Projection): string {
@@ -41,6 +41,6 @@ export function lowerStrings(onnx: OnnxBuilder, x: string, column: ColumnInfo, f
   const isMissing = emit('Equal', [lookUp(x, new Map(emptyTexts(column).map((text) => [text, 1])), 0), integers(1)])
   // If no text of a batch has a token, the Tokenizer also leaves out the start and the end.
   const isEmpty = emit('Or', [isMissing, emit('Equal', [length, onnx.constant([0], [1], 'float32')])])
-  const ofEmpty = encodeTexts([''], fact).map(([value]) => value)
+  const ofEmpty = weightsOf(fact).map(([weights]) => project(gramsOf([''], fact), 0, weights))
   return emit('Where', [isEmpty, onnx.constant(ofEmpty, [1, outputs.length], 'float32'), emit('Div', [sums, emit('Sqrt', [length])])])
 }

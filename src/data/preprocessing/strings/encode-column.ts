@@ -1,0 +1,74 @@
+/** Applies a fitted `StringEncoder`. If the column has few different texts, each is encoded only once. */
+import type { OutOfFold } from '../cross-fitting.ts'
+import { remembered } from '../remembered.ts'
+import type { Column } from '../table.ts'
+import { textsOf } from '../terms.ts'
+import { emptyTexts, gramsOf, project, type Projection, weightsOf } from './grams.ts'
+
+/** For each output column, the weights of each fold. */
+type Weights = OutOfFold['ofFolds']
+
+/** The encodings of a column are kept if they are at most this many numbers, and if a block has enough rows to pay for the room. */
+const [mostKept, fewestRows] = [2 ** 21, 64]
+
+/** The texts of the rows in order of appearance, and the position of each row's text. A missing value is an empty text. */
+export function distinctTexts(column: Column): { readonly texts: readonly string[]; readonly places: Int32Array } {
+  const { values } = column
+  const words = values.every(Number.isNaN) ? [] : textsOf('StringEncoder', column)
+  const [empty, found] = [new Set(emptyTexts(column)), new Map<string, number>()]
+  const places = new Int32Array(values.length)
+  for (let row = 0; row < values.length; row++) {
+    const code = values[row]
+    const text = Number.isNaN(code) || empty.has(words[code]) ? '' : words[code]
+    places[row] = found.get(text) ?? found.set(text, found.size).size - 1
+  }
+  return { texts: [...found.keys()], places }
+}
+
+function encodeRows(column: Column, fact: Projection, weights: Weights, folds?: ArrayLike<number>): Float64Array[] {
+  const { texts, places } = distinctTexts(column)
+  const grams = gramsOf(texts, fact)
+  return weights.map((ofFolds) => {
+    const values = new Float64Array(places.length)
+    for (let row = 0; row < values.length; row++) values[row] = project(grams, places[row], ofFolds[folds ? folds[row] : 0])
+    return values
+  })
+}
+
+/** The slot of a text is `(code + 1) · folds + fold`. A missing value has the code −1. */
+const keptFor = remembered((weights: Weights) =>
+  remembered((words: readonly string[]) => {
+    const slots = (words.length + 1) * weights[0].length
+    return { isKnown: new Uint8Array(slots), outputs: weights.map(() => new Float64Array(slots)) }
+  }),
+)
+
+/** The values of each output column. */
+export function encodeColumn(column: Column, fact: Projection, training?: OutOfFold): Float64Array[] {
+  const { words, values } = column
+  const [weights, folds] = [training?.ofFolds ?? weightsOf(fact), training?.folds]
+  const numFolds = weights[0].length
+  const numSlots = ((words?.length ?? 0) + 1) * numFolds
+  const kept = words && values.length >= fewestRows && numSlots * weights.length <= mostKept ? keptFor(weights)(words) : undefined
+  // A reader may have added words since the last block.
+  if (kept?.isKnown.length !== numSlots) return encodeRows(column, fact, weights, folds)
+  const { isKnown, outputs } = kept
+  const slots = new Int32Array(values.length)
+  const fresh: number[] = []
+  for (let row = 0; row < values.length; row++) {
+    const slot = ((values[row] + 1) | 0) * numFolds + (folds ? folds[row] : 0)
+    slots[row] = slot
+    if (isKnown[slot] === 0) fresh.push(row)
+    isKnown[slot] = 1
+  }
+  if (fresh.length > 0) {
+    const codes = new Float64Array(fresh.map((row) => values[row]))
+    const encoded = encodeRows({ ...column, values: codes }, fact, weights, folds && fresh.map((row) => folds[row]))
+    for (const [at, own] of encoded.entries()) for (let i = 0; i < own.length; i++) outputs[at][slots[fresh[i]]] = own[i]
+  }
+  return outputs.map((ofSlots) => {
+    const own = new Float64Array(slots.length)
+    for (let row = 0; row < own.length; row++) own[row] = ofSlots[slots[row]]
+    return own
+  })
+}
