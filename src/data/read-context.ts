@@ -1,5 +1,6 @@
 import { moveSignal, throwIfAborted } from '../base/abort.ts'
 import type { OpenSplit } from './readers/splits/file-split.ts'
+import type { WorkerOptions } from './readers/splits/worker-options.ts'
 
 /** The progress of a long operation. */
 export interface DataProgress {
@@ -18,6 +19,8 @@ export interface ReadContext {
   readonly onProgress?: (progress: DataProgress) => void
   /** Makes a reader read only these rows of its table. @internal */
   readonly split?: OpenSplit
+  /** Lets these workers read a large table. @internal */
+  readonly spread?: WorkerOptions
 }
 
 /**

@@ -63,6 +63,8 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly fixesColumns?: boolean
   /** Whether the command has read the file before, and has printed its number of rows. */
   readonly isRepeated?: boolean
+  /** The flags that choose the workers for a large table (default: this thread reads it). */
+  readonly readBy?: RunSettings
   /** For a pretrained model: how its images are resized. */
   readonly image?: ImageResize | undefined
 }
@@ -84,7 +86,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, keys, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
-  const { image, isLegacy, fixesColumns } = settings
+  const { image, isLegacy, fixesColumns, readBy } = settings
   const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
     ...present({ target, rows, keys }),
@@ -99,8 +101,10 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
+  const { workerOptionsOf } = await import('../../data/readers/splits/worker-options.ts')
+  const spread = readBy && { spread: workerOptionsOf({ ...readBy, mpirunArgs: readBy.mpirunArg }) }
   const dataset = await showLoading(output, basename(path), async (onProgress) => {
-    const read = await readFile(path, options, { onProgress })
+    const read = await readFile(path, options, { onProgress, ...spread })
     return image ? (await import('../../nn/pretrained/image-rows.ts')).asModelImages(read, image, { onProgress }) : read
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)

@@ -170,7 +170,7 @@ function fitsInMemory(bytes: number): boolean {
   return bytes <= largestDenseBytes && bytes <= memoryFor(bytes).freeBytes
 }
 
-function requireRowCount(rows: number, what: string): void {
+export function requireRowCount(rows: number, what: string): void {
   if (rows <= mostRows) return
   const expected = `at most ${mostRows.toLocaleString('en')} rows`
   throw new MemoryError(faultText(`memory: ${what} does not fit`, expected, 'more', 'load fewer rows with the option rows'), { what })

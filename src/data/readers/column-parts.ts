@@ -31,10 +31,13 @@ export async function readColumnFiles(
   openFile: (file: string) => Promise<ColumnFile>,
   options: TableOptions,
 ): Promise<Dataset> {
-  const { files, settled } = parts
+  const { files, settled, split, doubts } = parts
   const open = async (file: string): Promise<ColumnFile> => withFolderColumns(await openFile(file), file, options)
   let first: Pick<ColumnFile, 'rows' | 'width' | 'names' | 'days' | 'types' | 'assumed'> | undefined
-  let areTypesMixed = false
+  if (split) {
+    const { columns, days = [], rows } = split.plan
+    first = { names: columns.names, width: columns.roles.length, types: columns.types ?? [], days, rows }
+  }
   let late: LateColumns = new Map()
 
   async function expectedRows({ rows, width }: ColumnFile): Promise<number> {
@@ -46,7 +49,7 @@ export async function readColumnFiles(
     }
     const expected = Math.min(limit, isKnown ? rows : await extrapolate(files, rowsOf))
     const what = `${basename(path)}, ${grouped(expected)} rows × ${width}`
-    requireRoomToStore(expected, width * (options.dtype === 'float64' ? 8 : 4), what, isKnown ? 1 : 1.2)
+    if (parts.needsRoom) requireRoomToStore(expected, width * (options.dtype === 'float64' ? 8 : 4), what, isKnown ? 1 : 1.2)
     return expected
   }
 
@@ -60,7 +63,7 @@ export async function readColumnFiles(
       const ofTable = days.map((own, column) => (late.has(column) ? late.get(column)!.days : own))
       const types = order.map((place, column) => (late.has(column) ? late.get(column)!.type : file.types?.[place]))
       first ??= { names: like.names, width: like.width, days: ofTable, types, assumed: file.assumed ?? [], rows: await expectedRows(file) }
-      areTypesMixed ||= !settled && !options.guessTypes && types.some((type, column) => type !== first!.types![column])
+      doubts.areTypesMixed ||= !settled && !options.guessTypes && types.some((type, column) => type !== first!.types![column])
       const others = [...order.keys()].filter((column) => days[column] !== first!.days[column])
       for await (const block of file.blocks(order, wanted)) {
         // A column without any value may have any type.
@@ -82,8 +85,9 @@ export async function readColumnFiles(
     parts.settled = settled
     return await read()
   }
+  if (split) return await read()
   return await read().then(
-    async (dataset) => (areTypesMixed ? await readWithLate() : undefined) ?? dataset,
+    async (dataset) => (doubts.areTypesMixed ? await readWithLate() : undefined) ?? dataset,
     async (error: unknown) => (error instanceof DataError ? await readWithLate() : undefined) ?? Promise.reject(error),
   )
 }

@@ -23,6 +23,8 @@ import type { SourceTypes } from './source-types.ts'
 import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
+import { plainColumns } from './table-dataset.ts'
+import type { TablePlan } from './splits/table-plan.ts'
 
 /** Consecutive rows of a format with typed values, stored by column. */
 export interface ColumnBlock {
@@ -36,6 +38,8 @@ export interface ColumnBlock {
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
   readonly line: number
+  /** The line of each row, if there may be empty lines between them. */
+  readonly lines?: readonly number[] | undefined
 }
 
 /** The rows and columns that the table still needs. A source may yield empty columns for everything else. */
@@ -78,19 +82,19 @@ type Described = Omit<ColumnSource, 'blocks'>
 interface Reading {
   readonly table: Table
   readonly cells: ValueCells
-  readonly assumed: readonly Assumption[]
+  readonly plan: TablePlan
 }
 
 /** The column types are detected from this many rows. */
 export const sampledRows = 1000
 
 /** Groups the first blocks until they have enough rows to detect the column types. Then yields each block alone. */
-async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<readonly ColumnBlock[]> {
+async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>, enough: number): AsyncGenerator<readonly ColumnBlock[]> {
   const held: ColumnBlock[] = []
   let rows = 0
   for await (const block of blocks) {
     rows += block.rows
-    if (rows >= sampledRows) yield [...held.splice(0), block]
+    if (rows >= enough) yield [...held.splice(0), block]
     else if (block.rows > 0) {
       const { cells: _, texts: __, ...plain } = block
       held.push({ ...plain, columns: block.columns.map((_, c) => firstValues(block, c, block.rows)) })
@@ -152,10 +156,26 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
   return findColumns({ area, path, width: columns.length, names, rows: [], columns: fields, lineOf, point: '.', days, types }, options)
 }
 
+function planOf(source: Described, blocks: readonly ColumnBlock[], options: TableOptions): TablePlan {
+  const { area, path, parts } = source
+  const { days, assumed = [], rows = blocks[0].rows } = source.facts()
+  const columns = parts.settled ? settledColumns(area, path, parts.settled.columns) : judgeColumns(source, blocks, options)
+  const label = columns.roles.indexOf('label')
+  // A target of dates is a regression target, so it need not be converted to text.
+  const task = days?.[label] && columns.dates.has(label) ? { task: 'regression' as const } : {}
+  return { columns, options: { ...options, ...task }, assumed: [...assumed, ...columns.assumed], rows, days }
+}
+
 /** Reads columns of typed values into a dataset, like a CSV file, except that declared text stays text. */
 export async function readColumns(source: ColumnSource, options: TableOptions): Promise<Dataset> {
   const reader = new ColumnReader(source, options)
-  for await (const blocks of sampleFirst(source.blocks(reader.wanted))) if (reader.add(blocks)) break
+  let { workers } = source.parts
+  for await (const blocks of sampleFirst(source.blocks(reader.wanted), source.parts.split ? 0 : sampledRows)) {
+    const fromWorkers = await workers?.read(reader.planFrom(blocks))
+    if (fromWorkers) return fromWorkers
+    workers = undefined
+    if (reader.add(blocks)) break
+  }
   return reader.finish()
 }
 
@@ -169,13 +189,23 @@ export class ColumnReader {
   constructor(source: Described, options: TableOptions) {
     this.#source = source
     this.#options = options
+    const { split } = source.parts
+    if (!split) return
+    this.#reading = this.#start({ ...split.plan, options, rows: split.expectedRows })
+    split.begin(this.#reading.table)
+  }
+
+  /** Decides the column types from the first blocks, unless they are known. */
+  planFrom(blocks: readonly ColumnBlock[]): TablePlan {
+    this.#reading ??= this.#start(planOf(this.#source, blocks, this.#options))
+    return this.#reading.plan
   }
 
   /** Returns whether the limit of the option `rows` is reached. */
   add(blocks: readonly ColumnBlock[]): boolean {
     const limit = this.#options.rows ?? Number.POSITIVE_INFINITY
-    this.#reading ??= this.#start(blocks)
-    const { table, cells } = this.#reading
+    this.planFrom(blocks)
+    const { table, cells } = this.#reading!
     for (const block of blocks) {
       const [before, skipped] = [table.rows, Math.min(this.wanted.skip, block.rows)]
       table.enter(block.path)
@@ -186,7 +216,7 @@ export class ColumnReader {
         count = Math.min(most, block.rows - from)
         const at = block.cells ? from : 0
         if (cells.forgetIfMany()) table.forgetTexts()
-        table.add(cells.fill(block, at, from, count, table.label.wantsText), at, 1, count, (r) => block.line + from + r, limit)
+        table.add(cells.fill(block, at, from, count, table.label.wantsText), at, 1, count, (r) => lineIn(block, from + r), limit)
       }
       this.wanted.skip -= skipped
       this.#source.parts.count(block.path, table.rows - before, skipped)
@@ -198,30 +228,25 @@ export class ColumnReader {
   /** @throws {DataError} if there are no rows */
   finish(): Dataset {
     const [{ area, path, parts }, reading] = [this.#source, this.#reading]
+    if (parts.split) return parts.split.finish(reading!.table, {})
     if (reading && reading.table.rows > 0) {
-      const dataset = reading.table.finish(reading.assumed)
-      parts.settled = { columns: reading.table.settle(dataset) }
+      const dataset = reading.table.finish(reading.plan.assumed)
+      parts.settled = { columns: plainColumns(reading.table.findings, dataset) }
       return dataset
     }
     const got = reading ? 'rows that were all left out' : 'an empty table'
     throw noRows({ area, path, line: 1 }, got, 'check the path, target, skipRows and missing')
   }
 
-  #start(blocks: readonly ColumnBlock[]): Reading {
-    const [source, options] = [this.#source, this.#options]
-    const { area, path, parts } = source
-    const { days, assumed = [], rows = blocks[0].rows } = source.facts()
-    const found = parts.settled ? settledColumns(area, path, parts.settled.columns) : judgeColumns(source, blocks, options)
+  #start(plan: TablePlan): Reading {
+    const { columns: found, options, days, rows } = plan
     const cells = new ValueCells(found, days)
-    const label = found.roles.indexOf('label')
-    // A target of dates is a regression target, so it need not be converted to text.
-    const task = days?.[label] && found.dates.has(label) ? { task: 'regression' as const } : {}
-    const table = new Table(found, { ...options, ...task }, (number) => cells.textAt(number), rows)
+    const table = new Table(found, options, (number) => cells.textAt(number), rows)
     table.merged = new MergedTexts(found, (number) => cells.sourceText(number))
     this.wanted.skip = options.skipRows ?? 0
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
     this.wanted.mayRound = new Set(found.names?.filter((_, c) => /numeric|ignored/.test(found.roles[c]) && !refusesNumbers(found, c)))
-    return { table, cells, assumed: [...assumed, ...found.assumed] }
+    return { table, cells, plan }
   }
 }
 
@@ -320,7 +345,8 @@ class ValueCells {
     return this.texts.push(text) - 1
   }
 
-  #nested({ path, columns, line }: ColumnBlock, column: number, row: number): Error {
+  #nested(block: ColumnBlock, column: number, row: number): Error {
+    const { path, columns } = block
     const { area, names, roles } = this.#table
     const value = columns[column]![row] as object
     const isBinary = value instanceof Uint8Array
@@ -330,7 +356,7 @@ class ValueCells {
     return fileFault({
       area,
       path,
-      line: line + row,
+      line: lineIn(block, row),
       what,
       expected: 'numbers and texts',
       got: written(value).slice(0, 40),
@@ -339,5 +365,7 @@ class ValueCells {
     })
   }
 }
+
+const lineIn = ({ line, lines }: ColumnBlock, row: number): number => lines?.[row] ?? line + row
 
 const isNested = (value: unknown): boolean => typeof value === 'object' && value !== null

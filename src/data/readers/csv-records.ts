@@ -15,6 +15,7 @@ import { findColumns, refusesNumbers, settledColumns, type TableColumns } from '
 import { availableCores } from '../../base/memory/machine.ts'
 import { filesOf, type OpenSplit, pieceOf } from './splits/file-split.ts'
 import { openPiece } from './splits/text-piece.ts'
+import { type LineNotes, listNotes } from './line-notes.ts'
 
 /** Consecutive records of a CSV file, with `layout.width` cells each. */
 export interface RecordBlock {
@@ -31,6 +32,8 @@ export interface RecordBlock {
   readonly at: number
   /** The notes so far about lines that are not rows of their own, such as copies of the header. */
   readonly assumed: readonly Assumption[]
+  /** The same notes by their kind. */
+  readonly lineNotes: LineNotes
   /** The fraction of all files that has been read so far, 0 to 1. */
   readonly share: number
   /** Makes the parser read a column as numbers in the rest of this file. */
@@ -64,12 +67,13 @@ export async function* csvRecords(
     keepsEmpty = false,
     forgetsTexts = false,
     content,
-    parts: { files, settled } = new Parts(filesOf(context.split) ?? partFiles(path) ?? [path]),
+    parts: { files, settled, workers, split: planned } = new Parts(filesOf(context.split) ?? partFiles(path) ?? [path]),
   }: RecordSource = {},
 ): AsyncGenerator<RecordBlock> {
   const allBytes = content?.length ?? totalBytes(files)
   const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
-  using thread = isLong && !context.split && !forgetsTexts && availableCores() > 1 ? CellParser.startThread() : undefined
+  using thread =
+    isLong && !context.split && !workers?.areCertain && !forgetsTexts && availableCores() > 1 ? CellParser.startThread() : undefined
   const letters = new Letters(path, options.encoding !== undefined)
   const heads = new CsvHeads(options, letters)
   const { onProgress: _, split, ...silent } = context
@@ -81,9 +85,11 @@ export async function* csvRecords(
   const layout = split?.layout ?? settled?.layout ?? (await heads.layoutOf(path, files, open))
   const { width, names, point, types, sample } = layout
   const rows = sample.map(({ fields }) => fields)
-  const columns = settled
-    ? settledColumns('csv', path, settled.columns)
-    : findColumns({ area: 'csv', path, width, names, point, types, rows, lineOf: (row) => sample[row].line }, options)
+  const columns =
+    planned?.plan.columns ??
+    (settled
+      ? settledColumns('csv', path, settled.columns)
+      : findColumns({ area: 'csv', path, width, names, point, types, rows, lineOf: (row) => sample[row].line }, options))
   const kinds = Uint8Array.from(columns.roles, (role, column) => {
     if (role === 'ignored') return cellKinds.unwanted
     if (refusesNumbers(columns, column)) return cellKinds.text
@@ -120,8 +126,8 @@ export async function* csvRecords(
         quoteNote ??= strayQuoteNote({ ...same, ...block }, layout, columns)
         if (endNotes.length === 0) endNotes = file.assumed
         const end = copies.remove({ ...same, ...block })
-        const assumed = [copies.line === undefined ? [] : copyNote(copies.line), quoteNote ?? [], endNotes].flat()
-        yield { ...same, ...block, end, assumed, share: Math.min(1, (before + doneBytes) / allBytes) }
+        const lineNotes = { copy: copies.line === undefined ? undefined : copyNote(copies.line), quote: quoteNote, end: endNotes }
+        yield { ...same, ...block, end, lineNotes, assumed: listNotes(lineNotes), share: Math.min(1, (before + doneBytes) / allBytes) }
         if (!forgetsTexts) continue
         parser.forgetTexts()
         same.texts = new Texts(parser, letters)

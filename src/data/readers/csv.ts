@@ -19,6 +19,9 @@ import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { Table } from './table.ts'
 import { refusesNumbers } from './table-columns.ts'
+import { type LineNotes, listNotes } from './line-notes.ts'
+import { plainColumns } from './table-dataset.ts'
+import { openByteStream } from '../files/byte-stream.ts'
 
 /**
  * Reads text separated by commas, tabs, semicolons, bars or spaces. Categories become codes, with their sorted names in
@@ -60,19 +63,22 @@ export async function readTable(
   let assumed: readonly Assumption[] = []
   let texts: Texts | undefined
   let settled: CsvLayout | undefined
-  let lineNotes: readonly Assumption[] = []
+  let lineNotes: LineNotes = {}
   let checkedRows = 2 ** 16
   for await (const block of csvRecords(path, options, context, { content, parts })) {
     const { layout, columns, parser, first, end, at, share } = block
     texts = block.texts
-    lineNotes = block.assumed
+    lineNotes = block.lineNotes
     if (!table) {
-      const rows = await expectedRows(parts.files, layout, options)
+      const rows = parts.split?.expectedRows ?? (await expectedRows(parts.files, layout, options))
       table = new Table(columns, options, (number) => texts!.at(number), rows)
       table.merged = new MergedTexts(columns, (number) => queryText(texts!.unchanged(number)))
       settled = { ...layout, sample: [], assumed: [] }
       assumed = [...layout.assumed, ...columns.assumed]
-      requireRows(path, rows, table.width, options, 1.5)
+      if (parts.needsRoom) requireRows(path, rows, table.width, options, 1.5)
+      parts.split?.begin(table)
+      const fromWorkers = await parts.workers?.read({ columns, options, assumed, rows, layout: settled, encoding: texts.encoding })
+      if (fromWorkers) return fromWorkers
     }
     const from = first + Math.min(skip, end - first)
     skip -= from - first
@@ -84,23 +90,20 @@ export async function readTable(
     if (table.rows >= limit) break
     if (table.labelColumn >= 0 && !table.label.wantsText && !refusesNumbers(columns, table.labelColumn))
       block.readAsNumbers(table.labelColumn)
-    if (table.rows >= checkedRows) {
+    if (table.rows >= checkedRows && !parts.split) {
       checkedRows = 2 * table.rows
       table.expectedRows = Math.min(limit, Math.floor(table.rows / share))
       requireRows(path, table.expectedRows, table.width, options, 1.1)
     }
   }
+  const notes = { ...lineNotes, encoding: texts?.encoding }
+  if (parts.split) return parts.split.finish(table!, notes)
   if (!table || table.rows === 0) {
     const got = 'only a header, or rows that were all left out'
     throw noRows({ area: 'csv', path, line: 1 }, got, 'check the path, header, target, skipRows and missing')
   }
-  if (texts?.encoding === 'windows-1252')
-    assumed = [
-      ...assumed,
-      { kind: 'encoding', text: 'the file is not UTF-8, so it is read as Windows-1252; the option encoding selects another encoding' },
-    ]
-  const dataset = table.finish([...assumed, ...lineNotes])
-  parts.settled = { columns: table.settle(dataset), layout: settled! }
+  const dataset = table.finish([...assumed, ...listNotes(notes)])
+  parts.settled = { columns: plainColumns(table.findings, dataset), layout: settled! }
   return dataset
 }
 
@@ -114,10 +117,16 @@ const queryText = (field: string): string | null => (field === '' || field === e
 async function expectedRows(files: readonly string[], { sample }: CsvLayout, options: CsvOptions): Promise<number> {
   if (sample.length === 0) return options.rows ?? 16
   const fileBytes = totalBytes(files)
-  const size = fileBytes < 2 ** 22 ? fileBytes : await extrapolate(files, async (file) => (await contentSample(file)).contentBytes)
+  const size = fileBytes < 2 ** 22 ? fileBytes : await extrapolate(files, contentBytes)
   const textBytes = sample.reduce((sum, { fields }) => sum + Buffer.byteLength(fields.join()) + 1, 0)
   const rows = Math.ceil((size / Math.max(1, textBytes)) * sample.length * 1.03) + 16
   return Math.min(options.rows ?? Number.POSITIVE_INFINITY, rows)
+}
+
+async function contentBytes(file: string): Promise<number> {
+  const { isPacked, fileBytes, close } = await openByteStream(file)
+  await close()
+  return isPacked ? (await contentSample(file)).contentBytes : fileBytes
 }
 
 function requireRows(path: string, rows: number, width: number, { dtype }: CsvOptions, slack: number): void {

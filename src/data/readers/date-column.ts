@@ -84,13 +84,19 @@ function centuryOf(texts: readonly string[], days: Float64Array, name: string): 
 /** The note of a column has this advice if the hour in UTC does not tell the local hour. */
 export const localAdvice = "zones: 'local' keeps the local hours"
 
-function zonesOf(texts: readonly string[], { zones, detect }: TableOptions): { readonly isLocal: boolean; readonly note: string } {
-  const offsets = new Set<number>()
+/** One text for each offset from UTC, such as 100 for `+01:00`. */
+export function textsByOffset(texts: readonly string[]): Map<number, string> {
+  const offsets = new Map<number, string>()
   for (const text of texts) {
     const [time, hours = '0', minutes = '00'] = /:[^+-]*(?:([+-]\d\d):?(\d\d)?)?/.exec(text) ?? []
-    if (time) offsets.add(Number(hours + minutes))
+    if (time) offsets.set(Number(hours + minutes), text)
   }
-  if (![...offsets].some(Boolean)) return { isLocal: false, note: '' }
+  return offsets
+}
+
+function zonesOf(texts: readonly string[], { zones, detect }: TableOptions): { readonly isLocal: boolean; readonly note: string } {
+  const offsets = textsByOffset(texts)
+  if (![...offsets.keys()].some(Boolean)) return { isLocal: false, note: '' }
   if (zones === 'local') return { isLocal: true, note: ", each in its local time (zones: 'utc' converts them to UTC)" }
   const advice = offsets.size > 1 && zones === undefined && detect === 'full' ? ` (${localAdvice})` : ''
   return { isLocal: false, note: `, after their time zones are converted to UTC${advice}` }

@@ -4,7 +4,7 @@ import { grouped } from '../../base/text/format.ts'
 import { parseRows } from '../../base/files/parse-json.ts'
 import { mostRowBytes } from '../../base/files/limits.ts'
 import type { Dataset } from '../dataset.ts'
-import { requireRoomToStore } from '../disk/row-writer.ts'
+import { mostBytesInMemory, requireRoomToStore } from '../disk/row-writer.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { memoryStream, readAll, readHead } from '../files/byte-stream.ts'
 import { totalBytes } from '../files/part-files.ts'
@@ -25,7 +25,7 @@ type Fields = Readonly<Record<string, unknown>>
 /**
  * The keys in order of appearance, each with its first values. These are collected per key, because the first records may lack a rare key.
  */
-type Keys = Map<string, unknown[]>
+export type Keys = Map<string, unknown[]>
 const [mostKeys, mostBlockCells] = [250_000, 2 ** 27]
 
 /** Consecutive records, and the line of the first one. */
@@ -33,6 +33,7 @@ interface Records {
   readonly path: string
   readonly records: readonly unknown[]
   readonly line: number
+  readonly lines?: readonly number[]
 }
 
 /**
@@ -50,17 +51,17 @@ export const json: Reader<TableOptions> = {
 }
 
 /** Thrown if a new key appears after rows have already been read without it. The reader then starts again. */
-const lateKey = new Error('json: a key appears late')
+export const lateKey = new Error('json: a key appears late')
 
 async function readJson(path: string, options: TableOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
-  const { files, settled } = parts
-  const keys: Keys = new Map(settled?.columns.names?.map((name) => [name, []]))
+  const { files, settled, split, doubts } = parts
+  const keys: Keys = new Map((split?.plan ?? settled)?.columns.names?.map((name) => [name, []]))
   const limit = options.rows ?? Number.POSITIVE_INFINITY
-  const isLong = !context.split && totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
+  const isLong = !context.split && totalBytes(files) > Math.min(2 ** 22, mostBytesInMemory()) && (await startsWithRecord(files[0]))
   const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
   const facts = () => {
     const what = `${basename(path)}, about ${grouped(rows ?? 0)} rows × ${keys.size}`
-    if (rows !== undefined) requireRoomToStore(rows, keys.size * (options.dtype === 'float64' ? 8 : 4), what, 1.5)
+    if (rows !== undefined && parts.needsRoom) requireRoomToStore(rows, keys.size * (options.dtype === 'float64' ? 8 : 4), what, 1.5)
     return { names: [...keys.keys()], sample: [...keys.values()], rows }
   }
   // Without this limit, a late key would make a call for a few rows read the whole file.
@@ -68,29 +69,38 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const searchedRows = (dropsRows ? 4 : 1) * limit + (options.skipRows ?? 0)
   const read = (): Promise<Dataset> => {
     parts.restart()
-    const blocks = (wanted: Wanted) => blocksOf(recordsOfAll(files, context, wanted), keys, searchedRows)
+    const blocks = (wanted: Wanted) => blocksOf(recordsOfAll(files, context, wanted), keys, searchedRows, parts)
     return readColumns({ area: 'json', path, parts, facts, blocks }, options)
   }
   try {
     return await read()
   } catch (error) {
     if (error !== lateKey) throw error
+    const last = [...keys.keys()].at(-1)!
+    joinKeys(keys, doubts.lateKeys)
+    putLast(keys, last)
     return await read()
   }
 }
 
 /**
  * Yields records as columns, and finds the keys unless they are known. After a late key, it finds all others and throws {@link lateKey}.
+ * The reader of a split leaves them to the driver instead.
  */
-async function* blocksOf(all: AsyncIterable<Records>, keys: Keys, searchedRows: number): AsyncGenerator<ColumnBlock> {
-  const isKnown = keys.size > 0
-  let areLists: boolean | undefined
+async function* blocksOf(
+  all: AsyncIterable<Records>,
+  keys: Keys,
+  searchedRows: number,
+  { split, doubts }: Parts,
+): AsyncGenerator<ColumnBlock> {
+  const isKnown = keys.size > 0 && !split
+  let areLists: boolean | undefined = split && false
   let isLate = false
-  let last: string | undefined
+  let last = split?.plan.columns.names?.at(-1)
   let seen = 0
-  for await (const { path, records, line } of all) {
+  for await (const { path, records, line, lines } of all) {
     if (isLate && seen >= searchedRows) break
-    if (line === 1 && seen > 0) requireSomeKey(path, records, keys)
+    if (line === 1 && (seen > 0 || split?.startsFile)) requireSomeKey(path, records, keys)
     const names = [...keys.keys()]
     areLists ??= Array.isArray(records[0])
     for (const [i, record] of records.entries()) {
@@ -103,10 +113,10 @@ async function* blocksOf(all: AsyncIterable<Records>, keys: Keys, searchedRows: 
         const got = isRecord ? `'${extra}'` : excerptOf(record)
         const expected = `records with ${listed([...keys.keys()])}`
         const what = 'a record differs from the first ones'
-        throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'fix the record' })
+        throw fileFault({ area: 'json', path, line: lines?.[i] ?? line + i, what, expected, got, mend: 'fix the record' })
       }
       if (extra !== undefined && last !== undefined) isLate = true
-      if (!isKnown && (seen < sampledRows || isLate)) addValues(keys, record as Fields, own)
+      if (!isKnown && ((seen < sampledRows && !split) || isLate)) addValues(keys, record as Fields, own)
     }
     requireFewKeys(path, line, keys.size, records.length)
     if (!isKnown) {
@@ -118,9 +128,16 @@ async function* blocksOf(all: AsyncIterable<Records>, keys: Keys, searchedRows: 
     const columns = [...keys.keys()].map((name) =>
       records.map((record) => (Object.hasOwn(record as Fields, name) ? (record as Fields)[name] : undefined)),
     )
-    yield { path, columns, rows: records.length, line }
+    yield { path, columns, rows: records.length, line, lines }
   }
-  if (isLate) throw lateKey
+  if (isLate && !split) throw lateKey
+  if (isLate) doubts.lateKeys = keys
+}
+
+/** Adds the keys and the values of later records. */
+export function joinKeys(keys: Keys, later: Keys = new Map()): Keys {
+  for (const [key, values] of later) keys.set(key, [...(keys.get(key) ?? []), ...values].slice(0, sampledRows))
+  return keys
 }
 
 /** Every key takes memory in every row of a block, so keys that are really values, such as ids, would fill the heap. */
@@ -171,6 +188,7 @@ export async function* recordsOf(path: string, context: ReadContext, wanted?: Wa
   if (!isLines && pieceOf(split)?.start) return
   const whole: string[] = []
   let records: unknown[] = []
+  let numbers: number[] = []
   let line = 1
   const mostBytes = Math.min(mostTextBytes, Math.floor(getHeapStatistics().heap_size_limit / 8))
   const limit = { mostBytes, copies: 8, mend: "save it as JSON Lines, in pandas with to_json(orient='records', lines=True)" }
@@ -183,13 +201,18 @@ export async function* recordsOf(path: string, context: ReadContext, wanted?: Wa
       continue
     }
     if (records.length === 0) line = first
-    for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text.trim(), path, first + i, wanted))
+    for (const [i, text] of lines.entries()) {
+      if (text.trim() === '') continue
+      records.push(parsed(text.trim(), path, first + i, wanted))
+      numbers.push(first + i)
+    }
     if (records.length < 1000) continue
-    yield { path, records, line }
+    yield { path, records, line, lines: numbers }
     records = []
+    numbers = []
   }
   if (whole.some((text) => text.trim() !== '')) records = [...recordsIn(parsed(whole.join('\n'), path, 1), path)]
-  if (records.length > 0) yield { path, records, line }
+  if (records.length > 0) yield { path, records, line, lines: numbers }
 }
 
 /** Whether a file is JSON Lines. */

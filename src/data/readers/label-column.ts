@@ -20,6 +20,8 @@ interface LabelOptions extends Pick<ReadOptions, 'task' | 'classes'> {
 
 /** The result of {@link LabelColumn.add} for a missing target. */
 export const noLabel = 'a value'
+/** The same for a word in a regression target. */
+export const noNumber = 'a finite number as label'
 
 /**
  * Collects the target column, and decides at the end whether it contains classes or regression values. If all targets are plain numbers,
@@ -34,6 +36,7 @@ export class LabelColumn {
   /** The code of each target text, in order of appearance. Undefined once the task is known to be regression. */
   #codes: Map<string, number> | undefined = new Map()
   #rowCodes: RowWriter<'int32'> | undefined
+  readonly #texts: string[] = []
   /** The numeric value of each code. */
   readonly #numbers: number[] = []
   /** Whether the targets could be regression values: all are numbers, and none has leading zeros. */
@@ -86,13 +89,14 @@ export class LabelColumn {
       if (text === '' || (!this.#isLiteral && /^[+-]?nan$/i.test(text))) return noLabel
       const value = this.#read(text)
       if (!this.#codes) {
-        if (Number.isNaN(value)) return 'a finite number as label'
+        if (Number.isNaN(value)) return noNumber
         this.addNumber(value)
         return undefined
       }
       code = this.#codes.size
       if (code === mostClasses) return `one of at most ${mostClasses.toLocaleString('en')} classes`
       this.#codes.set(text, code)
+      this.#texts.push(text)
       this.#numbers.push(value)
       if (Number.isNaN(value) || isPadded(text)) this.#areNumbers = false
     }
@@ -127,6 +131,16 @@ export class LabelColumn {
     this.#values.append(values)
   }
 
+  /** Whether more rows cannot make the task a regression. */
+  get hasClasses(): boolean {
+    return this.wantsText && !this.#areNumbers
+  }
+
+  /** Ends a part of the rows without a decision. The target has values, given classes, or positions in `texts`. */
+  finishPart(): { readonly target: Tensor<TargetDType>; readonly texts: readonly string[] } {
+    return { target: (this.#rowCodes ?? this.#values).finish([]), texts: this.#texts }
+  }
+
   #becomeValues(): void {
     for (const codes of storedValues(this.#rowCodes!.finish([])))
       for (const code of codes) this.#values.push(this.#numbers[code] ?? Number.NaN)
@@ -143,7 +157,7 @@ export class LabelColumn {
     const areFewAndWhole = !areGrades && this.#numbers.every(Number.isInteger) && new Set(this.#numbers).size <= autoClassLimit
     if (this.#codes && this.#areNumbers && !areFewAndWhole) this.#becomeValues()
     if (!this.#codes) return { target: this.#values.finish([]) }
-    const found = [...this.#codes.keys()]
+    const found = this.#texts
     const arePlain = found.every(isPlain)
     const names = this.#isLiteral ? found : arePlain ? found.map(canonical) : withOneSpelling(found)
     const areNumbers = !this.#numbers.some(Number.isNaN)

@@ -19,6 +19,8 @@ interface Examined {
 /** Finds values of declared text that differ in the source but are read as one. They must be, because new rows may come from a CSV file. */
 export class MergedTexts {
   readonly notes: Assumption[] = []
+  /** The texts that were compared. Passing them to `compare` of another instance merges the two. */
+  readonly compared: [column: number, text: string | null][] = []
   readonly #names: TableColumns['names']
   readonly #textAt: SourceText
   readonly #open = new Map<number, Examined>()
@@ -39,20 +41,23 @@ export class MergedTexts {
 
   /** Examines `count` records. The first begins at cell `at`, and each next one `step` cells later. */
   add({ cells, words, columnStep }: CellBlock, at: number, step: number, count: number): void {
-    for (const [column, { firsts, seen }] of this.#open) {
+    for (const [column, { seen }] of this.#open) {
       for (let r = 0, cell = at + column * columnStep; r < count; r++, cell += step) {
         const number = words[2 * cell]
         const slot = number & (cacheSize - 1)
         if (seen[slot] === number || !Number.isNaN(cells[cell])) continue
         seen[slot] = number
-        this.#compare(column, firsts, this.#textAt(number))
+        this.compare(column, this.#textAt(number))
         if (!this.#open.has(column)) break
       }
     }
   }
 
-  #compare(column: number, firsts: Examined['firsts'], own: string | null): void {
+  compare(column: number, own: string | null): void {
+    const firsts = this.#open.get(column)?.firsts
+    if (!firsts) return
     const trimmed = own?.trim() ?? ''
+    if (firsts.get(trimmed) !== own) this.compared.push([column, own])
     if (!firsts.has(trimmed)) firsts.set(trimmed, own)
     const first = firsts.get(trimmed)!
     if (first !== own || firsts.size >= mostTexts) this.#open.delete(column)

@@ -3,16 +3,32 @@ import { fileFault } from '../files/file-fault.ts'
 import { totalBytes } from '../files/part-files.ts'
 import type { DataProgress, ReadContext } from '../read-context.ts'
 import type { PartRows, Settled } from './detected.ts'
+import type { ReadingWorkers, SplitReader, TypeDoubts } from './splits/table-plan.ts'
 
 /** The files that a reader joins into one dataset. The reader also records its results here. */
 export class Parts {
   readonly files: readonly string[]
   settled: Settled | undefined
+  /** Set on the driver, if workers may read the rows. */
+  workers: ReadingWorkers | undefined
+  /** Set on a worker that reads one split. */
+  split: SplitReader | undefined
+  readonly doubts: TypeDoubts = { areTypesMixed: false }
   readonly #counts = new Map<string, PartRows>()
 
   constructor(files: readonly string[], settled?: Settled) {
     this.files = files
     this.settled = settled
+  }
+
+  /** Whether the reader must check that this host has room for all rows. */
+  get needsRoom(): boolean {
+    return !this.split && !this.workers?.areRemote
+  }
+
+  /** The number of rows that `skipRows` left out. */
+  get skipped(): number {
+    return [...this.#counts.values()].reduce((sum, { skipped }) => sum + skipped, 0)
   }
 
   /** The parts that had rows. */

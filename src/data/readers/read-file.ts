@@ -22,6 +22,8 @@ import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
 import { filesOf } from './splits/file-split.ts'
+import { workersFor } from './splits/workers-for.ts'
+import { withWorkers } from './splits/start-readers.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -49,7 +51,9 @@ export async function readFile<R extends ReaderId = ReaderId>(
     requireQuery([path], query, 'query')
     using copy = await localCopy(path, { ...context, query, encoding: (ofFile as CsvOptions).encoding })
     // Workers get their rows from this process, because the copy may be gone by then.
-    return changeDataset(await readFile(copy.path, ofFile, context), { source: undefined })
+    const { spread, ...alone } = context
+    const dataset = await readFile(copy.path, ofFile, remoteKind(path) === 's3' ? context : alone)
+    return await withWorkers(changeDataset(dataset, { source: undefined }), spread)
   }
   const { reader: id, ...rest } = ofFile as { reader?: string } & ReadOptions
   const reader = id === undefined ? await findReader(path, context) : readerById(id)
@@ -100,11 +104,10 @@ async function readWith<O extends ReadOptions>(
   checkOptions(reader.id, options)
   const files = reader.id === 'images' ? undefined : (filesOf(context.split) ?? (await currentParts(path)))
   const read = async (more?: object) => {
-    const parts = files && new Parts(files)
-    return {
-      parts,
-      dataset: await readParts(reader, path, { ...(files && { name: sourceName(path) }), ...options, ...inner, ...more }, context, parts),
-    }
+    const parts = new Parts(files ?? [path])
+    parts.workers = workersFor(reader.id, parts, options, context)
+    const all = { ...(files && { name: sourceName(path) }), ...options, ...inner, ...more }
+    return { parts, dataset: await readParts(reader, path, all, context, files || parts.workers ? parts : undefined) }
   }
   const { parts, dataset } = await read().catch((error: unknown) => {
     // Some columns turned out to be text after their first rows had been stored as numbers.
@@ -115,16 +118,21 @@ async function readWith<O extends ReadOptions>(
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
   // The paths are absolute, because another process may have a different working directory.
-  const counts = parts?.counts.map((part) => ({ ...part, path: resolve(part.path) })) ?? []
-  const index = counts.length > 0 ? { parts: { files: counts, ...(parts?.settled && { settled: parts.settled }) } } : {}
+  const counts = files ? parts.counts.map((part) => ({ ...part, path: resolve(part.path) })) : []
+  const index = counts.length > 0 ? { parts: { files: counts, ...(parts.settled && { settled: parts.settled }) } } : {}
   const stored = withTargetAs('label', reader.id, { ...options, ...settled })
   const source = { kind: 'file', path: resolve(path), reader: reader.id, options: stored, ...index } as const
   // If no row was dropped, workers can find their rows by counting lines.
   const { unlabelled, ...strict } = source.options as TableOptions
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
-  const assumed = [...(dataset.assumed ?? []), ...testRowsNote(files ?? []), ...folderNotes(reader.id, files ?? [], dataset, options)]
+  const assumed = [
+    ...(dataset.assumed ?? []),
+    ...(parts.workers?.notes ?? []),
+    ...testRowsNote(files ?? []),
+    ...folderNotes(reader.id, files ?? [], dataset, options),
+  ]
   const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
-  return withOrigin(noted, needsOption ? source : { ...source, options: strict })
+  return await withWorkers(withOrigin(noted, needsOption ? source : { ...source, options: strict }), context.spread)
 }
 
 /** Reads the files of `parts`, or else `path`, with options that have been checked. */

@@ -11,8 +11,18 @@ import { unitOf } from './units.ts'
 /** Models save the texts that count as missing, so even a column that was declared numeric has a limit. */
 const mostDeclared = 1000
 
+/** The first occurrence of a text in a column of numbers or dates. */
+export interface Stray {
+  readonly column: number
+  readonly text: string
+  readonly path: string
+  readonly line: number
+}
+
 /** Collects the texts in columns of numbers or dates that count as missing values. */
 export class Strays {
+  /** Adding these to another collection merges the two. */
+  readonly firsts: Stray[] = []
   /** For each column: its strays, and the line of the first one. */
   readonly #found = new Map<number, { readonly line: number; readonly texts: Set<string> }>()
   /** The columns that turned out to be text, with the error for their first text. */
@@ -31,6 +41,7 @@ export class Strays {
     const found = this.#found.get(column) ?? { line: place.line, texts: new Set<string>() }
     if (!rule || (rule === 'missing' && isValue) || found.texts.size > mostDeclared) throw fault()
     this.#found.set(column, found)
+    if (!found.texts.has(text)) this.firsts.push({ ...place, column, text })
     found.texts.add(text)
     if ((rule === 'text' && !isMarker(text)) || (found.texts.size >= manyStrays && !isAmount)) this.#mixed.set(column, fault())
   }

@@ -23,12 +23,12 @@ export interface Feature {
   /** A cache of the numbers that had to be parsed from text, such as amounts and dates. */
   readonly values: Map<string, number>
   isRounded: boolean
-  /** Set if the column was recognised as dates before all rows were read. */
-  settled?: FeatureFacts
+  /** Set if the column was recognised as dates before all rows were read, from these texts. */
+  settled?: FeatureFacts & { readonly texts: readonly string[] }
 }
 
 /** The final description of a feature in the dataset. */
-interface FeatureFacts {
+export interface FeatureFacts {
   /** The final number of each code. If it is absent, the codes are kept. */
   readonly numbers?: Float64Array
   /** Number of leading rows that contain codes (default: all). */
@@ -91,17 +91,18 @@ export class CategoryLimit {
   }
 }
 
+/** Whether a column of texts becomes a column of dates if all its texts are dates. */
+export function mayBeDates(column: number, { perhapsDates, literals }: TableColumns, { mixed = [] }: SelectingOptions): boolean {
+  return perhapsDates.has(column) || literals.get(column) === 'late text' || mixed.includes(column)
+}
+
 /** Describes a feature based on the rows read so far. */
-export function factsOf(
-  { column, codes, isClosed, settled }: Feature,
-  { dates, perhapsDates, literals, names }: TableColumns,
-  options: SelectingOptions,
-): FeatureFacts {
+export function factsOf({ column, codes, isClosed, settled }: Feature, columns: TableColumns, options: SelectingOptions): FeatureFacts {
   if (settled) return settled
+  const { dates, perhapsDates, literals, names } = columns
   const texts = codes?.texts
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
-  const isLate = literals.get(column) === 'late text' || options.mixed?.includes(column)
-  const areDates = perhapsDates.has(column) || (isLate && areMostlyDates(texts, options))
+  const areDates = perhapsDates.has(column) || (mayBeDates(column, columns, options) && areMostlyDates(texts, options))
   const found = areDates ? dateColumn(texts, options, names?.[column]) : undefined
   const example = found?.latest && { example: found.latest }
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}`, ...example }] : []

@@ -1,35 +1,20 @@
-import { basename } from 'node:path'
 import type { CellBlock, RowPlan } from '../../base/kernels/cell-block.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
-import { valueReader } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
-import { listed, shownText } from '../../base/text/fault-text.ts'
+import { listed } from '../../base/text/fault-text.ts'
 import { excerpt, faultAt } from '../files/file-fault.ts'
-import { imputeMean } from '../impute-mean.ts'
-import { ifAny, makeDataset } from '../make-dataset.ts'
-import { fewRows, isRowId } from '../row-id.ts'
 import { findCategory } from '../spellings.ts'
-import { alikeClasses } from './alike-classes.ts'
 import { Categories } from './categories.ts'
 import { isInfinite } from './source-types.ts'
 import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
-import {
-  declaredTypes,
-  idNote,
-  missingLabels,
-  missingWords,
-  nameOfColumn,
-  refusesNumbers,
-  type TableColumns,
-  valueIn,
-} from './table-columns.ts'
-import type { PlainColumns } from './detected.ts'
-import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, roundingNotes, sortCodes, unusedOrder } from './table-feature.ts'
+import { missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
+import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
 import type { MergedTexts } from './merged-texts.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
+import { hasGrades, tableDataset, type TableFindings } from './table-dataset.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
 const sortedRows = 1000
@@ -169,66 +154,29 @@ export class Table {
     if (this.rows >= this.#judgedRows) this.#judgeTexts()
   }
 
-  /** Returns the dataset, with its categories numbered in sorted order. */
-  finish(assumed: readonly Assumption[]): Dataset {
-    const { path, names, amounts, dates, point } = this.#columns
-    const options = this.#options
-    const facts = this.#features.map((feature) => factsOf(feature, this.#columns, options))
-    const features = this.#values.finish([this.width], codeReplacer(facts))
-    const valueAt = valueReader(features)
-    const types = declaredTypes({ ...this.#columns, width: this.#columns.roles.length }, options)
-    const declared = this.#features.map(({ column }) => types.get(column) ?? null)
-    const isWhole = options.missing !== 'drop' && this.#unlabelledCount === 0
-    const ids = this.#features.filter(({ column, isClosed }, i) => {
-      // If every category comes from a row, their number shows whether the rows differ.
-      if (facts[i].words && isWhole && !isClosed) return !declared[i] && this.rows >= fewRows && facts[i].words.length === this.rows
-      return !declared[i] && isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i))
-    })
-    const textColumns = this.#features.flatMap(({ column }, i) => (facts[i].words ? column : []))
-    const markers = this.#strays.texts
-    const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
-    const labelled = this.label.rows > 0 ? this.label.finish(areGrades) : undefined
-    const notes = [
-      ...assumed,
-      ...this.#unlabelled(labelled?.classes),
-      ...alikeClasses(labelled?.classes).map((text): Assumption => ({ kind: 'numbers', column: this.labelColumn, text })),
-      ...this.#strays.notes(this.#columns, textColumns),
-      ...(this.merged?.notes ?? []),
-      ...facts.flatMap((each) => each.notes),
-      ...unusedOrder(options, [...facts.map(({ date }) => date), dates.get(this.labelColumn)]),
-      ...ids.map(({ column }) => idNote(names, column)),
-      ...roundingNotes(this.#features, this.#columns),
-    ]
-    const dataset = makeDataset({
-      name: options.name ?? basename(path),
-      features,
-      target: labelled?.target,
-      targetName: labelled && names?.[this.labelColumn],
-      classes: labelled?.classes,
-      featureNames: names && this.#features.map(({ column }, at) => names[column] ?? `x${at}`),
-      columnNumbers: names ? undefined : this.#features.map(({ column }) => column),
-      categories: ifAny(facts.map(({ words }) => words ?? null)),
-      dates: ifAny(facts.map(({ date }) => date ?? null)),
-      amounts: ifAny(this.#features.map(({ column }) => amounts.has(column))),
-      declared: ifAny(declared),
-      missingTexts: markers.length > 0 ? [...new Set([...this.#missing, ...markers])] : options.missingValues,
-      decimal: point === ',' ? point : undefined,
-      missingValues: this.#missingCount > 0 ? this.#missingCount : undefined,
-      normalize: options.normalize,
-      assumed: notes.length > 0 ? notes.map((note) => ({ ...note, text: shownText(note.text) })) : undefined,
-    })
-    return options.missing === 'mean' && this.#missingCount > 0 ? imputeMean(dataset) : dataset
+  /** The facts about the rows so far. */
+  get findings(): TableFindings {
+    const counts = { missingCount: this.#missingCount, unlabelledCount: this.#unlabelledCount }
+    return {
+      ...counts,
+      columns: this.#columns,
+      options: this.#options,
+      features: this.#features,
+      strays: this.#strays,
+      merged: this.merged,
+    }
   }
 
-  /** The final column types, as plain data. @param dataset - The result of `finish` */
-  settle(dataset: Dataset): PlainColumns {
-    const { names, point, amounts, percents, strays, literals, dtype } = this.#columns
-    const dates = new Map(this.#columns.dates)
-    for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i].column, order)
-    const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
-    const lenient = this.#strays.texts.length > 0 && { strays: [...strays] }
-    const rare = { ...lenient, ...(literals.size > 0 && { literals: [...literals] }), ...(dtype && { dtype }) }
-    return { ...rare, names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
+  /** Returns the dataset, with its categories numbered in sorted order. */
+  finish(assumed: readonly Assumption[]): Dataset {
+    const facts = this.#features.map((feature) => factsOf(feature, this.#columns, this.#options))
+    const labelled = this.label.rows > 0 ? this.label.finish(hasGrades(this.#columns)) : undefined
+    return tableDataset(this.findings, { facts, features: this.finishFeatures(facts), ...labelled }, assumed)
+  }
+
+  /** Returns the features, with the given numbers in place of their codes. */
+  finishFeatures(facts: Parameters<typeof codeReplacer>[0]): Dataset['features'] {
+    return this.#values.finish([this.width], codeReplacer(facts))
   }
 
   /** Timestamps and ids have too many distinct texts to keep. So timestamps are stored as numbers from now on, and ids are rejected. */
@@ -238,7 +186,7 @@ export class Table {
       if (!this.#columns.perhapsDates.has(feature.column) || (feature.codes?.size ?? 0) < manyTexts / 2) continue
       const facts = factsOf(feature, this.#columns, this.#options)
       if (!facts.date) continue
-      feature.settled = { ...facts, codedRows: this.rows }
+      feature.settled = { ...facts, codedRows: this.rows, texts: feature.codes!.texts }
       feature.codes = undefined
       this.#columns = { ...this.#columns, dates: new Map(this.#columns.dates).set(feature.column, facts.date) }
       this.forgetTexts()
@@ -362,21 +310,6 @@ export class Table {
     const way = isMissing ? "unlabelled: 'drop' leaves out rows without a target" : 'fix the line'
     const mend = `${way}, target names another column`
     throw this.#fault(lineOf(record), `${this.#nameOf(this.labelColumn)} cannot be used as the target`, expected, got, mend)
-  }
-
-  /** A note about dropped rows. @throws {DataError} if the rows were kept, but the target has no classes */
-  #unlabelled(classes: readonly string[] | undefined): Assumption[] {
-    const count = this.#unlabelledCount
-    const areKept = this.#options.unlabelled === 'keep'
-    if (count === 0 || (areKept && classes)) return []
-    if (areKept) {
-      const what = `${this.#nameOf(this.labelColumn)} has unlabelled rows`
-      const mend = "task: 'classification' reads the numbers as classes"
-      throw faultAt({ area: this.#columns.area, path: this.#path }, what, 'classes in the other rows', 'regression values', mend)
-    }
-    const rows = count === 1 ? '1 row was' : `${count.toLocaleString('en')} rows were`
-    const text = `${rows} left out: the target, ${this.#nameOf(this.labelColumn)}, has no value there`
-    return [{ kind: 'unlabelled', column: this.labelColumn, text }]
   }
 
   #nameOf(column: number): string {

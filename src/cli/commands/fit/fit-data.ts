@@ -41,7 +41,15 @@ export async function loadForFit(
     listed ??
     (await readFeatures(
       from,
-      { ...('nothing' in classes && { target: 'none' }), ...settings, unlabelled, fixesColumns, isUntyped, isLegacy: isLegacyFit(resume) },
+      {
+        ...('nothing' in classes && { target: 'none' }),
+        ...settings,
+        unlabelled,
+        fixesColumns,
+        isUntyped,
+        isLegacy: isLegacyFit(resume),
+        readBy: settings,
+      },
       output,
       check,
     ))

@@ -30,6 +30,9 @@ export interface OpenSplit extends FileSplit {
   isMiscut: boolean
 }
 
+/** Whether a reader can read a split. */
+export const hasSplits = (reader: string): boolean => ['csv', 'tsv', 'json', 'parquet'].includes(reader)
+
 /** The piece that a split has of a file. Undefined if the whole file is read. */
 export const pieceOf = (split: FileSplit | undefined): FilePiece | undefined => split?.pieces.slice(0, 1).find(({ shares }) => shares > 1)
 

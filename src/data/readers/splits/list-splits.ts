@@ -7,7 +7,7 @@ import { csvLayout } from '../csv-records.ts'
 import { findReader } from '../find-reader.ts'
 import { startsWithRecord } from '../json.ts'
 import { parquetSize } from '../parquet.ts'
-import type { FilePiece, FileSplit } from './file-split.ts'
+import { type FilePiece, type FileSplit, hasSplits } from './file-split.ts'
 import { canBeCut } from './text-piece.ts'
 
 interface SplitSize {
@@ -29,9 +29,6 @@ export async function listSplits(path: string, options: CsvOptions = {}, size: S
   const layout = await csvLayout(path, files, id === 'tsv' ? { delimiter: '\t', ...options } : options)
   return splits?.map((split) => ({ ...split, layout }))
 }
-
-/** Whether a reader can read a split. */
-export const hasSplits = (reader: string): boolean => ['csv', 'tsv', 'json', 'parquet'].includes(reader)
 
 /** Like {@link listSplits}, without the layout. It opens only the largest file, which represents the others. */
 export async function splitFiles(

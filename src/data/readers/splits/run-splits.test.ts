@@ -1,15 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { readFile } from '../read-file.ts'
 import type { FileSplit } from './file-split.ts'
 import { listSplits } from './list-splits.ts'
 import { readSplit, runSplits } from './run-splits.ts'
+import { tempFolder } from '../../../../tests/temp-folder.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-splits-'))
-afterAll(() => rmSync(folder, { recursive: true }))
-
+const folder = tempFolder('splits')
 const numbers = Array.from({ length: 2000 }, (_, row) => row)
 
 async function readBySplits(field: (row: number) => string) {

@@ -1,5 +1,5 @@
 /** Workers read splits without knowing the rows before them. The driver accepts their results in order, and has a split read again if needed. */
-import { DataError } from '../../../base/errors.ts'
+import { DataError, ShapeError } from '../../../base/errors.ts'
 import { useFiles } from '../../files/file-refs.ts'
 import type { ReadContext } from '../../read-context.ts'
 import type { FileSplit, OpenSplit } from './file-split.ts'
@@ -31,7 +31,7 @@ function withNames(error: DataError, { pieces }: FileSplit): DataError {
 }
 
 /** How the splits so far affect the next ones. */
-interface Steering<Item, Value> {
+export interface Steering<Item, Value> {
   /** Adds what the splits before this one have shown. Only the first split of each batch gets it. */
   exact?(split: Item): Item
   /** Whether a value that was read without `exact` is valid (default: true). */
@@ -48,7 +48,7 @@ interface Steering<Item, Value> {
 export async function* runSplits<Item extends FileSplit, Value>(
   run: (batch: readonly Item[]) => AsyncIterable<SplitOutcome<Value>>,
   splits: readonly Item[],
-  steering: Steering<Item, Value> = {},
+  steering: Steering<Item, NoInfer<Value>> = {},
 ): AsyncGenerator<{ readonly split: Item & { readonly line: number }; readonly value: Value }> {
   const rest = [...splits]
   let line = 1
@@ -67,7 +67,7 @@ export async function* runSplits<Item extends FileSplit, Value>(
         if (value !== undefined) yield { split, value }
       }
     } catch (error) {
-      if (done === 0 || !(error instanceof DataError)) throw error
+      if (done === 0 || !(error instanceof DataError || error instanceof ShapeError)) throw error
     }
     isRepeated = done < batch.length
   }

@@ -1,0 +1,143 @@
+import type { Dataset } from '../../dataset.ts'
+import type { DateOrder } from '../../dates/date-order.ts'
+import type { KeptSplit } from '../../splits/kept-split.ts'
+import { keptTensor } from '../../splits/kept-tensor.ts'
+import type { Categories } from '../categories.ts'
+import type { LabelColumn } from '../label-column.ts'
+import { joinNotes, type LineNotes, listNotes } from '../line-notes.ts'
+import { MergedTexts } from '../merged-texts.ts'
+import { hasGrades, tableDataset, type TableFindings } from '../table-dataset.ts'
+import { CategoryLimit, factsOf, type FeatureFacts, manyTexts } from '../table-feature.ts'
+import { Table } from '../table.ts'
+import type { FileSplit } from './file-split.ts'
+import type { TablePlan } from './table-plan.ts'
+import type { SplitSummary, TableItem } from './table-split.ts'
+
+/** Thrown if the splits were read in ways that do not fit together. With `task`, they will fit after another reading. */
+export class Mismatch extends Error {
+  readonly task: 'classification' | 'regression' | undefined
+
+  constructor(reason: string, task?: Mismatch['task']) {
+    super(reason)
+    this.task = task
+  }
+}
+
+/** A split after its summary has been merged. */
+export interface MergedSplit {
+  kept: KeptSplit
+  readonly item: TableItem
+  /** By feature: the place of each of its codes among the merged texts. */
+  readonly places: Map<number, Int32Array>
+  /** By feature: the order in which it has converted dates. */
+  readonly orders: Map<number, DateOrder>
+  /** The place of each code of its target among the merged labels. */
+  readonly labels: Int32Array
+}
+
+/** Merges the summaries of consecutive splits to the findings that one reader of all rows would have. */
+export class MergedTable {
+  readonly findings: TableFindings
+  /** It has one row for each different text of the target. */
+  readonly label: LabelColumn
+  readonly splits: MergedSplit[] = []
+  rows = 0
+  skipped = 0
+  readonly #plan: TablePlan
+  readonly #limit: CategoryLimit
+  readonly #labelPlaces = new Map<string, number>()
+  #notes: LineNotes
+
+  constructor(plan: TablePlan) {
+    const { columns, options, encoding } = plan
+    const { findings, label } = new Table(columns, options, String)
+    this.findings = { ...findings, merged: new MergedTexts(columns, String) }
+    this.label = label
+    this.#plan = plan
+    this.#limit = new CategoryLimit(findings.features, columns, options)
+    this.#notes = { encoding }
+  }
+
+  /** @param split - Has the true line @throws {Mismatch} */
+  add(split: FileSplit, kept: KeptSplit, summary: SplitSummary): void {
+    const { findings } = this
+    const own: MergedSplit = { kept, item: summary.item, places: new Map(), orders: new Map(), labels: this.#addLabels(summary) }
+    for (const [at, { texts, order }] of summary.features) {
+      const places = this.#addTexts(findings.features[at].codes!, texts)
+      if (order) own.orders.set(at, order)
+      else own.places.set(at, places)
+    }
+    for (const at of summary.rounded) findings.features[at].isRounded = true
+    this.#addNotes(split, summary)
+    findings.missingCount += summary.missingCount
+    findings.unlabelledCount += summary.unlabelledCount
+    this.rows += summary.rows
+    this.skipped += summary.skipped
+    if (summary.rows > 0) this.splits.push(own)
+    if (this.rows >= manyTexts) this.#limit.forecast(this.rows, this.#plan.rows)
+  }
+
+  /** Decides the categories and the orders of dates. */
+  facts(): FeatureFacts[] {
+    const { features, columns, options } = this.findings
+    return features.map((feature) => factsOf(feature, columns, options))
+  }
+
+  finish(facts: readonly FeatureFacts[]): Dataset {
+    const { columns, options } = this.findings
+    const kept = this.splits.map((split) => split.kept)
+    const recodings = this.splits.map(({ places }) => recoding(facts.map(({ numbers }, at) => finalCodes(places.get(at), numbers))))
+    const features = keptTensor(kept, 'features', { dtype: options.dtype!, shape: [this.rows, facts.length] }, recodings)
+    const rows = { facts, features: features as Dataset['features'], ...(columns.roles.includes('label') && this.#labelled(kept)) }
+    return tableDataset(this.findings, rows, [...this.#plan.assumed, ...listNotes(this.#notes)])
+  }
+
+  #labelled(kept: KeptSplit[]): Pick<Dataset, 'target' | 'classes'> {
+    const { target: merged, ...classes } = this.label.finish(hasGrades(this.findings.columns))
+    const recodings = this.splits.map(({ labels }) => recoding([finalCodes(labels, merged.values)]))
+    return { ...classes, target: keptTensor(kept, 'target', { dtype: merged.dtype, shape: [this.rows] }, recodings) as typeof merged }
+  }
+
+  #addTexts(codes: Categories, texts: readonly string[]): Int32Array {
+    const places = new Int32Array(texts.length)
+    for (let i = 0; i < texts.length; i++) {
+      const known = codes.get(texts[i])
+      if (known === undefined) this.#limit.add(texts[i], codes.size)
+      places[i] = known ?? codes.texts.push(texts[i]) - 1
+    }
+    return places
+  }
+
+  #addLabels({ labels, hasValues }: SplitSummary): Int32Array {
+    const { label } = this
+    if (hasValues && !label.wantsText) return new Int32Array(0)
+    for (const text of labels) {
+      if (this.#labelPlaces.has(text)) continue
+      if (label.add(text) !== undefined) throw new Mismatch('the target has too many texts', label.wantsText ? undefined : 'regression')
+      this.#labelPlaces.set(text, this.#labelPlaces.size)
+    }
+    if (hasValues && label.wantsText) throw new Mismatch('the target has words and numbers', 'classification')
+    return Int32Array.from(hasValues ? [] : labels, (text) => this.#labelPlaces.get(text)!)
+  }
+
+  #addNotes({ pieces, line = 1 }: FileSplit, { item, notes, strays, compared }: SplitSummary): void {
+    const { findings } = this
+    const shift = line - (item.line ?? 1)
+    for (const stray of strays) {
+      const path = pieces.find((piece) => piece.path === stray.path)!.name
+      findings.strays.add(findings.columns, stray.column, stray.text, { path, line: stray.line + shift })
+    }
+    for (const [column, text] of compared) findings.merged!.compare(column, text)
+    this.#notes = joinNotes(this.#notes, notes, shift)
+    if (notes.encoding && notes.encoding !== this.#notes.encoding) throw new Mismatch('it has several encodings')
+  }
+}
+
+/** The final value of each code of a split. Undefined if the codes are final already. */
+function finalCodes(places: Int32Array | undefined, numbers: ArrayLike<number> | undefined): ArrayLike<number> | undefined {
+  if (!places || !numbers || places.every((place, code) => numbers[place] === code)) return undefined
+  const values = new Float64Array(places).map((place) => numbers[place])
+  return values.every((value) => Math.fround(value) === value) ? new Float32Array(values) : values
+}
+
+const recoding = <Codes>(columns: Codes[]): Codes[] | undefined => (columns.some(Boolean) ? columns : undefined)

@@ -1,0 +1,150 @@
+/** A table that is read in splits must equal the one that a single reader gets, and fail with the same message. */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { parquetWriteBuffer } from 'hyparquet-writer'
+import { afterEach, expect, it, vi } from 'vitest'
+import { fc } from '../../../../tests/property.ts'
+import { tempFolder } from '../../../../tests/temp-folder.ts'
+import { word } from '../../../base/rng.ts'
+import type { Dataset } from '../../dataset.ts'
+import { lazyOf } from '../../disk/lazy-tensor.ts'
+import type { CsvOptions } from '../csv-options.ts'
+import { readFile as readAlone } from '../read-file.ts'
+import { readFile } from './worker-options.ts'
+
+const root = relative('.', tempFolder('on-workers'))
+afterEach(() => vi.unstubAllEnvs())
+
+type Cell = string | number | null
+type Columns = Readonly<Record<string, (row: number) => Cell>>
+
+const numRows = 3000
+const draw = (row: number, count: number): number => word(count, 0, row, 0) % count
+const iso = (row: number): string => new Date(Date.UTC(2024, 2, 1) + row * 420_000).toISOString()
+
+const features: Columns = {
+  gaps: (row) => (row % 7 === 0 ? null : draw(row, 1000) / 8),
+  sorted: (row) => `shop ${(numRows - row) >> 8}`,
+  city: (row) => ['Köln', 'Bern', null, ' Bern'][draw(row, row > 2500 ? 4 : 3)],
+  id: (row) => row + 2 ** 24 - 2900,
+  key: (row) => `k${(row * 7919) % numRows}`,
+  text: (row) => `said "${draw(row, 50)}",\nand left`,
+  marked: (row) => (row > 1500 && row % 400 === 0 ? '-' : draw(row, 90) + 0.5),
+  zip: (row) => (row === 2700 ? 'SW1A' : 10_000 + draw(row, 30)),
+  late: (row) => (row < 2200 ? null : `new ${row % 3}`),
+  flag: (row) => (row < 2000 ? ['true', 'false'] : ['TRUE', 'FALSE'])[row % 2],
+  day: (row) => `${iso(row).slice(8, 10)}/03/2024`,
+  clock: (row) => `${iso(row).slice(8, 10)}/03/2024 ${iso(row).slice(11, 16)}`,
+  stamp: (row) => iso(row).replace('Z', row < 2400 ? '+01:00' : '+02:00'),
+}
+
+const targets: Columns = {
+  lateClass: (row) => (row === numRows - 1 ? 'maybe' : ['no', 'yes'][draw(row, 2)]),
+  unlabelled: (row) => (row % 11 === 0 || (row > 1200 && row < 2100) ? null : draw(row, 3)),
+  rising: (row) => row >> 6,
+  lateNull: (row) => (row === 2600 ? 'NULL' : row / 4),
+  earlyWord: (row) => (row === 3 ? 'none' : row),
+}
+
+function csv(names: string[], rows: Cell[][], newline = '\n'): string {
+  const field = (cell: Cell): string => (/["\n]/.test(`${cell}`) ? `"${`${cell}`.replaceAll('"', '""')}"` : `${cell ?? ''}`)
+  return [names, ...rows].map((row) => row.map(field).join() + newline).join('')
+}
+
+function parquet(names: string[], rows: Cell[][], rowGroupSize: number): Uint8Array {
+  const columnData = names.map((name, at) => {
+    const isText = rows.some((row) => typeof row[at] === 'string')
+    const data = rows.map((row) => (isText && row[at] !== null ? `${row[at]}` : row[at]))
+    return { name, data, type: isText ? ('STRING' as const) : ('DOUBLE' as const) }
+  })
+  return new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize, pageSize: 1000 }))
+}
+
+const record = (names: string[], row: Cell[]) => Object.fromEntries(names.map((name, at) => [name, row[at] ?? undefined]))
+
+const formats: Readonly<Record<string, (names: string[], rows: Cell[][]) => string | Uint8Array>> = {
+  csv,
+  'excel.csv': (names, rows) => `\uFEFFA title\r\n${csv(names, rows, '\r\n')}\r\nSource: our shops\r\n`,
+  'joined.csv': (names, rows) => Buffer.from(csv(names, rows.toSpliced(-50, 0, names)), 'latin1'),
+  'csv.gz': (names, rows) => gzipSync(csv(names, rows)),
+  jsonl: (names, rows) => rows.map((row, at) => JSON.stringify(record(names, row)) + (at % 500 === 9 ? '\n\n' : '\n')).join(''),
+  parquet: (names, rows) => parquet(names, rows, numRows),
+  'groups.parquet': (names, rows) => parquet(names, rows, 170),
+}
+
+/** @param cuts - The first rows of further parts. Every second part has its columns in reverse. */
+function write(format: string, own: Columns, cuts: readonly number[] = []): string {
+  const columns = Object.entries({ x: (row: number) => Math.sin(row), ...own })
+  const folder = mkdtempSync(join(root, 'table-'))
+  const paths = [0, ...cuts].map((start, part) => {
+    const ordered = part % 2 === 1 ? columns.toReversed() : columns
+    const rows = Array.from({ length: (cuts[part] ?? numRows) - start }, (_, row) => ordered.map(([, cell]) => cell(start + row)))
+    const [path, names] = [join(folder, `year=${part}`, `part.${format}`), ordered.map(([name]) => name)]
+    mkdirSync(dirname(path))
+    writeFileSync(path, formats[format](names, rows))
+    return path
+  })
+  return cuts.length > 0 ? folder : paths[0]
+}
+
+/** The hash stands for the values. */
+const described = (table: Dataset | string) => (typeof table === 'string' ? table : { ...table, features: undefined, target: undefined })
+
+async function bothWays(path: string, options: CsvOptions) {
+  const failure = (error: Error): string => error.message
+  vi.unstubAllEnvs()
+  const alone = described(await readAlone(path, options).catch(failure))
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  const table = await readFile(path, options).catch(failure)
+  const isKept = typeof table !== 'string' && lazyOf(table.features)?.recipe?.kind === 'kept'
+  return { alone, isKept, inSplits: described(table) }
+}
+
+const usual: CsvOptions = { target: 'y', detect: 'full', unlabelled: 'drop' }
+
+it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', async (format) => {
+  const { alone, inSplits, isKept } = await bothWays(write(format, { ...features, y: targets['lateClass'] }), usual)
+  expect(inSplits).toEqual(alone)
+  expect(isKept).toBe(true)
+})
+
+it('equals the single reader for random tables and options', async () => {
+  const tables = fc.record({
+    format: fc.constantFrom(...Object.keys(formats)),
+    names: fc.shuffledSubarray(Object.keys(features), { maxLength: 3 }),
+    target: fc.constantFrom(...Object.keys(targets)),
+    cuts: fc.constantFrom<number[]>([], [1100], [300, 600, 600, 700, 2900]),
+    range: fc.constantFrom<CsvOptions>({}, {}, { rows: 1900 }, { skipRows: 1300 }, { skipRows: 5, rows: 2800 }),
+    more: fc.constantFrom<CsvOptions>({}, { missing: 'drop' }, { unlabelled: 'keep' }, { zones: 'local' }, { detect: 'basic' }),
+  })
+  const isEqual = fc.asyncProperty(tables, async ({ format, names, target, cuts, range, more }) => {
+    const path = write(format, { ...Object.fromEntries(names.map((name) => [name, features[name]])), y: targets[target] }, cuts)
+    const { alone, inSplits } = await bothWays(path, { ...usual, ...range, ...more })
+    expect(inSplits).toEqual(alone)
+  })
+  await fc.assert(isEqual, { numRuns: 20 })
+})
+
+it('takes a column from the names of folders', async () => {
+  const { alone, inSplits, isKept } = await bothWays(write('parquet', { y: targets['rising'] }, [1100, 2000]), { categorical: ['year'] })
+  expect(inSplits).toEqual(alone)
+  expect([isKept, inSplits]).toMatchObject([true, { categories: [['0', '1', '2'], null] }])
+})
+
+it.each([
+  ['csv', 5402],
+  ['jsonl', 2707],
+])('names the true line of a bad field in %s', async (format, line) => {
+  const path = write(format, { text: features['text'], size: (row) => (row === 2700 ? '12kg' : row / 2), y: targets['rising'] })
+  const { alone, inSplits } = await bothWays(path, usual)
+  expect(inSplits).toBe(alone)
+  expect(inSplits).toContain(`: ${path} line ${line}: column 2 (size) is not a number`)
+})
+
+it('says why it reads a table without workers', async () => {
+  const path = write('csv', { time: (row) => (row === 2900 ? 'week 12' : iso(row)), y: targets['rising'] })
+  const { alone, inSplits } = await bothWays(path, usual)
+  const text = 'the table was read without workers, because column 1 (time) has dates in no single, clear format'
+  expect(inSplits).toEqual({ ...(alone as object), assumed: [...(alone as Pick<Dataset, 'assumed'>).assumed!, { kind: 'rows', text }] })
+})

@@ -1,0 +1,149 @@
+/** The task that reads one split of a table. */
+import type { Dataset, Tensor } from '../../dataset.ts'
+import type { DateOrder } from '../../dates/date-order.ts'
+import { makeDataset } from '../../make-dataset.ts'
+import { flagOf } from '../../spellings.ts'
+import type { ItemTask } from '../../splits/task.ts'
+import { sorted } from '../categories.ts'
+import type { PartRows } from '../detected.ts'
+import { readerById } from '../index.ts'
+import type { LineNotes } from '../line-notes.ts'
+import type { MergedTexts } from '../merged-texts.ts'
+import { Parts } from '../parts.ts'
+import type { ReadOptions } from '../reader.ts'
+import type { Stray } from '../strays.ts'
+import type { TableFindings } from '../table-dataset.ts'
+import { type Feature, type FeatureFacts, mayBeDates } from '../table-feature.ts'
+import type { Table } from '../table.ts'
+import { type FileSplit, filesOf } from './file-split.ts'
+import { readSplit, type SplitOutcome } from './run-splits.ts'
+import { datesInOrder, decisiveDates, guessDates } from './split-dates.ts'
+import type { SplitReader, TablePlan, TypeDoubts } from './table-plan.ts'
+
+export interface TableInput {
+  readonly plan: TablePlan
+  /** The estimated number of rows in a split. */
+  readonly expectedRows: number
+  /** The strays of earlier splits. */
+  readonly strays: readonly Stray[]
+  /** The order of the dates in each feature, once all splits have been merged. */
+  readonly orders?: readonly (DateOrder | undefined)[]
+}
+
+export interface TableItem extends FileSplit {
+  /** Replaces these options of the table. */
+  readonly range?: Pick<ReadOptions, 'rows' | 'skipRows'>
+}
+
+/** One feature in one split. */
+export interface FeatureSummary {
+  /** The text of each code. */
+  readonly texts: readonly string[]
+  /** Set if the rows have days instead of codes. `texts` is then a sample. */
+  readonly order?: DateOrder
+}
+
+/** Everything that the driver needs to know about the rows of a split. */
+export interface SplitSummary extends Pick<TableFindings, 'missingCount' | 'unlabelledCount'> {
+  readonly item: TableItem
+  readonly rows: number
+  readonly skipped: number
+  readonly counts: readonly PartRows[]
+  /** By the position of the feature. Numbers and given categories are left out. */
+  readonly features: ReadonlyMap<number, FeatureSummary>
+  readonly rounded: readonly number[]
+  /** The texts of the target, in order of appearance. If it has values, these are the texts that showed it. */
+  readonly labels: readonly string[]
+  readonly hasValues: boolean
+  readonly strays: readonly Stray[]
+  readonly compared: MergedTexts['compared']
+  readonly notes: LineNotes
+  readonly doubts: TypeDoubts
+}
+
+interface SplitRows {
+  readonly features: Tensor
+  readonly target?: Tensor
+  readonly summary: SplitOutcome<SplitSummary>
+}
+
+/** Up to this number, a worker sorts its categories. Most splits then have the final codes. */
+const mostSorted = 2 ** 16
+
+export const tableSplit: ItemTask<TableInput, TableItem, SplitRows> = {
+  module: import.meta.url,
+  name: 'tableSplit',
+  start: (input) => async (item) => {
+    const { columns, options, layout } = input.plan
+    const { rows: _, skipRows: __, ...ofAll } = options
+    const parts = new Parts(filesOf(item)!)
+    const reader = new SummarisingReader(input, item, parts)
+    parts.split = reader
+    const { value, ...ending } = await readSplit({ ...item, layout }, (context) =>
+      readerById(item.reader)!.read(columns.path, { ...ofAll, ...item.range }, context, parts),
+    )
+    const features = value?.features ?? { dtype: 'float32', shape: [0, 1], values: new Float32Array(0) }
+    return { features, ...(value?.target && { target: value.target }), summary: { ...ending, value: reader.summary } }
+  },
+}
+
+class SummarisingReader implements SplitReader {
+  readonly plan: TablePlan
+  readonly expectedRows: number
+  readonly startsFile: boolean
+  summary: SplitSummary | undefined
+  readonly #input: TableInput
+  readonly #item: TableItem
+  readonly #parts: Parts
+
+  constructor(input: TableInput, item: TableItem, parts: Parts) {
+    this.plan = input.plan
+    this.expectedRows = input.expectedRows
+    this.startsFile = item.pieces[0].start === 0
+    this.#input = input
+    this.#item = item
+    this.#parts = parts
+  }
+
+  begin({ findings: { strays, columns } }: Table): void {
+    for (const stray of this.#input.strays) strays.add(columns, stray.column, stray.text, stray)
+  }
+
+  finish(table: Table, notes: LineNotes): Dataset {
+    const { findings, rows, label } = table
+    const { features, strays, merged, missingCount, unlabelledCount } = findings
+    const { counts, skipped, doubts } = this.#parts
+    const coded = features.map((feature, at) => codesOf(feature, table, this.#input.orders?.[at]))
+    const { target, texts: labels } = label.finishPart()
+    this.summary = {
+      ...{ item: this.#item, rows, skipped, counts, missingCount, unlabelledCount, labels, notes, doubts },
+      features: new Map(coded.flatMap(({ summary }, at) => (summary ? [[at, summary]] : []))),
+      rounded: features.flatMap(({ isRounded }, at) => (isRounded ? at : [])),
+      hasValues: !label.wantsText,
+      strays: strays.firsts.slice(this.#input.strays.length),
+      compared: merged?.compared ?? [],
+    }
+    return makeDataset({ name: 'split', features: table.finishFeatures(coded), target: table.labelColumn < 0 ? undefined : target })
+  }
+}
+
+type Codes = Pick<FeatureFacts, 'numbers' | 'codedRows'> & { readonly summary?: FeatureSummary }
+
+function codesOf({ column, codes, isClosed, settled }: Feature, table: Table, order: DateOrder | undefined): Codes {
+  if (settled) {
+    const dates = { order: settled.date!, days: settled.numbers! }
+    return { ...settled, summary: { order: dates.order, texts: decisiveDates(settled.texts, dates) } }
+  }
+  if (!codes || isClosed) return {}
+  const { texts } = codes
+  const { columns, options } = table.findings
+  if (mayBeDates(column, columns, options)) {
+    if (texts.length < Math.min(2 ** 13, 100 + table.rows / 2)) return { summary: { texts } }
+    const dates = order ? datesInOrder(texts, order) : guessDates(texts, options, columns.names?.[column])
+    return dates ? { numbers: dates.days, summary: { order: dates.order, texts: decisiveDates(texts, dates) } } : { summary: { texts } }
+  }
+  // The first spelling of a boolean becomes its name.
+  if (texts.length > mostSorted || texts.every((text) => flagOf(text) !== undefined)) return { summary: { texts } }
+  const { words, numbers } = sorted(texts)
+  return { numbers, summary: { texts: words } }
+}
