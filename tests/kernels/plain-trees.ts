@@ -69,3 +69,16 @@ function eachRow({ rows, weights }: Scored, lossOf: (row: number, weight: number
   for (let row = 0; row < rows; row++) loss += Math.round(lossOf(row, weights?.[row] ?? 1))
   return loss
 }
+
+/** The plain version of the kernels in partition-rows.ts. */
+export function plainPartition(rows: readonly number[], goesLeft: (row: number) => boolean): { numLeft: number; rows: number[] } {
+  const left = rows.filter(goesLeft)
+  return { numLeft: left.length, rows: [...left, ...rows.filter((row) => !goesLeft(row))] }
+}
+
+/** The plain version of `codeColumn`, for a column whose distinct values all get a code. */
+export function plainCodes(x: Float32Array): { values: Float32Array; codes: Uint16Array } {
+  const values = Float32Array.from(new Set(x.filter((value) => !Number.isNaN(value)))).sort()
+  const places = new Map(Array.from(values, (value, code) => [value, code]))
+  return { values, codes: Uint16Array.from(x, (value) => places.get(value) ?? 4095) }
+}

@@ -23,7 +23,7 @@ export interface Codes {
 export interface Growth {
   /** The weight of each row. */
   readonly weights: F64
-  /** The numbers of the rows with a weight, which growing reorders. `spare` is a buffer of the same length. */
+  /** The numbers of the rows with a weight, which growing overwrites. `spare` is a buffer of the same length. */
   readonly order: I32
   readonly spare: I32
   /** Scratch: `records` has 2 numbers per row, `items` 3 and `links` 1. `lists` has one list per code. */

@@ -8,7 +8,7 @@ import { exportsOn } from './kernel-memory.ts'
 import type { GrowerFields } from './pair-grower.ts'
 import { type Bins, numBins } from './trees.ts'
 
-const [mostColumns, mostBytes] = [64, 2 ** 22]
+const mostColumns = 64
 const tableWords = 2 ** 15
 
 /** Joining pays only if it leaves about half of the columns. */
@@ -16,9 +16,9 @@ const jointWidth = (width: number): number => 4 * Math.ceil(width / 8)
 
 export type JointMemory = ReturnType<typeof layOutJoint>
 
-/** The arrays for the codes of bins `[rows, width]`. All are empty if the table is too wide or too large for a second copy. */
+/** The arrays for the codes of bins `[rows, width]`. All are empty if the table is too wide, or has no rows. */
 export function layOutJoint(rows: number, width: number, allocate: Allocate) {
-  const columns = width <= mostColumns && rows * width <= mostBytes && jointWidth(width) < width ? width : 0
+  const columns = width <= mostColumns && rows > 0 && jointWidth(width) < width ? width : 0
   return {
     /** `[rows, width]`, with about half as many columns as the bins. */
     codes: allocate('uint8', rows * jointWidth(columns), 'codes of joined bins'),
@@ -35,7 +35,7 @@ export function layOutJoint(rows: number, width: number, allocate: Allocate) {
 type Group = readonly { readonly column: number; readonly bins: ArrayLike<number> }[]
 
 /**
- * Returns the fields with which a grower uses codes, or none if too few columns can be joined.
+ * Returns the fields with which a grower uses codes, or none if too few columns can be joined. It needs `bins.columns`.
  * @param size - The number of rows, and the number of bins of each column that is not padding. The sums of the padding are undefined.
  */
 export function joinBins(bins: Bins, size: { readonly rows: number; readonly used: I32 }, memory: JointMemory): GrowerFields {
@@ -50,8 +50,8 @@ export function joinBins(bins: Bins, size: { readonly rows: number; readonly use
 
   /** Adds a column to a group, unless they would have too many combinations. Returns whether it did. */
   function join(column: number, at: number): boolean {
-    const from = bins.values.byteOffset + column
-    const count = wasm.joinBins(codes.byteOffset + at, width, from, bins.width, size.rows, table.byteOffset + 4 * numBins, table.byteOffset)
+    const from = bins.columns.byteOffset + (column * bins.columns.length) / bins.width
+    const count = wasm.joinBins(codes.byteOffset + at, width, from, size.rows, table.byteOffset + 4 * numBins, table.byteOffset)
     if (count === 0) return false
     const found = table.subarray(0, count)
     const before = (groups.at(at) ?? []).map((each) => ({ ...each, bins: found.map((both) => each.bins[both >> 8]) }))
@@ -70,5 +70,5 @@ export function joinBins(bins: Bins, size: { readonly rows: number; readonly use
     for (let at = 0; at < groups.length; at++)
       for (const { column, bins: ofCodes } of groups[at])
         if (code < ofCodes.length) links[count++] = 65_536 * (numBins * column + ofCodes[code]) + numBins * at + code
-  return { codes, codeWidth: width, codeSums: memory.sums, links, numLinks: count }
+  return { codes, codeWidth: width, numCodes: groups.length, codeSums: memory.sums, links, numLinks: count }
 }

@@ -29,7 +29,8 @@ const wordsOf = <const Name extends string>(first: number, lines: readonly (read
 const growerWords = wordsOf(2 * numFloats, [
   ['bins', 'width', 'columnBins', 'columnStep', 'rowStep', 'numColumns', 'numFeatures', 'used', 'kinds', 'owners', 'places', 'ranking'],
   ['directions', 'misses', 'unseen', 'cuts', 'isFloat64', 'lowest', 'highest', 'hasAllEnds', 'codes', 'codeWidth', 'codeSums', 'links'],
-  ['numLinks', 'maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'maxFailures', 'numSampled', 'sampled', 'sampledSlot', 'seed', 'tree'],
+  ['numLinks', 'numCodes'],
+  ['maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'maxFailures', 'numSampled', 'sampled', 'sampledSlot', 'seed', 'tree'],
   ['rank', 'worldSize', 'blocks', 'firstColumn', 'endColumn', 'firstSummed', 'numSummed', 'stride'],
   ['packedBytes', 'boxBytes', 'outbox', 'inbox', 'sampleBins', 'sampleRows', 'numSampleRows', 'pairs', 'rows', 'spare'],
   ['nodes', 'histograms', 'histogramBytes', 'rules', 'scratch', 'counts', 'work', 'leaves', 'jobs', 'searched', 'features', 'thresholds'],

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { fc } from '../../../tests/property.ts'
 import type { ArrayOf, DType } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
-import { plainTreeKernels as plain } from '../../../tests/kernels/plain-trees.ts'
+import { plainCodes, plainPartition, plainTreeKernels as plain } from '../../../tests/kernels/plain-trees.ts'
+import { addressesOf, exportsOn } from './kernel-memory.ts'
 import { type Bins, missingBin, numBins, type Scored, treeKernels, type Units } from './trees.ts'
 
 const arena = Segment.create(64 * 2 ** 20, 'tree kernel tests')
@@ -67,6 +68,39 @@ test('rows with the weight −0 are listed last', () => {
     }),
     { seed: 2, numRuns: 50 },
   )
+})
+
+test('a partition by a threshold, a set or a code keeps the order of the rows', () => {
+  const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
+  const listed = fc.subarray([...new Array(80).keys()])
+  fc.assert(
+    fc.property(bytes(160), bytes(32), listed, fc.nat(254), fc.nat(1), fc.constantFrom(1, 2), (bins, bits, named, limit, turn, step) => {
+      const [[column], [set], [spare]] = [both('uint8', bins), both('uint8', bits), both('int32', named)]
+      const [wasm, at, codes] = [exportsOn(column), column.byteOffset, new Uint16Array(bins.buffer)]
+      const binOf = (row: number): number => bins[row * step]
+      function check(part: (rows: number, count: number, spare: number) => number, goesLeft: (row: number) => boolean): void {
+        const [rows] = both('int32', named)
+        expect({ numLeft: part(rows.byteOffset, rows.length, spare.byteOffset), rows: [...rows] }).toEqual(plainPartition(named, goesLeft))
+      }
+      check(wasm.partitionRows.bind(null, at, step, limit, turn), (row) => (binOf(row) === missingBin ? turn === 1 : binOf(row) <= limit))
+      check(wasm.partitionBySet.bind(null, at, step, set.byteOffset), (row) => (bits[binOf(row) >> 3] & (1 << (binOf(row) % 8))) > 0)
+      check(wasm.partitionCodes.bind(null, at, codes[0], codes[40]), (row) => codes[row] <= codes[0] || codes[row] === codes[40])
+    }),
+    { seed: 5, numRuns: 60 },
+  )
+})
+
+test.each([3, 4000, 4095])('a long column of %i values and gaps gets their places as codes', (count) => {
+  const n = 20_000
+  const [x] = both(
+    'float32',
+    Array.from({ length: n }, (_, row) => (row % 101 === 0 ? Number.NaN : (((row * 11) % count) - 1) / 4)),
+  )
+  const [codes, lowest, highest, pairs, counts] = [n / 2, 4095, 4095, 4 * n, 6144].map((length) => arena.allocate('float32', length))
+  const expected = plainCodes(x)
+  expect(exportsOn(x).codeColumn(x.byteOffset, n, 4095, ...addressesOf(codes, lowest, highest, pairs, counts))).toBe(~count)
+  expect(sameBytes(codes, expected.codes)).toBe(true)
+  for (const ends of [lowest, highest]) expect(sameBytes(ends.subarray(0, count), expected.values)).toBe(true)
 })
 
 test('the bin of a value is the number of cuts below it, and missing values get the last bin', () => {

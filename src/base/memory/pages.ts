@@ -1,7 +1,9 @@
 /** Tells Linux how memory will be used. On other systems, or without koffi, these functions do nothing. */
+import type { Allocate } from './allocate.ts'
 import { koffi } from './koffi.ts'
 
 const advices = { dontNeed: 4, hugePage: 14, populate: 23 }
+const leastHugeBytes = 2 ** 22
 let madvise: ((address: number, bytes: number, advice: number) => number) | undefined
 
 function advise(array: ArrayBufferView, advice: number): void {
@@ -19,7 +21,15 @@ export const freePages = (buffer: ArrayBufferLike): void => advise(new Uint8Arra
  * all its pages in one call.
  */
 export function withHugePages<View extends ArrayBufferView>(array: View): View {
-  if (array.byteLength >= 2 ** 22) advise(array, advices.hugePage)
+  if (array.byteLength >= leastHugeBytes) advise(array, advices.hugePage)
   else if (array.byteLength >= 2 ** 18) advise(array, advices.populate)
   return array
+}
+
+/** Gives large arrays pages of 2 MiB, so that the processor translates fewer addresses when it reads scattered rows. */
+export function forScatteredReads(allocate: Allocate): Allocate {
+  return (dtype, length, label) => {
+    const array = allocate(dtype, length, label)
+    return array.byteLength >= leastHugeBytes ? withHugePages(array) : array
+  }
 }

@@ -152,6 +152,8 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly formerHashes?: readonly string[]
   /** Plain data that the driver needs to resume the run. Each checkpoint has it in its `state`. */
   readonly remembered?: Readonly<Record<string, unknown>>
+  /** Whether the limits of memory leave room for arrays that only save time. Each host also checks its own memory. */
+  readonly hasSpareMemory?: boolean
   /** The Program of a statistic system. */
   readonly program?: Program
   /** The value that roles receive as `secondsPerRow`. */

@@ -5,6 +5,7 @@ import { ConfigError } from '../../base/errors.ts'
 import type { ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../base/kernels/load.ts'
 import type { Handle } from '../../base/memory/handle.ts'
+import { machineMemory } from '../../base/memory/machine.ts'
 import { Region } from '../../base/memory/region.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import { rng, word } from '../../base/rng.ts'
@@ -17,7 +18,7 @@ import { rowReader } from './row-stream.ts'
 import { RoleSaver } from './role-saver.ts'
 import { type Outcome, type Place, type Role, type RoleCode, type RoleShape, type Site, waitFor } from './role.ts'
 import { largestBlock, type RowBlock } from '../rows/row-plan.ts'
-import type { NeededRows, ProcessNeeds } from '../rows/row-layout.ts'
+import { layOutProcess, type NeededRows, type ProcessNeeds } from '../rows/row-layout.ts'
 import { noSplits, readsOnDemand, splitReader } from '../rows/split-reader.ts'
 import { noMessages, siteMessages } from './site-messages.ts'
 import { siteProgress } from './site-progress.ts'
@@ -25,6 +26,9 @@ import { siteSums, stagingBytes } from './site-sums.ts'
 
 /** The random streams that seed the generators of each step, and those of a replacement. */
 const [stepStream, lifeStream] = [999, 998]
+
+/** With arrays that only save time, a job may take this share of the free memory of a host. */
+const spareShare = 0.7
 
 /** The memory that one process needs for a job. */
 export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): ProcessNeeds {
@@ -37,6 +41,20 @@ export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'wo
   const stagingBytes = process.ranks.map(() => layOutBytes)
   const keepsNumbers = code.takesPasses === undefined && job.rows.generator === undefined && !readsOnDemand(job)
   return { what: job.rows.name, sets, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers }
+}
+
+/** Like {@link roleNeeds}, but without the arrays that only save time if this host has too little memory for them. */
+export function needsOnHost(job: RoleJob, process: ProcessInfo, code: RoleCode): ProcessNeeds {
+  const needs = roleNeeds(job, process, code)
+  if (!job.hasSpareMemory) return needs
+  const hostBytes = (layOutProcess(needs).usedBytes * process.ranksOnHost) / process.ranks.length
+  return hostBytes <= spareShare * machineMemory().freeBytes ? needs : roleNeeds({ ...job, hasSpareMemory: false }, process, code)
+}
+
+/** The shape for which {@link needsOnHost} has reserved these bytes. */
+function shapeWithin(bytes: number, shape: RoleShape, code: RoleCode): RoleShape {
+  const isReduced = shape.hasSpareMemory && countBytes((allocate) => code.layOut?.(shape, allocate)) > bytes
+  return isReduced ? { ...shape, hasSpareMemory: false } : shape
 }
 
 /** The rows that a process loads: one set `own` for all its ranks, or one set `own RANK` for each rank's columns. */
@@ -55,8 +73,8 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
   const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown; [columns: `own ${number}`]: unknown }>
   const segment = rank.segments.data as Segment
   const data = attachRows(info.held[`own ${rank.rank}`] ?? info.held.own, segment, rank.rank)
-  const shape = shapeOf(job, worldSize)
   const { byteOffset, length } = info.staging[rank.rank] as Handle
+  const shape = shapeWithin(length, shapeOf(job, worldSize), code)
   if (rank.life > 0) new Uint8Array(segment.buffer, byteOffset, length).fill(0)
   const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
   const { outbox, staging, requests, summed } = layOutBuffers(code, shape, (...of) => rank.allocate(...of))
@@ -169,7 +187,7 @@ function roleNamed({ roles }: RoleCode, name: string): Role {
 }
 
 /** The sizes of a job, which are known before its rows are loaded. */
-export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'input'>, worldSize: number): RoleShape {
+export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'input' | 'hasSpareMemory'>, worldSize: number): RoleShape {
   const { rows: plan, maxSteps, input } = job
   const { rows, width, classes = [], entries, featureDtype } = plan
   return {
@@ -185,6 +203,7 @@ export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'in
     isSparse: entries !== undefined,
     featureDtype,
     windowRows: plan.windowRows,
+    ...(job.hasSpareMemory && { hasSpareMemory: true }),
     ...(plan.owners && { owners: plan.owners }),
   }
 }

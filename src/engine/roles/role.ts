@@ -55,6 +55,8 @@ export interface RoleShape<O extends Options = Options, Input = object> {
   readonly ownRows: number
   /** For training in passes: the maximum number of rows in memory. */
   readonly windowRows?: number | undefined
+  /** Whether `layOut` may add arrays that only save time. It is false if they do not fit, so it may differ between processes. */
+  readonly hasSpareMemory?: boolean
   /** Whether the rows are stored in `data.sparse`. */
   readonly isSparse: boolean
   /** The element type of the stored features. */

@@ -80,7 +80,9 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const { freeBytes } = memoryFor(loaded.workerBytes / safeShare)
   const driverBytes = process.memoryUsage.rss()
   const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
-  const fitsWell = loaded.segmentBytes <= maximumSegmentBytes && driverBytes + loaded.workerBytes <= safeShare * limitBytes
+  const isSafe = ({ segmentBytes, workerBytes }: Usage, mostBytes = limitBytes): boolean =>
+    segmentBytes <= maximumSegmentBytes && driverBytes + workerBytes <= safeShare * mostBytes
+  const fitsWell = isSafe(loaded)
   const passes = fitsWell && !prefersPasses ? undefined : inPasses(question)
   if (spread.passes && !passes)
     throw new ConfigError(`passes: ${nameOf(question)} cannot train in passes — expected dense rows, and ${ableModels} (leave out passes)`)
@@ -95,9 +97,12 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const broken = limits.find(({ mostBytes, needOf }) => needOf(usage) > mostBytes)
   if (broken) throw tooLarge({ ...question, job: chosen }, broken, limits)
   if (spread.isLocal && usage.diskBytes > 0) requireScratch(usage.diskBytes, nameOf(question))
+  const faster = { ...chosen, hasSpareMemory: true }
+  const ofFaster = job.kind === 'roles' ? usageOf(question, faster) : usage
+  const isFaster = ofFaster.dataBytes > usage.dataBytes && isSafe(ofFaster, spread.isLocal ? limitBytes : (spread.memory ?? Infinity))
   return {
-    job: chosen,
-    memoryBytes: Math.round(driverBytes + usage.workerBytes),
+    job: isFaster ? faster : chosen,
+    memoryBytes: Math.round(driverBytes + (isFaster ? ofFaster : usage).workerBytes),
     rowBytes: Math.round(usageOf(question, scaled(chosen, 2)).dataBytes - usage.dataBytes),
     ...(chosen !== job && !fitsWell && { inMemoryBytes: Math.round(driverBytes + loaded.workerBytes) }),
     requireRoom: (factor) => void planMemory({ ...question, job: scaled(job, factor) }),

@@ -10,7 +10,7 @@ import { type AnySystem, isSystem } from '../../systems/define.ts'
 import { statisticRole } from '../../systems/statistic-role.ts'
 import type { RoleJob, TrainJob } from '../../engine/job/job.ts'
 import { type RoleCode, waitFor } from '../../engine/roles/role.ts'
-import { roleNeeds, runRoles } from '../../engine/roles/role-rank.ts'
+import { needsOnHost, runRoles } from '../../engine/roles/role-rank.ts'
 import { rescueRoles } from '../../engine/roles/role-saver.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { saveFromMemory } from '../../engine/trainer/post-mortem.ts'
@@ -26,7 +26,7 @@ export const rankModule: RankModule<LaunchedJob, RankResult> = {
   async prepare(job, process) {
     if (job.attempt) cleanHost(job.attempt)
     if (job.kind === 'train') return await prepareTraining(job, process)
-    return await placeRows(roleNeeds(job, process, await findRoles(job)), process)
+    return await placeRows(needsOnHost(job, process, await findRoles(job)), process)
   },
   *run(rank): RankTask<RankResult> {
     using _ = useFolders(rank.job, rank.job.attempt?.isLocal ? undefined : askBlocking, rank.emit)

@@ -44,3 +44,16 @@ export function swap<T>(array: usize, i: usize, j: usize): void {
   store<T>(array + i * sizeof<T>(), load<T>(array + j * sizeof<T>()))
   store<T>(array + j * sizeof<T>(), held)
 }
+
+/** The bits of a byte; 15 in each byte. V8 would build constant vectors anew at each use. */
+const setTables = memory.data<u64>([0x8040201008040201, 0x8040201008040201, 0x0f0f0f0f0f0f0f0f, 0x0f0f0f0f0f0f0f0f], 16)
+
+/** `hasBit` for 16 bytes, as a mask. The set has 256 bits, in two halves. */
+@inline
+export function areInSet(bytes: v128, low: v128, high: v128): v128 {
+  const fifteen = v128.load(setTables, 16)
+  const places = v128.and(i16x8.shr_u(bytes, 3), fifteen)
+  const found = v128.bitselect(i8x16.swizzle(high, places), i8x16.swizzle(low, places), i8x16.lt_s(bytes, i8x16.splat(0)))
+  const bits = i8x16.swizzle(v128.load(setTables), v128.and(bytes, fifteen))
+  return i8x16.eq(v128.and(found, bits), bits)
+}

@@ -3,7 +3,7 @@
 // only if there are more rows than codes.
 
 import { classes, codes, items, links, lists, missing, numCodes, order, records, rowsOfColumn, spare } from './growth'
-import { count } from './impurity'
+import { blockBytes, count } from './impurity'
 /** Writes one row as an item. */
 @inline
 function put(item: usize, code: i32, i: usize): void {
@@ -21,6 +21,9 @@ function put(item: usize, code: i32, i: usize): void {
 export function arrange(feature: i32, start: i32): usize {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
   const rows = order + ((start as usize) << 2)
+  const kinds = max(classes, 1) as usize
+  const cells = (load<i32>(numCodes + ((feature as usize) << 2)) as usize) + 1
+  if (count > 32 && cells * kinds * 2 <= (count as usize)) return isConstant(column, rows) ? 0 : tally(column, rows, cells, kinds)
   const first = load<u16>(column + ((load<u32>(rows) as usize) << 1)) as i32
   let differs = 0
   for (let i: usize = 0; i < (count as usize); i++) {
@@ -30,9 +33,6 @@ export function arrange(feature: i32, start: i32): usize {
   }
   if (differs == 0) return 0
   if (count <= 32) return rank()
-  const kinds = max(classes, 1) as usize
-  const cells = (load<i32>(numCodes + ((feature as usize) << 2)) as usize) + 1
-  if (cells * kinds * 2 <= (count as usize)) return tally(cells, kinds)
   let words: u64 = 0
   const bits = lists + 16384
   for (let i: usize = 0; i < (count as usize); i++) {
@@ -82,18 +82,47 @@ function rank(): usize {
   return items + n * 24
 }
 
+function isConstant(column: usize, rows: usize): bool {
+  const first = load<u16>(column + (load<u32>(rows) << 1))
+  for (const end = rows + (count << 2); rows < end; rows += 4) if (load<u16>(column + (load<u32>(rows) << 1)) != first) return false
+  return true
+}
+
+@inline
+function addRecord(isOfClasses: bool, cell: usize, record: usize): void {
+  store<i32>(cell, load<i32>(cell, 4) + 1, 4)
+  if (isOfClasses) store<f64>(cell, load<f64>(cell, 8) + load<f64>(record), 8)
+  else v128.store(cell, f64x2.add(v128.load(cell, 8), v128.load(record)), 8)
+}
+
+/** Adds a block of records to the histogram. Their cells are listed first, because an addition waits for the addresses of the earlier ones. */
+@inline
+function addRecords(isOfClasses: bool, column: usize, rows: usize, first: usize, end: usize, lastCode: u32, codeBytes: u32): void {
+  const histogram = items
+  let cells = links
+  for (let record = first, to = cells; record < end; record += 16, rows += 4, to += 4) {
+    const code = min<u32>(load<u16>(column + (load<u32>(rows) << 1)), lastCode)
+    store<usize>(to, histogram + code * codeBytes + (isOfClasses ? 3 * load<u32>(record, 8) : 0))
+  }
+  for (; first + 64 <= end; first += 64, cells += 16) {
+    const low = load<u64>(cells)
+    const high = load<u64>(cells, 8)
+    addRecord(isOfClasses, low as usize, first)
+    addRecord(isOfClasses, (low >> 32) as usize, first + 16)
+    addRecord(isOfClasses, high as usize, first + 32)
+    addRecord(isOfClasses, (high >> 32) as usize, first + 48)
+  }
+  for (; first < end; first += 16, cells += 4) addRecord(isOfClasses, load<usize>(cells), first)
+}
+
 /** Builds the items from a histogram, whose last cells are for missing values. */
-function tally(cells: usize, kinds: usize): usize {
+function tally(column: usize, rows: usize, cells: usize, kinds: usize): usize {
   memory.fill(items, 0, cells * kinds * 24)
   const isOfClasses = classes > 0
-  for (let i: usize = 0; i < (count as usize); i++) {
-    const code = min<usize>(load<i32>(links + (i << 2)) as usize, cells - 1)
-    const record = records + (i << 4)
-    const label = isOfClasses ? (load<u64>(record, 8) as usize) >> 3 : 0
-    const cell = items + (code * kinds + label) * 24
-    store<i32>(cell, load<i32>(cell, 4) + 1, 4)
-    store<f64>(cell, load<f64>(cell, 8) + load<f64>(record), 8)
-    if (!isOfClasses) store<f64>(cell, load<f64>(cell, 16) + load<f64>(record, 8), 16)
+  for (let first = records, end = first + (count << 4); first < end; first += blockBytes, rows += blockBytes >> 2) {
+    const stop = min(end, first + blockBytes)
+    if (isOfClasses) addRecords(true, column, rows, first, stop, (cells - 1) as u32, 24 * (kinds as u32))
+    else addRecords(false, column, rows, first, stop, (cells - 1) as u32, 24)
   }
   let item = items
   for (let code: usize = 0, cell = items; code < cells; code++) {

@@ -1,5 +1,5 @@
 // Encodes a column as 16-bit codes: the position of each value among the sorted values of the column. All values are sorted, without
-// sampling.
+// sampling. If a long column has few distinct values, only those are sorted.
 
 /** An unsigned key with the same order as the float. Missing values (NaN) are highest. */
 @inline
@@ -62,6 +62,44 @@ function sortPairs(pairs: usize, count: usize, counts: usize, bits: usize): usiz
 export function codeColumn(
   x: usize, n: i32, most: i32, codes: usize, lowest: usize, highest: usize, pairs: usize, counts: usize,
 ): i32 {
+  const distinct = pairs + 8 * numSlots
+  const numDistinct = n < leastHashedRows ? 0 : listDistinct(x, n, most, codes, pairs, distinct)
+  if (numDistinct == 0) return codeBySorting(x, n, most, codes, lowest, highest, pairs, counts)
+  const ofDistinct = distinct + (numDistinct << 2)
+  const found = codeBySorting(distinct, numDistinct, most, ofDistinct, lowest, highest, pairs, counts)
+  for (const end = codes + (n << 1); codes < end; codes += 2) store<u16>(codes, load<u16>(ofDistinct + ((load<u16>(codes) as u32) << 1)))
+  return found
+}
+
+/** In a column of this many rows, `pairs` has room for a hash table and a list of the distinct values. */
+const leastHashedRows = 20_000
+const slotBits = 15
+const numSlots = 1 << slotBits
+
+/**
+ * Lists the distinct values, and writes the place of each row's value in that list. Returns their number, or 0 if there are more than
+ * `most`. A slot of the hash table has the bits of a value, and its place plus 1.
+ */
+function listDistinct(x: usize, n: i32, most: i32, places: usize, table: usize, distinct: usize): i32 {
+  memory.fill(table, 0, 8 * numSlots)
+  let found = 0
+  for (const end = x + (n << 2); x < end; x += 4, places += 2) {
+    const bits = load<u32>(x)
+    let slot = ((bits ^ (bits >> 15)) * 0x9e3779b1) >> (32 - slotBits)
+    while (load<u32>(table + (slot << 3)) != bits && load<u32>(table + (slot << 3), 4) != 0) slot = (slot + 1) & (numSlots - 1)
+    const at = table + (slot << 3)
+    if (load<u32>(at, 4) == 0) {
+      if (found == most) return 0
+      store<u32>(distinct + (found << 2), bits)
+      store<u32>(at, bits)
+      store<u32>(at, ++found, 4)
+    }
+    store<u16>(places, load<u32>(at, 4) - 1)
+  }
+  return found
+}
+
+function codeBySorting(x: usize, n: i32, most: i32, codes: usize, lowest: usize, highest: usize, pairs: usize, counts: usize): i32 {
   const count = n as usize
   for (let i: usize = 0; i < count; i++)
     store<u64>(pairs + (i << 3), ((rising(load<f32>(x + (i << 2))) as u64) << 32) | (i as u64))

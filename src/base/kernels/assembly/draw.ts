@@ -44,27 +44,34 @@ export function drawBelow(n: i32): usize {
 }
 
 /**
- * Samples n rows with replacement, and counts them in the float64 array `times`. `sums` holds the cumulative weights, or is 0 for equal
+ * Samples at most n of n rows with replacement, and counts them in the float64 array `times`. `sums` holds the cumulative weights, or is 0 for equal
  * weights.
  */
 export function drawRows(draws: i32, n: i32, sums: usize, times: usize): void {
+  if (sums == 0) return drawEvenly(draws, n, times)
   memory.fill(times, 0, (n as usize) << 3)
   for (let i = 0; i < draws; i++) {
+    const drawn = drawUnit() * load<f64>(sums + (((n - 1) as usize) << 3))
     let row: usize = 0
-    if (sums == 0) {
-      row = drawBelow(n)
-    } else {
-      const drawn = drawUnit() * load<f64>(sums + (((n - 1) as usize) << 3))
-      let end = (n - 1) as usize
-      while (row < end) {
-        const middle = (row + end) >> 1
-        if (load<f64>(sums + (middle << 3)) > drawn) end = middle
-        else row = middle + 1
-      }
+    for (let end = (n - 1) as usize; row < end; ) {
+      const middle = (row + end) >> 1
+      if (load<f64>(sums + (middle << 3)) > drawn) end = middle
+      else row = middle + 1
     }
     const at = times + (row << 3)
     store<f64>(at, load<f64>(at) + 1)
   }
+}
+
+/** Counts in bytes at the end of `times` first, because they stay in the cache. The chance that one overflows is below 10^-490. */
+function drawEvenly(draws: i32, n: i32, times: usize): void {
+  const counts = times + 7 * n
+  memory.fill(counts, 0, n)
+  for (let i = 0; i < draws; i++) {
+    const at = counts + drawBelow(n)
+    store<u8>(at, load<u8>(at) + 1)
+  }
+  for (let row = 0; row < n; row++) store<f64>(times + (row << 3), load<u8>(counts + row) as f64)
 }
 
 /** Lists the rows with a positive weight, and returns their number. */

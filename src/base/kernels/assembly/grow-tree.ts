@@ -2,25 +2,15 @@
 
 import { branch, drawPlace } from './draw'
 import { best, bestCode, bestFeature, bestSide, bestThreshold, findSplit, idleHigh, idleLow } from './find-split'
-import { capacity, choice, classes, codes, columns, firstColumn, frontier, gains, leastDecrease, leastLeafRows, leastLeafWeight, leastRows, leaves, maxDepth, maxLeaves, missing, nodes, numCodes, order, ownColumns, rowsOfColumn, sides, spare, targets, totals, weights } from './growth'
+import { capacity, choice, classes, codes, columns, firstColumn, frontier, gains, items, leastDecrease, leastLeafRows, leastLeafWeight, leastRows, leaves, maxDepth, maxLeaves, missing, nodes, numCodes, order, ownColumns, rowsOfColumn, sides, spare, targets, totals, useTable, weights } from './growth'
 import { clear, count, isPure, look, ownWorth, sum, weight } from './impurity'
-/** Moves the rows that go left to the front, and returns their number. */
+import { enterTable, placeOfTable } from './node-table'
+import { partitionCodes } from './partition-rows'
+
+/** Moves the rows that go left to the front, and returns their end. */
 function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
-  let left = order + ((start as usize) << 2)
-  let right = spare
-  for (let at = left, stop = order + ((end as usize) << 2); at < stop; at += 4) {
-    const row = load<u32>(at)
-    const own = load<u16>(column + ((row as usize) << 1)) as i32
-    const isLeft = ((own <= code) as usize) | (((own == missing) as usize) & side)
-    // Write to both sides but advance only one, so that there is no branch to mispredict.
-    store<u32>(left, row)
-    store<u32>(right, row)
-    left += isLeft << 2
-    right += (1 - isLeft) << 2
-  }
-  memory.copy(left, spare, right - spare)
-  return ((left - order) >> 2) as i32
+  return start + (partitionCodes(column, code, side == 1 ? missing : 0, order + (start << 2), end - start, spare) as i32)
 }
 
 /** Like `part` for children that become leaves. They need only the weights of their classes, which it writes to `sides`. */
@@ -88,6 +78,62 @@ function open(start: i32, end: i32, depth: i32, slot: i32, place: u64, low: u64,
   store<u64>(at, idleHigh, 56)
 }
 
+/** Splits a node of the frontier, and opens its children. */
+function split(at: usize): void {
+  const start = load<i32>(at)
+  const end = load<i32>(at, 4)
+  const depth = load<i32>(at, 8) + 1
+  const feature = load<i32>(at, 16)
+  const place = load<u64>(at, 40)
+  const low = load<u64>(at, 48)
+  const high = load<u64>(at, 56)
+  const code = load<i32>(at, 20) & 0xffff
+  const side = load<i32>(at, 20) >> 16
+  join(load<i32>(at, 12), numInner)
+  store<f64>(nodes + ((numInner as usize) << 3), load<f64>(at, 24))
+  const gain = gains + ((feature as usize) << 3)
+  store<f64>(gain, load<f64>(gain) + load<f64>(at, 32))
+  const middle = classes > 0 && depth >= maxDepth ? weighSides(feature, code, side, start, end) : part(feature, code, side, start, end)
+  // If no row of this node has a missing value, later missing values go to the larger side.
+  const isMissedLeft = side == 1 || (middle - start > end - middle && !misses(feature, start, end))
+  store<i32>(nodes + (capacity << 3) + ((numInner as usize) << 2), isMissedLeft ? ~feature : feature)
+  const slot = 2 * numInner++
+  numOpen--
+  memory.copy(at, frontier + ((numOpen as usize) << 6), 64)
+  // Split the smaller side first, so that few nodes are open at a time.
+  if (middle - start > end - middle) {
+    open(start, middle, depth, slot, branch(place, 0), low, high)
+    open(middle, end, depth, slot + 1, branch(place, 1), low, high)
+  } else {
+    open(middle, end, depth, slot + 1, branch(place, 1), low, high)
+    open(start, middle, depth, slot, branch(place, 0), low, high)
+  }
+}
+
+@inline
+function lastOpen(): usize {
+  return frontier + (((numOpen - 1) as usize) << 6)
+}
+
+/** Splits the last open node until `numKept` nodes are open. `items` is free up to `freeEnd`. */
+function splitDepthFirst(numKept: i32, freeEnd: usize): void {
+  const ownRows = rowsOfColumn
+  const ownCodes = codes
+  const ownWeights = weights
+  const ownTargets = targets
+  while (numOpen > numKept) {
+    const at = lastOpen()
+    const count = load<i32>(at, 4) - load<i32>(at)
+    const table = placeOfTable(count, load<i32>(at, 8), freeEnd)
+    if (table == 0) split(at)
+    else {
+      enterTable(load<i32>(at), count, table)
+      splitDepthFirst(numOpen - 1, table)
+      useTable(ownRows, ownCodes, ownWeights, ownTargets)
+    }
+  }
+}
+
 /**
  * Grows a tree on the first `rows` rows of `order`: depth first if `maxLeaves` is 0 (no limit), and otherwise best first. Returns the
  * number of inner nodes. `nodes` holds their thresholds, features (~f if missing values go left) and children, each in a block of
@@ -100,39 +146,11 @@ export function growTree(rows: i32): i32 {
   for (let k = 0; k < ownColumns; k++) store<i32>(choice + ((k as usize) << 2), firstColumn + k)
   memory.fill(gains, 0, (columns as usize) << 3)
   open(0, rows, 0, -1, drawPlace(), 0, 0)
-  while (numOpen > 0 && (maxLeaves == 0 || numLeaves + numOpen < maxLeaves)) {
-    let at = frontier + (((numOpen - 1) as usize) << 6)
-    if (maxLeaves > 0) {
-      for (let other = frontier, end = at; other < end; other += 64) if (load<f64>(other, 32) > load<f64>(at, 32)) at = other
-    }
-    const start = load<i32>(at)
-    const end = load<i32>(at, 4)
-    const depth = load<i32>(at, 8) + 1
-    const feature = load<i32>(at, 16)
-    const place = load<u64>(at, 40)
-    const low = load<u64>(at, 48)
-    const high = load<u64>(at, 56)
-    const code = load<i32>(at, 20) & 0xffff
-    const side = load<i32>(at, 20) >> 16
-    join(load<i32>(at, 12), numInner)
-    store<f64>(nodes + ((numInner as usize) << 3), load<f64>(at, 24))
-    const gain = gains + ((feature as usize) << 3)
-    store<f64>(gain, load<f64>(gain) + load<f64>(at, 32))
-    const middle = classes > 0 && depth >= maxDepth ? weighSides(feature, code, side, start, end) : part(feature, code, side, start, end)
-    // If no row of this node has a missing value, later missing values go to the larger side.
-    const isMissedLeft = side == 1 || (middle - start > end - middle && !misses(feature, start, end))
-    store<i32>(nodes + (capacity << 3) + ((numInner as usize) << 2), isMissedLeft ? ~feature : feature)
-    const slot = 2 * numInner++
-    numOpen--
-    memory.copy(at, frontier + ((numOpen as usize) << 6), 64)
-    // Split the smaller side first, so that few nodes are open at a time.
-    if (middle - start > end - middle) {
-      open(start, middle, depth, slot, branch(place, 0), low, high)
-      open(middle, end, depth, slot + 1, branch(place, 1), low, high)
-    } else {
-      open(middle, end, depth, slot + 1, branch(place, 1), low, high)
-      open(start, middle, depth, slot, branch(place, 0), low, high)
-    }
+  if (maxLeaves == 0) splitDepthFirst(0, items + capacity * 24)
+  while (numOpen > 0 && numLeaves + numOpen < maxLeaves) {
+    let at = lastOpen()
+    for (let other = frontier, end = at; other < end; other += 64) if (load<f64>(other, 32) > load<f64>(at, 32)) at = other
+    split(at)
   }
   for (let at = frontier, end = frontier + ((numOpen as usize) << 6); at < end; at += 64) {
     look(load<i32>(at), load<i32>(at, 4))

@@ -86,3 +86,11 @@ export function openGrowth(growth: usize): void {
   takenColumns = load<f64>(growth, 280) as usize
   sides = totals + ((classes as usize) << 3)
 }
+
+/** Lets the kernels read another table with the same columns. */
+export function useTable(rows: usize, itsCodes: usize, itsWeights: usize, itsTargets: usize): void {
+  rowsOfColumn = rows
+  codes = itsCodes
+  weights = itsWeights
+  targets = itsTargets
+}

@@ -7,6 +7,9 @@ export const entropy = 1
 export const squares = 2
 export const poisson = 3
 
+/** The records of a block stay in the fastest cache. */
+export const blockBytes: usize = 512 << 4
+
 // The current node.
 export let count: i32 = 0
 export let weight: f64 = 0
@@ -32,41 +35,56 @@ export function clear(at: usize, numbers: usize): void {
   for (const end = at + (numbers << 3); at < end; at += 8) store<f64>(at, 0)
 }
 
-/** Reads the rows [start, end), and sums their weights and either their class weights or their weighted targets. */
+/** Copies the rows [start, end) to `records`, and sums their weights and either their class weights or their weighted targets. */
 export function look(start: i32, end: i32): void {
   count = end - start
-  // Globals live in memory, which would slow the loop.
+  // Globals live in memory, so the loops get them as arguments.
+  if (classes > 0) lookAtClasses(order + (start << 2), weights, targets, records, records + (count << 4), totals)
+  else lookAtValues(order + (start << 2), weights, targets, records, records + (count << 4))
+}
+
+function lookAtClasses(rows: usize, weights: usize, targets: usize, first: usize, end: usize, totals: usize): void {
   let all: f64 = 0
-  let weighted: f64 = 0
-  const isOfClasses = classes > 0
-  if (isOfClasses) clear(totals, classes)
-  let record = records
-  let first: f64 = 0
-  isPure = true
-  for (let at = order + ((start as usize) << 2), stop = order + ((end as usize) << 2); at < stop; at += 4, record += 16) {
-    const row = load<u32>(at) as usize
-    const w = load<f64>(weights + (row << 3))
-    store<f64>(record, w)
-    all += w
-    if (isOfClasses) {
-      const label = load<i32>(targets + (row << 2)) as usize
-      store<u64>(record, label << 3, 8)
-      const total = totals + (label << 3)
+  clear(totals, classes)
+  // The cache misses of a block overlap only in a loop that does not store at the place of a class.
+  for (; first < end; first += blockBytes) {
+    const stop = min(end, first + blockBytes)
+    for (let record = first; record < stop; record += 16, rows += 4) {
+      const row = load<u32>(rows) as usize
+      store<f64>(record, load<f64>(weights + (row << 3)))
+      store<u64>(record, load<u32>(targets + (row << 2)) << 3, 8)
+    }
+    for (let record = first; record < stop; record += 16) {
+      const w = load<f64>(record)
+      const total = totals + load<u32>(record, 8)
       store<f64>(total, load<f64>(total) + w)
-    } else {
-      const y = load<f64>(targets + (row << 3))
-      if (record == records) first = y
-      else if (y != first) isPure = false
-      store<f64>(record, w * y, 8)
-      weighted += w * y
+      all += w
     }
   }
   weight = all
-  sum = weighted
-  if (!isOfClasses) return
+  sum = 0
   let present = 0
-  for (let c: usize = 0; c < (classes as usize); c++) present += (load<f64>(totals + (c << 3)) > 0) as i32
+  for (let c = 0; c < classes; c++) present += (load<f64>(totals + (c << 3)) > 0) as i32
   isPure = present < 2
+}
+
+function lookAtValues(rows: usize, weights: usize, targets: usize, record: usize, end: usize): void {
+  let all: f64 = 0
+  let weighted: f64 = 0
+  let differs = 0
+  for (const first = load<f64>(targets + (load<u32>(rows) << 3)); record < end; record += 16, rows += 4) {
+    const row = load<u32>(rows) as usize
+    const w = load<f64>(weights + (row << 3))
+    const y = load<f64>(targets + (row << 3))
+    store<f64>(record, w)
+    store<f64>(record, w * y, 8)
+    all += w
+    weighted += w * y
+    differs |= (y != first) as i32
+  }
+  weight = all
+  sum = weighted
+  isPure = differs == 0
 }
 
 /** Σ t² or Σ t ln t over the class weights at `at`, or, for a regression, the sum of the node. */

@@ -4,18 +4,18 @@
  * Gives each combination of a row's code and its bin a new code. Returns their number, and lists 256 * code + bin for each in `combinations`.
  * If there are more than 256, it returns 0 and keeps the codes. `table` has room for 65536 numbers of two bytes.
  */
-export function joinBins(codes: usize, width: usize, column: usize, step: usize, count: usize, table: usize, combinations: usize): u32 {
+export function joinBins(codes: usize, width: usize, column: usize, count: usize, table: usize, combinations: usize): u32 {
   memory.fill(table, 0, 1 << 17)
   const end = codes + count * width
   let found: u32 = 0
-  for (let code = codes, bin = column; code < end; code += width, bin += step) {
+  for (let code = codes, bin = column; code < end; code += width, bin++) {
     const both = ((load<u8>(code) as u32) << 8) | load<u8>(bin)
     if (load<u16>(table + (both << 1)) != 0) continue
     if (found == 256) return 0
     store<u32>(combinations + (found << 2), both)
     store<u16>(table + (both << 1), ++found)
   }
-  for (let code = codes, bin = column; code < end; code += width, bin += step) {
+  for (let code = codes, bin = column; code < end; code += width, bin++) {
     store<u8>(code, load<u16>(table + ((((load<u8>(code) as u32) << 8) | load<u8>(bin)) << 1)) - 1)
   }
   return found

@@ -1,11 +1,11 @@
 // Grows a boosted tree, best leaf first, in passes. A pass plans some jobs, parts their rows, and settles them: it builds the histogram of
 // one child, subtracts it from that of the parent, and searches both children. Workers exchange messages between these steps.
 
-import { hasBit, intAt, setInt } from './basics'
+import { intAt, setInt } from './basics'
 import { spreadSums } from './joint-bins'
 import { columnBytes, Grower, listed, Node, nodeAt, ruleBytes, setOf, setTotals, stepOf, Task } from './pair-nodes'
 import { forbid, searchPairs } from './pair-search'
-import { partitionByTable, partitionRows } from './partition-rows'
+import { partitionBySet, partitionRows } from './partition-rows'
 import { addToRows, clearSums, countColumn, histogramCounts, histogramPairs, subtractSums } from './trees'
 
 /** Starts a tree. The first `numLearned` of the listed rows are its training rows. */
@@ -95,14 +95,13 @@ function addSplit(g: Grower, node: Node, at: i32): void {
 }
 
 /** Moves the listed rows that go left to the front, and returns their number. The bins of the split's column are `step` bytes apart. */
-export function partBy(g: Grower, node: Node, column: usize, step: usize, rows: usize, count: i32, spare: usize): i32 {
+export function partBy(g: Grower, node: Node, column: usize, step: u32, rows: usize, count: i32, spare: usize): i32 {
   if (count == 0) return 0
   const flag = intAt(g.places, node.feature) & 255
   // The bins of a shared column are rotated so that the flag becomes 255, the last one.
   if (flag > 0) return partitionRows(column, step, flag - 1, 255 - flag, rows, count, spare) as i32
   if (node.bin >= 0) return partitionRows(column, step, node.bin, node.missingLeft, rows, count, spare) as i32
-  for (let bin = 0; bin < 256; bin++) store<u8>(g.work + bin, hasBit(setOf(node), bin) as u8)
-  return partitionByTable(column, step, g.work, rows, count, spare) as i32
+  return partitionBySet(column, step, setOf(node), rows, count, spare) as i32
 }
 
 @inline
@@ -112,7 +111,7 @@ export function columnOf(g: Grower, node: Node): i32 {
 
 /** Parts the positions [start, end) of `rows` by the split of a node, and returns the middle. */
 export function partPairRows(g: Grower, node: Node, start: i32, end: i32): i32 {
-  return start + partBy(g, node, g.columnBins + columnOf(g, node) * g.columnStep, g.rowStep, g.rows + (start << 2), end - start, g.spare)
+  return start + partBy(g, node, g.columnBins + columnOf(g, node) * g.columnStep, g.rowStep as u32, g.rows + (start << 2), end - start, g.spare)
 }
 
 export function partNode(g: Grower, node: Node): void {
@@ -128,10 +127,10 @@ export function sumRows(g: Grower, start: i32, end: i32, into: usize): void {
   clearSums(into, g.used + (g.firstSummed << 2), g.numSummed)
   // A link of joined bins costs about twice as much as a bin of a row.
   const isJoint = g.numLinks > 0 && count * (g.width - g.codeWidth) >= 2 * g.numLinks
-  if (isJoint) memory.fill(g.codeSums, 0, g.codeWidth * columnBytes)
+  if (isJoint) memory.fill(g.codeSums, 0, g.numCodes * columnBytes)
   // The result is stored, so that the compiler keeps the prefetch.
-  if (isJoint) store<i32>(g.work, histogramPairs(g.codes, g.codeWidth, g.codeWidth, rows, count, g.pairs, g.codeSums))
-  else store<i32>(g.work, histogramPairs(g.bins + g.firstSummed, g.width, (g.numSummed + 3) & ~3, rows, count, g.pairs, into))
+  if (isJoint) store<i32>(g.work, histogramPairs(g.codes, g.codeWidth, g.numCodes, rows, count, g.pairs, g.codeSums))
+  else store<i32>(g.work, histogramPairs(g.bins + g.firstSummed, g.width, g.numSummed, rows, count, g.pairs, into))
   if (isJoint) spreadSums(g.codeSums, g.links, g.numLinks, into)
 }
 

@@ -58,7 +58,7 @@ function writeSplit(g: Grower, node: Node, head: usize): void {
   partNode(g, node)
   const first = node.sampleStart
   const column = g.sampleBins + columnOf(g, node)
-  node.sampleMiddle = first + partBy(g, node, column, g.width, g.sampleRows + (first << 2), node.sampleEnd - first, g.scratch)
+  node.sampleMiddle = first + partBy(g, node, column, g.width as u32, g.sampleRows + (first << 2), node.sampleEnd - first, g.scratch)
   store<i32>(head, node.middle - node.start)
   // If a side has too few rows in total, it has too few on every worker, so all of them send their counts.
   if (min(node.middle - node.start, node.end - node.middle) < g.minRows && countsOneColumn(g, node)) countSplitColumn(g, node, head + 16)

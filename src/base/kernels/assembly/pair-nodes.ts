@@ -103,6 +103,7 @@ export class Grower {
   codeSums: usize
   links: usize
   numLinks: usize
+  numCodes: usize
   // The limits.
   maxLeaves: i32
   maxDepth: i32

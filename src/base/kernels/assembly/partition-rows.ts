@@ -1,16 +1,25 @@
-// Splits lists of row numbers in two, and keeps the order on both sides.
+// Splits lists of row numbers in two, and keeps the order on both sides. A first loop marks the rows that go left, and a second one moves
+// them. In a single loop, the address of each store would depend on a cache miss, and many processors let later loads wait for it.
 
-/** For each 4-bit mask of rows, the byte offsets (4 * row) of the selected rows, one byte each. */
-const firstOfFour = memory.data<u32>([
-  0x00000000, 0x00000000, 0x00000004, 0x00000400, 0x00000008, 0x00000800, 0x00000804, 0x00080400,
-  0x0000000c, 0x00000c00, 0x00000c04, 0x000c0400, 0x00000c08, 0x000c0800, 0x000c0804, 0x0c080400,
-])
+import { areInSet, hasBit } from './basics'
+
+// The positions of the bytes of four rows in a vector.
+const A: u32 = 0x03020100
+const B: u32 = 0x07060504
+const C: u32 = 0x0b0a0908
+const D: u32 = 0x0f0e0d0c
+
+/** For each 4-bit mask of rows, an order that starts with the selected rows. */
+const orders = memory.data<u32>([
+  A, A, A, A,   A, A, A, A,   B, A, A, A,   A, B, A, A,
+  C, A, A, A,   A, C, A, A,   B, C, A, A,   A, B, C, A,
+  D, A, A, A,   A, D, A, A,   B, D, A, A,   A, B, D, A,
+  C, D, A, A,   A, C, D, A,   B, C, D, A,   A, B, C, D,
+], 16)
 
 @inline
 function firstRows(rows: v128, which: i32): v128 {
-  const order = v128.load32_splat(firstOfFour + ((which as usize) << 2))
-  const spread = i8x16.swizzle(order, i8x16(0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3))
-  return i8x16.swizzle(rows, v128.or(spread, i32x4.splat(0x03020100)))
+  return i8x16.swizzle(rows, v128.load((which as usize) << 4, orders))
 }
 
 /** Lists rows 0 to count - 1, those whose weight has the sign bit last. Returns the number of the others. */
@@ -36,74 +45,104 @@ export function listBySign(weights: usize, count: usize, rows: usize, spare: usi
   return (left - rows) >> 2
 }
 
-/**
- * A stable partition: rows that go left come first. Returns their number. `spare` holds `count` words. Bin 255 is for missing values: with
- * `turn` 1 it wraps around to 0 and goes left, and with 0 it goes right. The bins of neighbouring rows are `step` bytes apart.
- */
-export function partitionRows(column: usize, step: usize, limit: u32, turn: u32, rows: usize, count: usize, spare: usize): usize {
-  if (step == 1) return partitionColumn(column, limit, turn, rows, count, spare)
-  // Almost every row misses the cache here. The misses overlap best in a short loop, so the bins are collected first, at the end of `spare`.
-  const bins = spare + count * 3
-  for (let i: usize = 0; i < count; i++) store<u8>(bins + i, load<u8>(column + (load<u32>(rows + (i << 2)) as usize) * step))
-  return partitionBins(true, bins, limit, turn, rows, count, spare)
-}
-
-function partitionColumn(column: usize, limit: u32, turn: u32, rows: usize, count: usize, spare: usize): usize {
-  return partitionBins(false, column, limit, turn, rows, count, spare)
-}
-
+/** The address of one bit per row, for all whole groups of 16 rows. Each bit is read before the rows in `spare` grow over it. */
 @inline
-function binsOfFour(column: usize, rows: v128): v128 {
-  let bins = v128.load8_splat(column + i32x4.extract_lane(rows, 0))
-  bins = v128.load_lane<u8>(column + i32x4.extract_lane(rows, 1), bins, 1)
-  bins = v128.load_lane<u8>(column + i32x4.extract_lane(rows, 2), bins, 2)
-  return v128.load_lane<u8>(column + i32x4.extract_lane(rows, 3), bins, 3)
+function marksIn(spare: usize, count: usize): usize {
+  return spare + (count << 2) - ((count >> 4) << 1)
 }
 
-/** If `areCollected`, `column` has the bins in the order of `rows`. Each is read before `spare` grows over it. */
+/** Writes four rows to both sides, so that no branch is needed. Returns the bytes of those that go left. */
 @inline
-function partitionBins(areCollected: bool, column: usize, limit: u32, turn: u32, rows: usize, count: usize, spare: usize): usize {
+function moveFour(four: v128, goLeft: i32, left: usize, right: usize): usize {
+  v128.store(left, firstRows(four, goLeft))
+  v128.store(right, firstRows(four, goLeft ^ 15))
+  return (popcnt(goLeft) as usize) << 2
+}
+
+/** Moves the marked rows to the front, and returns their number. `lastMarks` has the bits of the rows after the whole groups. */
+function moveMarked(rows: usize, count: usize, spare: usize, lastMarks: u32): usize {
   let left = rows
-  let right = spare
   let at = rows
-  const last = limit + turn
-  const lasts = i8x16.splat(last as i8)
-  const turns = i8x16.splat(turn as i8)
-  // Process four rows at a time without a branch: write all to both sides, and advance each side by its own rows.
-  for (const end = rows + ((count & ~3) << 2); at < end; at += 16) {
-    const four = v128.load(at)
-    const own = areCollected ? v128.load32_zero(column + ((at - rows) >> 2)) : binsOfFour(column, four)
-    const goLeft = i8x16.bitmask(i8x16.le_u(i8x16.add(own, turns), lasts)) & 15
-    v128.store(left, firstRows(four, goLeft))
-    v128.store(right, firstRows(four, goLeft ^ 15))
-    const count = (popcnt(goLeft) as usize) << 2
-    left += count
-    right += 16 - count
+  // The rows before `at` that are not before `left` are in `spare`.
+  for (let marks = marksIn(spare, count), end = rows + ((count & ~15) << 2); at < end; at += 64, marks += 2) {
+    const bits = load<u16>(marks) as i32
+    left += moveFour(v128.load(at), bits & 15, left, spare + at - left)
+    left += moveFour(v128.load(at, 16), (bits >> 4) & 15, left, spare + at + 16 - left)
+    left += moveFour(v128.load(at, 32), (bits >> 8) & 15, left, spare + at + 32 - left)
+    left += moveFour(v128.load(at, 48), bits >> 12, left, spare + at + 48 - left)
   }
-  for (const end = rows + (count << 2); at < end; at += 4) {
+  for (const end = rows + (count << 2); at < end; at += 4, lastMarks >>= 1) {
     const row = load<u32>(at)
-    const goesLeft = (((load<u8>(column + (areCollected ? (at - rows) >> 2 : (row as usize))) as u32) + turn) & 255) <= last
     store<u32>(left, row)
-    store<u32>(right, row)
-    left += goesLeft ? 4 : 0
-    right += goesLeft ? 0 : 4
+    store<u32>(spare + at - left, row)
+    left += (lastMarks & 1) << 2
   }
-  memory.copy(left, spare, right - spare)
+  memory.copy(left, spare, at - left)
   return (left - rows) >> 2
 }
 
-/** Like `partitionRows`, with a table of 256 bytes that has 1 for the bins that go left. */
-export function partitionByTable(column: usize, step: usize, table: usize, rows: usize, count: usize, spare: usize): usize {
-  let left = rows
-  let right = spare
-  for (let at = rows, end = rows + (count << 2); at < end; at += 4) {
-    const row = load<u32>(at)
-    const goesLeft = load<u8>(table + (load<u8>(column + (row as usize) * step) as usize)) as usize
-    store<u32>(left, row)
-    store<u32>(right, row)
-    left += goesLeft << 2
-    right += (1 - goesLeft) << 2
+/** The values of eight listed rows, in the first lanes. Those of neighbouring rows are `step` bytes apart. */
+@inline
+function gatherEight<T>(column: usize, step: u32, rows: usize): v128 {
+  let values = v128.load_splat<T>(column + load<u32>(rows) * step)
+  values = v128.load_lane<T>(column + load<u32>(rows, 4) * step, values, 1)
+  values = v128.load_lane<T>(column + load<u32>(rows, 8) * step, values, 2)
+  values = v128.load_lane<T>(column + load<u32>(rows, 12) * step, values, 3)
+  values = v128.load_lane<T>(column + load<u32>(rows, 16) * step, values, 4)
+  values = v128.load_lane<T>(column + load<u32>(rows, 20) * step, values, 5)
+  values = v128.load_lane<T>(column + load<u32>(rows, 24) * step, values, 6)
+  return v128.load_lane<T>(column + load<u32>(rows, 28) * step, values, 7)
+}
+
+@inline
+function gatherBins(column: usize, step: u32, rows: usize): v128 {
+  if (step == 1) return v128.shuffle<u64>(gatherEight<u8>(column, 1, rows), gatherEight<u8>(column, 1, rows + 32), 0, 2)
+  return v128.shuffle<u64>(gatherEight<u8>(column, step, rows), gatherEight<u8>(column, step, rows + 32), 0, 2)
+}
+
+/**
+ * A stable partition: rows with a bin up to `limit` come first. Returns their number. `spare` holds `count` words. Bin 255 is for missing
+ * values: with `turn` 1 it wraps around to 0 and goes left, and with 0 it goes right. The bins of neighbouring rows are `step` bytes apart.
+ */
+export function partitionRows(column: usize, step: u32, limit: u32, turn: u32, rows: usize, count: usize, spare: usize): usize {
+  const lasts = i8x16.splat((limit + turn) as i8)
+  const turns = i8x16.splat(turn as i8)
+  const rest = rows + ((count & ~15) << 2)
+  for (let at = rows, marks = marksIn(spare, count); at < rest; at += 64, marks += 2)
+    store<u16>(marks, i8x16.bitmask(i8x16.le_u(i8x16.add(gatherBins(column, step, at), turns), lasts)))
+  let lastMarks: u32 = 0
+  for (let i: u32 = 0; i < (count as u32) % 16; i++) {
+    const bin = load<u8>(column + load<u32>(rest + (i << 2)) * step) as u32
+    lastMarks |= ((((bin + turn) & 255) <= limit + turn) as u32) << i
   }
-  memory.copy(left, spare, right - spare)
-  return (left - rows) >> 2
+  return moveMarked(rows, count, spare, lastMarks)
+}
+
+/** Like `partitionRows`, with a set of 256 bits for the bins that go left. */
+export function partitionBySet(column: usize, step: u32, set: usize, rows: usize, count: usize, spare: usize): usize {
+  const low = v128.load(set)
+  const high = v128.load(set, 16)
+  const rest = rows + ((count & ~15) << 2)
+  for (let at = rows, marks = marksIn(spare, count); at < rest; at += 64, marks += 2)
+    store<u16>(marks, i8x16.bitmask(areInSet(gatherBins(column, step, at), low, high)))
+  let lastMarks: u32 = 0
+  for (let i: u32 = 0; i < (count as u32) % 16; i++) lastMarks |= (hasBit(set, load<u8>(column + load<u32>(rest + (i << 2)) * step)) as u32) << i
+  return moveMarked(rows, count, spare, lastMarks)
+}
+
+/** Like `partitionRows`, for a column of 16-bit codes. The codes up to `limit` go left, and so does the code `extra`. */
+export function partitionCodes(column: usize, limit: u32, extra: u32, rows: usize, count: usize, spare: usize): usize {
+  const limits = i16x8.splat(limit as i16)
+  const extras = i16x8.splat(extra as i16)
+  const rest = rows + ((count & ~15) << 2)
+  for (let at = rows, marks = marksIn(spare, count); at < rest; at += 32, marks++) {
+    const codes = gatherEight<u16>(column, 2, at)
+    store<u8>(marks, i16x8.bitmask(v128.or(i16x8.le_u(codes, limits), i16x8.eq(codes, extras))))
+  }
+  let lastMarks: u32 = 0
+  for (let i: u32 = 0; i < (count as u32) % 16; i++) {
+    const code = load<u16>(column + (load<u32>(rest + (i << 2)) << 1)) as u32
+    lastMarks |= (((code <= limit) as u32) | ((code == extra) as u32)) << i
+  }
+  return moveMarked(rows, count, spare, lastMarks)
 }

@@ -1,79 +1,172 @@
 // Predicts with a tree in the form of systems/trees/parts/tree.ts. A single row would mispredict a branch at every other node, so a group
-// of 64 rows descends together, as one bit for each row.
+// of 64 rows descends together. A group has 64 values for each column, and their categories as bytes in the same order.
+
+import { areInSet, hasBit, intAt, setInt } from './basics'
 
 const OF_CATEGORIES: i32 = 1 << 24
+const NO_CATEGORY = 255
 
-/** The bits of the rows that go left. `group` has 64 floats for each column. Only the bits of `rows` are valid. */
-@inline
-function rowsToLeft(group: usize, feature: i32, limit: f32, sets: usize, rows: u64): u64 {
-  const column = feature < 0 ? ~feature : feature
-  const values = group + (((column & (OF_CATEGORIES - 1)) as usize) << 8)
-  let left: u64 = 0
-  if (column >= OF_CATEGORIES) {
-    const set = sets + ((limit as usize) << 5)
-    for (; rows != 0; rows &= rows - 1) {
-      const value = load<f32>(values + ((ctz(rows) as usize) << 2))
-      let bit = (feature as u32) >> 31
-      if (value >= 0 && value < 255) bit = ((load<u8>(set + ((value as u32) >> 3)) as u32) >> ((value as u32) & 7)) & 1
-      left |= (bit as u64) << ctz(rows)
-    }
-    return left
+/** The addresses of a tree's arrays, and of two lists of 64 words. group-scores.ts writes them in this order. */
+@unmanaged
+class Tree {
+  features: usize
+  thresholds: usize
+  children: usize
+  leaves: usize
+  sets: usize
+  /** The node that each row of a group has reached. */
+  reached: usize
+  /** The rows that have not reached a leaf. */
+  open: usize
+}
+
+/** Writes the category of each value as a byte. */
+export function writeCategories(values: usize, isFloat64: bool, count: usize, into: usize): void {
+  for (let i: usize = 0; i < count; i++) {
+    const value = isFloat64 ? load<f64>(values + (i << 3)) : (load<f32>(values + (i << 2)) as f64)
+    store<u8>(into + i, value >= 0 && value < 255 ? (value as i32) : NO_CATEGORY)
   }
-  const limits = f32x4.splat(limit)
-  for (let row: usize = 0; row < 64; row += 16) {
-    const at = values + (row << 2)
-    left |= ((feature < 0 ? compareSixteen(true, at, limits) ^ 0xffff : compareSixteen(false, at, limits)) as u64) << (row as u64)
-  }
-  return left
 }
 
 /** Neither comparison is true for a missing value. */
 @inline
-function compareFour(isAbove: bool, values: v128, limits: v128): v128 {
-  return isAbove ? f32x4.gt(values, limits) : f32x4.le(values, limits)
+function compare<T>(isAbove: bool, at: usize, limits: v128): v128 {
+  return isAbove ? v128.gt<T>(v128.load(at), limits) : v128.le<T>(v128.load(at), limits)
 }
 
 @inline
-function compareSixteen(isAbove: bool, at: usize, limits: v128): i32 {
-  const low = i16x8.narrow_i32x4_s(compareFour(isAbove, v128.load(at), limits), compareFour(isAbove, v128.load(at, 16), limits))
-  const high = i16x8.narrow_i32x4_s(compareFour(isAbove, v128.load(at, 32), limits), compareFour(isAbove, v128.load(at, 48), limits))
-  return i8x16.bitmask(i8x16.narrow_i16x8_s(low, high))
+function compareFour<T>(isAbove: bool, values: usize, first: usize, limits: v128): v128 {
+  const at = values + first * sizeof<T>()
+  const mask = compare<T>(isAbove, at, limits)
+  return sizeof<T>() == 4 ? mask : i16x8.narrow_i32x4_s(mask, compare<T>(isAbove, at + 16, limits))
 }
 
-/**
- * Adds the leaf of each row to its float64 score. The tree has float32 thresholds. If it is a single leaf, `root` is -1.
- * `groups` is `[numGroups, width, 64]`, and `stack` has 16 bytes for each of 65 nodes.
- */
-export function addTreeScores(
-  features: usize, thresholds: usize, children: usize, leaves: usize, sets: usize, stack: usize,
-  groups: usize, numGroups: usize, width: usize, root: i32, scores: usize,
-): void {
-  for (const end = scores + (numGroups << 9); scores < end; scores += 512, groups += width << 8) {
-    store<u64>(stack, u64.MAX_VALUE)
-    store<i32>(stack, root, 8)
-    for (let top = stack + 16; top > stack; ) {
-      top -= 16
-      let rows = load<u64>(top)
-      const node = load<i32>(top, 8)
-      if (node < 0) {
-        const value = load<f32>(leaves + (~node << 2)) as f64
-        for (; rows != 0; rows &= rows - 1) {
-          const at = scores + ((ctz(rows) as usize) << 3)
-          store<f64>(at, load<f64>(at) + value)
-        }
-        continue
-      }
-      const left = rows & rowsToLeft(groups, load<i32>(features + (node << 2)), load<f32>(thresholds + (node << 2)), sets, rows)
-      top = push(top, left, load<i32>(children + (node << 3)))
-      top = push(top, rows ^ left, load<i32>(children + (node << 3), 4))
-    }
+@inline
+function compareSixteen<T>(isAbove: bool, values: usize, first: usize, limits: v128): v128 {
+  const low = i16x8.narrow_i32x4_s(compareFour<T>(isAbove, values, first, limits), compareFour<T>(isAbove, values, first + 4, limits))
+  const high = i16x8.narrow_i32x4_s(compareFour<T>(isAbove, values, first + 8, limits), compareFour<T>(isAbove, values, first + 12, limits))
+  return i8x16.narrow_i16x8_s(low, high)
+}
+
+/** Of 16 rows, moves those that are at `node` to the child `yes` or `no`, as the mask says. */
+@inline
+function descend(reached: usize, node: v128, mask: v128, yes: v128, no: v128): void {
+  const before = v128.load(reached)
+  const change = v128.xor(v128.and(mask, v128.xor(yes, no)), v128.xor(no, node))
+  v128.store(reached, v128.xor(before, v128.and(change, i8x16.eq(before, node))))
+}
+
+@inline
+function descendByValue<T>(isAbove: bool, reached: usize, node: v128, values: usize, limits: v128, yes: v128, no: v128): void {
+  descend(reached, node, compareSixteen<T>(isAbove, values, 0, limits), yes, no)
+  descend(reached + 16, node, compareSixteen<T>(isAbove, values, 16, limits), yes, no)
+  descend(reached + 32, node, compareSixteen<T>(isAbove, values, 32, limits), yes, no)
+  descend(reached + 48, node, compareSixteen<T>(isAbove, values, 48, limits), yes, no)
+}
+
+/** For a small tree: tests all rows at every node, 16 at a time. Parents must come before their children. A node takes one byte. */
+function sweepNodes<T>(tree: Tree, numInner: i32, values: usize, categories: usize): void {
+  const reached = tree.reached
+  for (let row = 0; row < 64; row += 16) v128.store(reached + row, i8x16.splat(numInner == 0 ? -1 : 0))
+  for (let i = 0; i < numInner; i++) {
+    const feature = intAt(tree.features, i)
+    const column = feature ^ (feature >> 31)
+    const node = i8x16.splat(i as i8)
+    const left = v128.load8_splat(tree.children + (i << 3))
+    const right = v128.load8_splat(tree.children + (i << 3), 4)
+    const limits = v128.load_splat<T>(tree.thresholds + i * sizeof<T>())
+    if (column >= OF_CATEGORIES) {
+      const set = tree.sets + ((v128.extract_lane<T>(limits, 0) as i32) << 5)
+      // The last bit tells where values go that are no category.
+      const high = i8x16.replace_lane(v128.load(set, 16), 15, ((feature >> 24) & 128 | (load<u8>(set, 31) & 127)) as i8)
+      const own = categories + ((column - OF_CATEGORIES) << 6)
+      for (let row = 0; row < 64; row += 16) descend(reached + row, node, areInSet(v128.load(own + row), v128.load(set), high), left, right)
+    } else if (feature < 0) descendByValue<T>(true, reached, node, values + (column << 6) * sizeof<T>(), limits, right, left)
+    else descendByValue<T>(false, reached, node, values + (column << 6) * sizeof<T>(), limits, left, right)
   }
 }
 
-/** Only a node with rows stays on the stack, so it never has more than 64. */
 @inline
-function push(top: usize, rows: u64, node: i32): usize {
-  store<u64>(top, rows)
-  store<i32>(top, node, 8)
-  return top + (((rows != 0) as usize) << 4)
+function childOf<T>(tree: Tree, node: i32, values: usize, categories: usize): i32 {
+  const feature = intAt(tree.features, node)
+  const column = feature ^ (feature >> 31)
+  const limit = load<T>(tree.thresholds + node * sizeof<T>())
+  let goesLeft = feature >>> 31
+  if (column >= OF_CATEGORIES) {
+    const category = load<u8>(categories + ((column - OF_CATEGORIES) << 6)) as i32
+    if (category != NO_CATEGORY) goesLeft = hasBit(tree.sets + ((limit as i32) << 5), category) as i32
+  } else {
+    const value = load<T>(values + (column << 6) * sizeof<T>())
+    goesLeft = ((value <= limit) as i32) | (goesLeft & ~((value > limit) as i32))
+  }
+  return intAt(tree.children, 2 * node + 1 - goesLeft)
+}
+
+/** For a large tree: moves all rows down one level at a time, so that their cache misses overlap. A node takes one word. */
+function walkLevels<T>(tree: Tree, values: usize, categories: usize): void {
+  const reached = tree.reached
+  const open = tree.open
+  for (let row = 0; row < 64; row++) setInt(open, row, row)
+  for (let row = 0; row < 64; row++) setInt(reached, row, 0)
+  for (let numOpen = 64; numOpen > 0; ) {
+    let signs = 0
+    for (let i = 0; i < numOpen; i++) {
+      const row = intAt(open, i)
+      const child = childOf<T>(tree, intAt(reached, row), values + row * sizeof<T>(), categories + row)
+      setInt(reached, row, child)
+      signs |= child
+    }
+    if (signs < 0) numOpen = keepOpen(open, numOpen, reached)
+  }
+}
+
+function keepOpen(open: usize, numOpen: i32, reached: usize): i32 {
+  let kept = 0
+  for (let i = 0; i < numOpen; i++) {
+    const row = intAt(open, i)
+    setInt(open, kept, row)
+    kept += ~intAt(reached, row) >>> 31
+  }
+  return kept
+}
+
+/** Adds the reached leaves to the scores `[64, outputs]`. */
+@inline
+function addLeaves<Node>(tree: Tree, outputs: i32, scores: usize): void {
+  const leaves = tree.leaves
+  for (let at = tree.reached, end = at + 64 * sizeof<Node>(); at < end; at += sizeof<Node>()) {
+    const leaf = leaves + ((~(load<Node>(at) as i32) * outputs) << 2)
+    store<f64>(scores, load<f64>(scores) + load<f32>(leaf))
+    for (let k = 1; k < outputs; k++) store<f64>(scores + (k << 3), load<f64>(scores + (k << 3)) + load<f32>(leaf + (k << 2)))
+    scores += outputs << 3
+  }
+}
+
+/** Whether `sweepNodes` accepts a tree. */
+function isSmall(tree: Tree, numInner: i32): bool {
+  if (numInner > 127) return false
+  for (let slot = 0; slot < 2 * numInner; slot++) if ((intAt(tree.children, slot) as u32) <= ((slot >> 1) as u32)) return false
+  return true
+}
+
+/** Adds the leaf of each row to its float64 scores. `values` is `[numGroups, width, 64]`, and has the type of the thresholds. */
+export function addTreeScores(
+  tree: Tree, numInner: i32, outputs: i32, isFloat64: bool, values: usize, categories: usize, numGroups: i32, width: i32, scores: usize,
+): void {
+  const sweeps = isSmall(tree, numInner)
+  for (let group = 0; group < numGroups; group++) {
+    if (sweeps) {
+      if (isFloat64) sweepNodes<f64>(tree, numInner, values, categories)
+      else sweepNodes<f32>(tree, numInner, values, categories)
+      if (outputs == 1) addLeaves<i8>(tree, 1, scores)
+      else addLeaves<i8>(tree, outputs, scores)
+    } else {
+      if (isFloat64) walkLevels<f64>(tree, values, categories)
+      else walkLevels<f32>(tree, values, categories)
+      addLeaves<i32>(tree, outputs, scores)
+    }
+    values += width << (isFloat64 ? 9 : 8)
+    categories += width << 6
+    scores += outputs << 9
+  }
 }

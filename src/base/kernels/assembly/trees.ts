@@ -9,15 +9,18 @@ export { scorePairColumns, searchPairs } from './pair-search'
 export { growPairsInPlace, nextPairMessage } from './pair-threads'
 export { raiseWrong, stumpError } from './reweight'
 
-/** Adds to a bin of each of four columns. The bins are the bytes of `bins`. */
+/** Adds to a bin of each of the first `columns` of four columns. The bins are the bytes of `bins`. */
 @inline
-function four(bins: u32, into: usize, value: i64): void {
+function four(bins: u32, into: usize, value: i64, columns: usize = 4): void {
   const a = into + ((bins & 255) << 3)
   store<i64>(a, load<i64>(a) + value)
+  if (columns < 2) return
   const b = into + ((bins >> 5) & 2040)
   store<i64>(b, load<i64>(b, 2048) + value, 2048)
+  if (columns < 3) return
   const c = into + ((bins >> 13) & 2040)
   store<i64>(c, load<i64>(c, 4096) + value, 4096)
+  if (columns < 4) return
   const d = into + ((bins >> 24) << 3)
   store<i64>(d, load<i64>(d, 6144) + value, 6144)
 }
@@ -29,11 +32,11 @@ const blockBytes: usize = 512 << 2
 const cachedBytes: usize = 1 << 20
 
 /**
- * Adds at least one row to the histograms of 4, 8, 12 or 16 columns. The bins of a row are loaded together, and one row ahead, so that
+ * Adds at least one row to the histograms of up to 16 columns. The bins of a row are loaded together, and one row ahead, so that
  * the processor knows the addresses of the sums early.
  */
 @inline
-function addBlock(columns: i32, bins: usize, width: usize, rows: usize, end: usize, pairs: usize, into: usize): void {
+function addBlock(columns: usize, bins: usize, width: usize, rows: usize, end: usize, pairs: usize, into: usize): void {
   let row = load<u32>(rows) as usize
   let nextLow = load<u64>(bins + row * width)
   let nextHigh = columns > 8 ? load<u64>(bins + row * width, 8) : 0
@@ -45,36 +48,52 @@ function addBlock(columns: i32, bins: usize, width: usize, rows: usize, end: usi
     row = load<u32>(min(rows, end - 4)) as usize
     nextLow = load<u64>(bins + row * width)
     if (columns > 8) nextHigh = load<u64>(bins + row * width, 8)
-    four(low as u32, into, value)
-    if (columns > 4) four((low >> 32) as u32, into + 8192, value)
-    if (columns > 8) four(high as u32, into + 16384, value)
-    if (columns > 12) four((high >> 32) as u32, into + 24576, value)
+    four(low as u32, into, value, columns)
+    if (columns > 4) four((low >> 32) as u32, into + 8192, value, columns - 4)
+    if (columns > 8) four(high as u32, into + 16384, value, columns - 8)
+    if (columns > 12) four((high >> 32) as u32, into + 24576, value, columns - 12)
   } while (rows < end)
+}
+
+/** Chooses a loop for the number of columns, which it may round up to an even number. */
+function addColumns(columns: usize, bins: usize, width: usize, rows: usize, end: usize, pairs: usize, into: usize): void {
+  if (columns > 14) addBlock(16, bins, width, rows, end, pairs, into)
+  else if (columns > 12) addBlock(14, bins, width, rows, end, pairs, into)
+  else if (columns > 10) addBlock(12, bins, width, rows, end, pairs, into)
+  else if (columns > 8) addBlock(10, bins, width, rows, end, pairs, into)
+  else if (columns > 7) addBlock(8, bins, width, rows, end, pairs, into)
+  else if (columns > 6) addBlock(7, bins, width, rows, end, pairs, into)
+  else if (columns > 5) addBlock(6, bins, width, rows, end, pairs, into)
+  else if (columns > 4) addBlock(5, bins, width, rows, end, pairs, into)
+  else if (columns > 2) addBlock(4, bins, width, rows, end, pairs, into)
+  else addBlock(2, bins, width, rows, end, pairs, into)
+}
+
+/** Brings the bins and pairs of listed rows into the cache. The misses of such a short loop overlap. */
+function prefetch(bins: usize, width: usize, columns: usize, rows: usize, end: usize, pairs: usize): i32 {
+  let seen = 0
+  for (const last = bins + columns - 1; rows < end; rows += 4) {
+    const row = load<u32>(rows) as usize
+    seen += load<i32>(pairs + (row << 3)) ^ load<u8>(bins + row * width)
+    // Shorter rows never cross a cache line.
+    if (width > 8) seen += load<u8>(last + row * width)
+  }
+  return seen
 }
 
 /**
  * into[f, bin] += the row's pair, for `count` ascending `rows`. Adds at most 16 columns at a time. With more, the processor would
- * speculatively read the sum of a frequent bin before it is written, and have to start again. Scattered rows are prefetched, because
- * overlapping cache misses cost half as much. The return value only keeps the compiler from removing the prefetch.
+ * speculatively read the sum of a frequent bin before it is written, and have to start again. The return value only keeps the compiler
+ * from removing the prefetch of scattered rows.
  */
 export function histogramPairs(bins: usize, width: usize, columns: usize, rows: usize, count: usize, pairs: usize, into: usize): i32 {
   let seen: i32 = 0
   for (const end = rows + (count << 2); rows < end; ) {
     const stop = min<usize>(end, rows + blockBytes)
     const last = load<u32>(stop - 4) as usize
-    if (last * (width + 8) > cachedBytes && last - (load<u32>(rows) as usize) >= (stop - rows) >> 2) {
-      for (let at = rows; at < stop; at += 4) {
-        const row = load<u32>(at) as usize
-        const from = bins + row * width
-        seen += load<i32>(from) ^ load<i32>(from + columns - 4) ^ load<i32>(pairs + (row << 3))
-      }
-    }
-    let first: usize = 0
-    for (; first + 16 <= columns; first += 16) addBlock(16, bins + first, width, rows, stop, pairs, into + (first << 11))
-    const left = columns - first
-    if (left == 12) addBlock(12, bins + first, width, rows, stop, pairs, into + (first << 11))
-    else if (left == 8) addBlock(8, bins + first, width, rows, stop, pairs, into + (first << 11))
-    else if (left == 4) addBlock(4, bins + first, width, rows, stop, pairs, into + (first << 11))
+    const isScattered = last - (load<u32>(rows) as usize) >= (stop - rows) >> 2
+    if (isScattered && last * (width + 8) > cachedBytes) seen += prefetch(bins, width, columns, rows, stop, pairs)
+    for (let first: usize = 0; first < columns; first += 16) addColumns(columns - first, bins + first, width, rows, stop, pairs, into + (first << 11))
     rows = stop
   }
   return seen

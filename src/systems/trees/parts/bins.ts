@@ -16,7 +16,7 @@ export const sampleRows = 10_000
 /** Number of rows that are converted to floats at a time, if they are stored as another type. */
 const blockRows = windowStep
 
-/** If the rows are on the disk, a column-major copy of the bins is kept only if those of all workers take at most this many bytes. */
+/** Without spare memory, a column-major copy of rows on the disk is kept only if the bins of all workers take at most this many bytes. */
 const mostCopiedBytes = 2 ** 25
 
 /** A view on the same memory for fewer columns. */
@@ -33,7 +33,7 @@ export type BinMemory = ReturnType<typeof layOutBins>
 export function layOutBins(shape: RoleShape, ownColumns: number, needsEnds: boolean, allocate: Allocate) {
   const { rows, ownRows, width: d, featureDtype: dtype, windowRows } = shape
   const width = Math.ceil(ownColumns / 4) * 4
-  const copiedRows = windowRows && rows * width > mostCopiedBytes ? 0 : ownRows
+  const copiedRows = windowRows && !shape.hasSpareMemory && rows * width > mostCopiedBytes ? 0 : ownRows
   return {
     bins: { values: allocate('uint8', ownRows * width, 'bins'), width, columns: allocate('uint8', copiedRows * width, 'columns of bins') },
     /** `[d, 256]`, ascending, padded with +∞. */

@@ -44,12 +44,12 @@ export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: Gr
   const stride = Math.ceil(shape.ownRows / 4) * 4
   const resultBytes = 4 * stride + recordBytes(maxLeaves)
   const numOwn = Math.ceil(numDealt / p)
-  // The kernels sum four columns at a time, so the last worker may write past the last column.
+  // The kernels sum several columns at a time, so the last worker may write past the last column.
   const ofLast = { width: width + 4, maxLeaves, maxJobs: options.features < 1 ? 1 : maxJobs, worldSize: p, blocks: 0 }
   return {
     numDealt,
     bins: { values: allocate('uint8', rows * width, 'all bins'), width, columns: allocate('uint8', rows * width, 'all columns of bins') },
-    joint: isDealt ? layOutJoint(rows, width, allocate) : undefined,
+    joint: isDealt && shape.hasSpareMemory ? layOutJoint(rows, width, allocate) : undefined,
     grower: layOutGrower({ width, maxLeaves: isDealt ? maxLeaves : 0, maxJobs: 1, worldSize: 1, blocks: 0 }, allocate),
     learned: allocate('float32', rows, 'all weights'),
     rows: allocate('int32', rows, 'all row numbers'),

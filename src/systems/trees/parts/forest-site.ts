@@ -1,5 +1,6 @@
 import { growthKernels, type ImpurityLimits } from '../../../base/kernels/impurity.ts'
 import type { U8 } from '../../../base/memory/dtype.ts'
+import { forScatteredReads } from '../../../base/memory/pages.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
@@ -31,7 +32,8 @@ export type ForestMemory = ReturnType<typeof layOutForest>
  * @param leaves - The maximum number of leaves per tree; 0: no limit
  * @param drawsRows - Whether the trees learn from samples of the rows
  */
-export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean) {
+export function layOutForest(shape: RoleShape, inSegment: Allocate, leaves: number, drawsRows: boolean) {
+  const allocate = forScatteredReads(inSegment)
   const { rows, worldSize } = shape
   const ofRanks = <T>(one: () => T): T[] => Array.from({ length: worldSize }, one)
   return {

@@ -1,4 +1,5 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
+import { groupScores, suitsGroups } from './group-scores.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, treesIn } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 import type { State } from '../../../engine/roles/role.ts'
@@ -16,10 +17,17 @@ export interface Forest {
 
 /** Means of the trees for every row of `x` `[n, d]`: `[n, outputs]`. */
 export function forestMeans({ trees, centre = 0 }: Pick<Forest, 'trees' | 'centre'>, x: ArrayLike<number>, d: number): Float64Array {
-  const means = new Float64Array((x.length / d) * (trees[0]?.outputs ?? 1))
-  for (const tree of trees) addAnswers(tree, x, d, means)
+  const means = sumsOf(trees, x, d)
   for (let at = 0; at < means.length; at++) means[at] = centre + means[at] / trees.length
   return means
+}
+
+function sumsOf(trees: readonly Tree[], x: ArrayLike<number>, d: number): Float64Array {
+  const [rows, outputs] = [x.length / d, trees[0]?.outputs ?? 1]
+  if (suitsGroups(trees, rows, d)) return groupScores(trees, new Float64Array(outputs), x, d)
+  const sums = new Float64Array(rows * outputs)
+  for (const tree of trees) addAnswers(tree, x, d, sums)
+  return sums
 }
 
 /** Adds a tree's prediction for every row of `x` `[n, d]` to `into` `[n, outputs]`. */

@@ -2,6 +2,7 @@ import { CheckpointError } from '../../../base/errors.ts'
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
 import { columnKinds, type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
 import { missingBin, numBins, treeKernels, type TreeKernels } from '../../../base/kernels/trees.ts'
+import { forScatteredReads } from '../../../base/memory/pages.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -52,7 +53,8 @@ function growerShape({ worldSize, rows, options, owners }: GbtShape, width: numb
 }
 
 /** Allocates the arrays that a worker needs besides its rows. */
-export function layOutPairs(shape: GbtShape, allocate: Allocate) {
+export function layOutPairs(shape: GbtShape, inSegment: Allocate) {
+  const allocate = forScatteredReads(inSegment)
   const { worldSize, options, width: d } = shape
   const bins = layOutBins(shape, options.parallel === 'columns' ? Math.ceil(d / worldSize) : d, options.splits === 'rows', allocate)
   const { width } = bins.bins
@@ -62,7 +64,7 @@ export function layOutPairs(shape: GbtShape, allocate: Allocate) {
   return {
     ...bins,
     ...layOutLoss(shape, allocate),
-    joint: layOutJoint(shape.windowRows ? 0 : shape.ownRows, shape.windowRows ? 0 : width, allocate),
+    joint: layOutJoint(shape.hasSpareMemory ? shape.ownRows : 0, width, allocate),
     tables: layOutColumns(width, d, allocate),
     grower: layOutGrower(growing, allocate),
     classes: layOutClasses(shape, growing, allocate),
