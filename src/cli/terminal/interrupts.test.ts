@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { describe, expect, it } from 'vitest'
+import { splitCounter } from '../../data/splits/progress.ts'
 import { watchInterrupts } from './interrupts.ts'
 import { Output } from './output.ts'
 
@@ -44,6 +45,16 @@ describe('watchInterrupts', () => {
     await interrupts.close()
     await interrupts.close()
     expect(emitter.eventNames()).toEqual([])
+  })
+
+  it('stops a pass that blocks the thread', async () => {
+    using interrupts = watchInterrupts(outputTo([]), () => {}).listen()
+    const afterSplit = splitCounter('sums', 3)
+    afterSplit()
+    process.kill(process.pid, 'SIGINT')
+    expect(afterSplit).toThrow('interrupted')
+    await interrupts.close()
+    expect(interrupts.signal.aborted).toBe(true)
   })
 
   it('handles a signal that arrived while the thread was busy', async () => {

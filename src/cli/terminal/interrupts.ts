@@ -1,7 +1,9 @@
 import { setImmediate } from 'node:timers/promises'
 import { AbortError } from '../../base/errors.ts'
+import { watchPasses } from '../../data/splits/progress.ts'
 import { exitCodes } from './failure.ts'
 import type { Output } from './output.ts'
+import { type PendingSignals, watchPendingSignals } from './pending-signals.ts'
 
 /**
  * Handles Ctrl-C, SIGTERM and SIGHUP. By default they end the process at once. A command listens to them only if it has something to save,
@@ -44,7 +46,18 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
       endNow(exitCodes.interrupted)
     }, ms)
   }
+  let passes: Disposable | undefined
+  let pending: PendingSignals | undefined
+  let numPending = 0
+  // A pass over a large table may block the event loop for minutes.
+  const stopPass = (): void => {
+    pending ??= watchPendingSignals()
+    numPending += pending?.take() ?? 0
+    if (numPending > (work === undefined || controller.signal.aborted ? 0 : 1)) throw new AbortError('interrupted')
+  }
   const onSignal = (signal: NodeJS.Signals): void => {
+    pending?.take()
+    numPending = 0
     if (controller.signal.aborted) {
       if (signal !== 'SIGHUP') endNow(exitCodes.interrupted)
       return
@@ -57,6 +70,9 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
   }
   const ignore = (): void => {
     clearTimeout(late)
+    passes?.[Symbol.dispose]()
+    pending?.close()
+    passes = pending = undefined
     for (const signal of signals) emitter.off(signal, onSignal)
   }
   return {
@@ -65,6 +81,7 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
       work = what && `${verb} ${what}`
       // Replacing the listener would lose a signal that arrived while the thread was busy.
       for (const signal of signals) if (!emitter.listeners(signal).includes(onSignal)) emitter.on(signal, onSignal)
+      passes ??= watchPasses(stopPass)
       return this
     },
     async close() {

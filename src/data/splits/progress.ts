@@ -7,7 +7,7 @@ export interface PassProgress {
 
 const listeners = new Set<(progress: PassProgress) => void>()
 
-/** Calls `listener` after each split of every pass of this thread, until the result is disposed. The event loop may be blocked then. */
+/** Calls `listener` at the start of every pass and after each split, until the result is disposed. The event loop may be blocked then. */
 export function watchPasses(listener: (progress: PassProgress) => void): Disposable {
   listeners.add(listener)
   return { [Symbol.dispose]: () => void listeners.delete(listener) }
@@ -16,8 +16,10 @@ export function watchPasses(listener: (progress: PassProgress) => void): Disposa
 /** Returns the function that a pass calls after each split. */
 export function splitCounter(task: string, total: number): () => void {
   let done = 0
-  return () => {
-    done++
+  const report = (): void => {
     for (const listener of listeners) listener({ task, done, total })
+    done++
   }
+  report()
+  return report
 }

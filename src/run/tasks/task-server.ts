@@ -18,7 +18,7 @@ export class TaskServer {
   #work = Promise.resolve()
   #isClosed = false
 
-  /** @param isAlone - Whether the worker has a process of its own, whose processor time it then reports */
+  /** @param isAlone - Whether the worker has its own process, whose processor time it then reports */
   constructor(id: number, isAlone: boolean, send: (message: FromWorker) => void) {
     this.#send = send
     this.#isAlone = isAlone
