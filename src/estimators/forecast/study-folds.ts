@@ -1,17 +1,18 @@
-/** Spreads the work on single series over the threads of this machine. The results do not depend on their number. */
-import { setImmediate } from 'node:timers/promises'
-import { throwIfAborted } from '../../base/abort.ts'
+/** Spreads the work on single series over the workers. The results do not depend on their number. */
 import { groupBy } from '../../base/group-by.ts'
 import { availableCores } from '../../base/memory/machine.ts'
-import { present } from '../../base/present.ts'
 import { sumOf } from '../../base/sums.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { callingThread } from '../../data/splits/calling-thread.ts'
+import type { TaskWorkers } from '../../data/splits/task.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 import { fastestWorkers } from '../../run/launch/auto-workers.ts'
-import { runOnThreads } from '../../run/launch/run-on-threads.ts'
 import { workersOf } from '../../run/launch/spread.ts'
+import { startWorkers } from '../../run/launch/start-workers.ts'
 import type { ContestOptions } from './choose.ts'
 import { outlooks } from './outlook.ts'
 import { type Frame, type Past, pastUntil, type Series } from './past.ts'
-import { type Study, study, type Task } from './study.ts'
+import { type Study, studySeries, type Task } from './study.ts'
 import type { Fold } from './windows.ts'
 
 /** Computes the outlooks of all windows. @returns for each fold, the adjusted series up to its cutoff */
@@ -21,8 +22,7 @@ export async function studyFolds(all: readonly Series[], folds: readonly Fold[],
     return all.map((series) => ({ series, cutoff, windows: bySeries.get(series) ?? [] }))
   })
   const tasks = parts.map(({ series, cutoff, windows }) => ({ series, cutoff, origins: windows.map(({ origin }) => origin) }))
-  const workers = threadsFor(tasks, options)
-  const studies = await (workers > 1 ? onThreads(tasks, frame, workers, options) : here(tasks, frame, options))
+  const studies = await studyAll(tasks, frame, options)
   const pasts = parts.map(({ series, cutoff, windows }, part) => {
     for (const [at, window] of windows.entries()) outlooks.set(window, studies[part].outlooks[at])
     return { ...pastUntil(series, cutoff), values: studies[part].values }
@@ -30,25 +30,26 @@ export async function studyFolds(all: readonly Series[], folds: readonly Fold[],
   return folds.map((_, fold) => pasts.slice(fold * all.length, (fold + 1) * all.length))
 }
 
-function threadsFor(tasks: readonly Task[], options: ContestOptions): number {
-  if (options.workers !== 'auto') return Math.min(workersOf(options), availableCores(), tasks.length)
-  const seconds = sumOf(tasks.map(({ series, origins }) => (origins.length + 1) * (1e-4 + 4e-6 * Math.min(series.values.length, 1000))))
-  // Each thread compiles the code again, and gets a copy of the series.
-  return fastestWorkers(present({ memory: options.memory }), { seconds, syncSeconds: 0.4, parts: tasks.length })
-}
+/** An item has at most this many series, so that an interrupt is noticed soon. */
+const mostSeries = 32
 
-async function here(tasks: readonly Task[], frame: Frame, { signal }: ContestOptions): Promise<Study[]> {
+async function studyAll(tasks: readonly Task[], frame: Frame, options: ContestOptions): Promise<Study[]> {
+  // The workers stay for the next folds, and end by themselves.
+  const workers = workersFor(tasks, options)
+  const size = Math.min(mostSeries, Math.ceil(tasks.length / workers.count / 16))
+  const items = Array.from(cutRange({ start: 0, end: tasks.length }, size), ({ start, end }) => tasks.slice(start, end))
   const studies: Study[] = []
-  for (const task of tasks) {
-    // Signals arrive only between turns of the event loop.
-    if (signal) await setImmediate()
-    throwIfAborted(signal)
-    studies.push(study(task, frame))
-  }
+  for await (const some of workers.run(studySeries, frame, items.values(), { signal: options.signal })) studies.push(...some)
   return studies
 }
 
-async function onThreads(tasks: readonly Task[], frame: Frame, workers: number, { signal }: ContestOptions): Promise<Study[]> {
-  const results = await runOnThreads<Study[]>(new URL('./study-module.js', import.meta.url), { tasks, frame }, workers, signal)
-  return tasks.map((_, at) => results[at % workers][Math.floor(at / workers)])
+function workersFor(tasks: readonly Task[], options: ContestOptions): TaskWorkers {
+  const seconds = sumOf(tasks.map(({ series, origins }) => (origins.length + 1) * (1e-4 + 4e-6 * Math.min(series.values.length, 1000))))
+  // Each worker compiles the code again, and gets a copy of the series.
+  const size = { seconds, syncSeconds: 0.4, parts: tasks.length }
+  const workers = options.workers === 'auto' ? fastestWorkers(options, size) : workersOf(options)
+  if (Math.min(workers, tasks.length) <= 1) return callingThread
+  if (usesMpi(options.fabric)) return startWorkers({ ...options, workers })
+  const { threadsPerProcess: _, ...others } = options
+  return startWorkers({ ...others, workers: Math.min(workers, availableCores(), tasks.length) })
 }

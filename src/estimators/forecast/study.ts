@@ -1,4 +1,5 @@
 /** The work on one series in one fold. */
+import type { ItemTask } from '../../data/splits/task.ts'
 import { adjust, effectsOf } from './adjust.ts'
 import { lookAhead, type Outlook } from './outlook.ts'
 import { type Frame, pastOf, pastUntil, type Series } from './past.ts'
@@ -22,4 +23,10 @@ export function study({ series, cutoff, origins }: Task, frame: Frame): Study {
   const learned = before.values.length > 0 ? before : (pasts[0] ?? before)
   const effects = effectsOf(learned, frame, (pasts.at(-1) ?? before).values.length + frame.horizon)
   return { values: adjust(before, effects).values, outlooks: pasts.map((past) => lookAhead(past, effects, frame)) }
+}
+
+export const studySeries: ItemTask<Frame, readonly Task[], Study[]> = {
+  module: import.meta.url,
+  name: 'studySeries',
+  start: (frame) => (tasks) => tasks.map((task) => study(task, frame)),
 }
