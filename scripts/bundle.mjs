@@ -65,7 +65,7 @@ const programs = {
   lifeline: ['fabric/mpi/lifeline-thread.js'],
 }
 
-/** Files that define a system with `module: import.meta.url`. Workers load them by that URL. */
+/** Files that define a system or a task with `module: import.meta.url`. Workers load them by that URL. */
 const ownCode = (files) => files.filter((file) => /[{,]\s*module:\s*import\.meta\.url\s*[,}]/.test(withoutComments(read(file))))
 
 const withoutComments = (code) => code.replaceAll(/^\s*(\/\/|\/?\*[* ]).*/gm, '')
@@ -143,7 +143,9 @@ export async function bundle(dist) {
       preserveEntrySignatures: 'allow-extension',
       checks: { ineffectiveDynamicImport: false },
     })
-    const groups = [{ name: fileByPrograms({ ...programs, code: code.map(compiledName) }, begins), debugName: 'programs' }]
+    const codeIn = (folders) => code.map(compiledName).filter((name) => folders.test(name))
+    const tasks = ['run/tasks/task-thread.js', 'data/splits/split-runner.js', ...codeIn(/^data|study/)]
+    const groups = [{ name: fileByPrograms({ ...programs, code: codeIn(/^systems/), tasks }, begins), debugName: 'programs' }]
     const { output } = await joined.generate({
       format: 'esm',
       entryFileNames: '[name]',
