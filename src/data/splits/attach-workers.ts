@@ -1,6 +1,7 @@
 import type { Dataset } from '../dataset.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
-import { holderOf, setHolder, sourceOf } from './holders.ts'
+import { handOver } from './batches.ts'
+import { holderOf, rootOf, setHolder, sourceOf } from './holders.ts'
 import { keepSplits } from './keep-splits.ts'
 import type { SplitTask } from './over-splits.ts'
 import type { TaskWorkers } from './task.ts'
@@ -16,5 +17,7 @@ export function attachWorkers(dataset: Dataset, workers: TaskWorkers): void {
   const holder = holderOf(recipe)
   if (!recipe || holder?.pick || holder?.workers === workers) return
   setHolder(sourceOf(recipe), { workers })
-  if (!workers.isLocal) keepSplits(dataset, onlyKeep, undefined)
+  const root = rootOf(recipe)
+  if (root.kind === 'kept') for (const batch of new Set(root.splits.map((split) => split.batch))) handOver(batch, workers)
+  else if (!workers.isLocal) keepSplits(dataset, onlyKeep, undefined)
 }

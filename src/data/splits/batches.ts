@@ -6,7 +6,7 @@ import { thisWorker } from './this-worker.ts'
 
 interface OpenBatch {
   readonly batch: Batch
-  readonly workers: TaskWorkers
+  workers: TaskWorkers
   readonly splits: KeptSplit[]
 }
 
@@ -24,6 +24,14 @@ export function openBatch(workers: TaskWorkers, lineage?: Batch['lineage']): Ope
   unused.register(batch, batch.id)
   workers.hold(batch.id)
   return open
+}
+
+/** Gives a batch of the calling thread to workers, which open its file or read its splits again. */
+export function handOver({ id }: Batch, workers: TaskWorkers): void {
+  const open = batchNamed(id)
+  open.workers = workers
+  byId.set(id, { open: new WeakRef(open), workers })
+  workers.hold(id)
 }
 
 export function freeBatch(id: string): void {

@@ -12,11 +12,14 @@ export interface Holder {
 
 const holders = new WeakMap<object, Holder>()
 
+/** The recipe below all views and copies. */
+export const rootOf = (recipe: Recipe): Recipe => ('of' in recipe && recipe.of ? rootOf(recipe.of) : recipe)
+
 /** The batch or the scratch file from which the rows of a recipe come. */
 export function sourceOf(recipe: Recipe): object {
-  if ('of' in recipe && recipe.of) return sourceOf(recipe.of)
-  if (recipe.kind === 'kept') return recipe.splits[0]?.batch ?? recipe
-  return recipe.kind === 'stored' ? recipe.file : recipe
+  const root = rootOf(recipe)
+  if (root.kind === 'kept') return root.splits[0]?.batch ?? root
+  return root.kind === 'stored' ? root.file : root
 }
 
 export function setHolder(source: object, holder: Holder): void {
