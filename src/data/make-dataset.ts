@@ -8,16 +8,16 @@ type GivenParts = Omit<DatasetParts, 'normalize'> & { readonly normalize?: Datas
 
 /**
  * Makes a dataset that uses the given arrays. The hash is computed on first use, because it requires a pass over all bytes.
- * @param knownHash - The hash, if another thread sent it with the arrays.
+ * @param knownHash - The hash, if another thread sent it with the arrays, or a function that computes it.
  */
-export function makeDataset(given: GivenParts, knownHash?: string): Dataset {
+export function makeDataset(given: GivenParts, knownHash?: string | (() => string)): Dataset {
   const parts = present({ ...given, normalize: given.normalize ?? { scale: 1, shift: 0 } }) as Omit<Dataset, 'rows' | 'hash'>
-  let hash = knownHash
+  let hash = knownHash ?? (() => hashDataset(parts))
   return {
     ...parts,
     rows: parts.features.shape[0],
     get hash(): string {
-      hash ??= hashDataset(parts)
+      if (typeof hash !== 'string') hash = hash()
       return hash
     },
   }

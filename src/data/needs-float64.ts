@@ -36,16 +36,47 @@ export function losesRange(
   scale = 1,
   shift = 0,
 ): boolean {
-  const lowest = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
-  const highest = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
-  const errors = new Float64Array(width)
-  for (const values of 'length' in rows ? [rows] : rows)
-    for (let at = 0, column = 0; at < values.length; at++, column = column + 1 === width ? 0 : column + 1) {
+  const ranges = new ColumnRanges(width)
+  for (const values of 'length' in rows ? [rows] : rows) ranges.add(values, scale, shift)
+  return ranges.areLost(most)
+}
+
+/** The range of each column, and the largest error of rounding it to float32. */
+export type Ranges = Readonly<Record<'lowest' | 'highest' | 'errors', Float64Array>>
+
+export class ColumnRanges implements Ranges {
+  readonly lowest: Float64Array
+  readonly highest: Float64Array
+  readonly errors: Float64Array
+
+  constructor(width: number) {
+    this.lowest = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
+    this.highest = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
+    this.errors = new Float64Array(width)
+  }
+
+  add(values: ArrayLike<number>, scale: number, shift: number): void {
+    const { lowest, highest, errors } = this
+    for (let at = 0, column = 0; at < values.length; at++, column = column + 1 === errors.length ? 0 : column + 1) {
       const value = values[at] * scale + shift
       const error = Math.abs(value - Math.fround(value))
       if (value < lowest[column]) lowest[column] = value
       if (value > highest[column]) highest[column] = value
       if (error > errors[column]) errors[column] = error
     }
-  return errors.some((error, column) => highest[column] > lowest[column] && error > most * (highest[column] - lowest[column]))
+  }
+
+  merge({ lowest, highest, errors }: Ranges): void {
+    for (let column = 0; column < errors.length; column++) {
+      this.lowest[column] = Math.min(this.lowest[column], lowest[column])
+      this.highest[column] = Math.max(this.highest[column], highest[column])
+      this.errors[column] = Math.max(this.errors[column], errors[column])
+    }
+  }
+
+  /** See {@link losesRange}. */
+  areLost(most = tolerated): boolean {
+    const { lowest, highest, errors } = this
+    return errors.some((error, column) => highest[column] > lowest[column] && error > most * (highest[column] - lowest[column]))
+  }
 }

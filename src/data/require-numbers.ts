@@ -3,7 +3,8 @@ import { DataError } from '../base/errors.ts'
 import { shown } from '../base/option-checks.ts'
 import { faultText } from '../base/text/fault-text.ts'
 import type { Dataset } from './dataset.ts'
-import { findNotFinite, isKnownFinite } from './require-finite.ts'
+import { isKnownFinite } from './require-finite.ts'
+import { findNotFinite } from './facts/not-finite.ts'
 
 /** The numbers that a model accepts in addition to the finite ones of float32. */
 interface Accepted {

@@ -1,9 +1,12 @@
 import type { Dataset } from '../data/dataset.ts'
 import { ConfigError } from '../base/errors.ts'
-import { balanceClasses } from '../systems/shared/balance-classes.ts'
+import { balancingFactors } from '../systems/shared/balance-classes.ts'
 import { shown } from '../base/option-checks.ts'
 import type { FitOptions } from './estimator.ts'
 import { requireWeights } from './partial-fit.ts'
+import { asSampleWeight, lazyWeightsOf, sumWeights } from '../data/rows/lazy-weights.ts'
+import { mapped } from '../data/rows/views.ts'
+import { classCounts } from '../data/rows/class-counts.ts'
 
 /** Weights of the classes: a weight per class name (1 for others), `balanced` for an equal total weight per class, or `none`. */
 export type ClassWeight = 'none' | 'balanced' | Readonly<Record<string, number>>
@@ -37,14 +40,17 @@ export function withClassWeight(
 ): FitOptions {
   if (classWeight === 'none') return how
   if (how.sampleWeight) requireWeights(who, how.sampleWeight, data.rows)
-  const labels = data.target!.values
-  const weightOf = (row: number): number => how.sampleWeight?.[row] ?? 1
-  const weights = Float64Array.from({ length: data.rows }, (_, row) => (balances === 'weights' ? weightOf(row) : 1))
-  if (classWeight === 'balanced') balanceClasses(weights, labels, data.classes?.length ?? 0)
-  else {
-    const ofLabels = weightsOfLabels(who, classWeight, data)
-    for (let row = 0; row < weights.length; row++) weights[row] *= ofLabels[labels[row]]
-  }
-  if (balances === 'rows') for (let row = 0; row < weights.length; row++) weights[row] *= weightOf(row)
-  return { ...how, sampleWeight: weights }
+  const given = how.sampleWeight
+  const table =
+    classWeight === 'balanced'
+      ? balancingFactors(sumsOfClasses(data, balances === 'weights' ? given : undefined))
+      : weightsOfLabels(who, classWeight, data)
+  const type = { dtype: 'float64', shape: [data.rows] } as const
+  const own = given && (lazyWeightsOf(given) ?? { ...type, values: Float64Array.from(given) })
+  return { ...how, sampleWeight: asSampleWeight(mapped(type, { kind: 'lookup', table }, data.target!, own)) }
+}
+
+/** The total weight of each class. */
+export function sumsOfClasses(data: Dataset, sampleWeight?: ArrayLike<number>): Float64Array {
+  return sampleWeight ? sumWeights(sampleWeight, data).parts : Float64Array.from(classCounts(data).sizes)
 }

@@ -1,7 +1,7 @@
 import { ignoresCase } from '../data/preprocessing/table.ts'
 import { alignClasses, withCaseOf } from '../data/rows/align-classes.ts'
 import type { Dataset } from '../data/dataset.ts'
-import { storedValues, tensorBlocks } from '../data/disk/blocks.ts'
+import { tensorBlocks } from '../data/disk/blocks.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { DataError } from '../base/errors.ts'
 import { highestClass } from '../systems/shared/highest-class.ts'
@@ -11,6 +11,7 @@ import { shown } from '../base/option-checks.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 import { scoreOptions } from './score-options.ts'
+import { classCounts as countClasses } from '../data/rows/class-counts.ts'
 
 /** The base class of estimators that predict classes. */
 export abstract class Classifier<Options extends object, Model> extends Estimator<Options, Model> {
@@ -63,11 +64,7 @@ export function requireTwoClasses(who: string, { classes = [] }: Dataset): void 
 }
 
 /** The number of rows of each class. */
-export function classCounts({ classes = [], target }: Dataset): number[] {
-  const counts = classes.map(() => 0)
-  for (const labels of storedValues(target!)) for (let at = 0; at < labels.length; at++) if (labels[at] >= 0) counts[labels[at]]++
-  return counts
-}
+export const classCounts = (data: Dataset): number[] => (data.classes ? [...countClasses(data).sizes] : [])
 
 /** The scores of both classes, `[rows, 2]`, from those of the second class. */
 export function bothClasses(scores: Float64Array): Float64Array {

@@ -13,6 +13,7 @@ import { shown } from '../base/option-checks.ts'
 import { type Rows, rowsAsDataset, type Target, type Task, toDataset } from './matrix.ts'
 import { asSeen, type Seen, seenOf } from './seen.ts'
 import type { Eventually } from './eventually.ts'
+import { sumWeights } from '../data/rows/lazy-weights.ts'
 
 /** Options of `partialFit`. */
 export interface PartialFitOptions extends Stoppable {
@@ -106,12 +107,10 @@ function renumbered(who: string, rows: Dataset, classes: readonly string[]): Dat
 export function requireWeights(who: string, weights: ArrayLike<number>, rows: number): void {
   if (typeof weights !== 'object' || weights?.length !== rows)
     throw new ConfigError(`${who}: sampleWeight has the wrong length — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`)
-  let sum = 0
-  for (let row = 0; row < rows; row++) {
-    const weight = weights[row]
-    if (!Number.isFinite(weight) || weight < 0)
-      throw new ConfigError(`${who}: sampleWeight of row ${row} is invalid — expected a number of at least 0, got ${shown(weight)}`)
-    sum += weight
-  }
-  if (sum === 0) throw new ConfigError(`${who}: sampleWeight is 0 for all rows — expected a weight above 0 (skip these rows)`)
+  const { total, invalid } = sumWeights(weights)
+  if (invalid)
+    throw new ConfigError(
+      `${who}: sampleWeight of row ${invalid.row} is invalid — expected a number of at least 0, got ${shown(invalid.weight)}`,
+    )
+  if (total === 0) throw new ConfigError(`${who}: sampleWeight is 0 for all rows — expected a weight above 0 (skip these rows)`)
 }

@@ -36,6 +36,7 @@ import { type ColumnBlock, isColumnBlock } from '../data/preprocessing/column-bl
 import { remembered } from '../data/preprocessing/remembered.ts'
 import { estimatorRows } from './estimator-answers.ts'
 import { onSummarised, type TimedOptions } from '../run/options/time-stages.ts'
+import { shareOutPasses } from '../run/prepare/use-workers.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -95,6 +96,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       this.#fitted = await sites.fitEstimator(last, this.steps.slice(0, -1), y, how)
       return this
     }
+    shareOutPasses(x, how)
     const before: Preparing[] = []
     let rows = tableRows(x)
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {

@@ -1,9 +1,8 @@
 import type { Dataset } from '../data/dataset.ts'
-import { storedValues } from '../data/disk/blocks.ts'
 import { cutRange, denseRows, lazyOf, lazyTensor } from '../data/disk/lazy-tensor.ts'
 import { fromArrays } from '../data/convert/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
-import { losesRange, rowsNeedFloat64 } from '../data/needs-float64.ts'
+import { ColumnRanges, rowsNeedFloat64 } from '../data/needs-float64.ts'
 import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import type { NumericArray, F64 } from '../base/memory/dtype.ts'
@@ -13,6 +12,8 @@ import { matchedTable, namedColumns } from '../data/preprocessing/column-block.t
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
 import { remembered } from '../data/preprocessing/remembered.ts'
+import { factsOf, hasRecipe } from '../data/facts/tensor-facts.ts'
+import type { SplitFacts } from '../data/facts/split-facts.ts'
 
 /** The facts about the training rows that an estimator keeps, as plain data. */
 export interface Seen {
@@ -29,13 +30,25 @@ export interface Seen {
 
 export function seenOf({ data, labels }: Labelled, task: Task): Seen {
   const { target, classes } = data
-  const isExact = rowsNeedFloat64(data) || (task === 'values' && target?.dtype === 'float64' && losesRange(storedValues(target)))
+  const isExact = needsFloat64(data) || (task === 'values' && target?.dtype === 'float64' && losesRanges(factsOf(target)))
   return {
     width: widthOf(data),
     classes: labels ?? classes ?? [],
     ...(data.featureNames && { columns: tableOf(data).columns }),
     ...(isExact && { dtype: 'float64' }),
   }
+}
+
+function needsFloat64({ features, normalize }: Dataset): boolean {
+  if (!hasRecipe(features) || features.dtype === 'float32' || features.dtype === 'uint8') return rowsNeedFloat64({ features, normalize })
+  const splits = factsOf(features, normalize)
+  return splits.some(({ isBlurred }) => isBlurred) || losesRanges(splits)
+}
+
+function losesRanges(splits: readonly SplitFacts[]): boolean {
+  const all = new ColumnRanges(splits[0]?.ranges?.errors.length ?? 0)
+  for (const { ranges } of splits) if (ranges) all.merge(ranges)
+  return all.areLost()
 }
 
 /**

@@ -32,6 +32,8 @@ import { type Spread, spreadOf } from './launch/spread.ts'
 import { threadsAhead } from './launch/threads-ahead.ts'
 import { ownersOf } from './owners.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
+import { keepPrepared } from './prepare/use-workers.ts'
+import { sumWeights } from '../data/rows/lazy-weights.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
 export interface RowOptions {
@@ -139,14 +141,10 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, options: Readonly<Record
 function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): void {
   if (typeof weights !== 'object' || weights.length !== rows)
     throw new ConfigError(`fit: sampleWeight does not fit ${name} — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`)
-  let sum = 0
-  for (let row = 0; row < rows; row++) {
-    const weight = weights[row]!
-    if (!(weight >= 0 && weight < Number.POSITIVE_INFINITY))
-      throw new ConfigError(`fit: sampleWeight of row ${row} — expected a finite number of at least 0, got ${shown(weight)}`)
-    sum += weight
-  }
-  if (sum === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
+  const { total, invalid } = sumWeights(weights)
+  if (invalid)
+    throw new ConfigError(`fit: sampleWeight of row ${invalid.row} — expected a finite number of at least 0, got ${shown(invalid.weight)}`)
+  if (total === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
 }
 
 /** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
@@ -156,6 +154,7 @@ export async function fit(given: FitSpec, options: RunOptions = {}): Promise<Fit
   const spec = await withAutoResume(given)
   const sites = ownersOf(spec.data)?.delegate
   if (sites) return await sites.fit(spec, options)
+  using _kept = keepPrepared([spec.data], spec, options.signal)
   return await onChosenWorkers(spec, fitSize, (chosen) => runFit(chosen, options))
 }
 

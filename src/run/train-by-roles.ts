@@ -25,6 +25,7 @@ import { spreadOf } from './launch/spread.ts'
 import { type TrainRun, trainRunOf } from './train-result.ts'
 import { type ModelAndRows, objectiveOf, prepareModelAndRows, recipeOf, virtualSecondsPerRow } from './prepare/train-plan.ts'
 import { TrainedModel } from '../nn/inference/trained-model.ts'
+import { keepPrepared } from './prepare/use-workers.ts'
 
 /** The options of `train` that systems with roles do not support. */
 const ofPrograms = [
@@ -114,6 +115,7 @@ export async function describeTrainingByRoles(
 export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
   const plan = prepareFor(system, spec)
   using _ = keepRows(plan.rows)
+  using _kept = keepPrepared(plan.rows, spec, options.signal)
   let trained: TrainedModel | undefined
   const planJob = (changes: SpreadOptions) => describeTrainingByRoles(system, { ...spec, ...changes }, options, plan)
   const { record } = await runJob(spec, options, planJob, ([first], hasFailed) => {

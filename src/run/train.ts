@@ -33,6 +33,7 @@ import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
+import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
 
 export type { TrainRun }
 
@@ -45,12 +46,14 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)
   if (isAgentSpec(given)) return await trainAgent(given, options)
+  shareOutPasses(given.data, given)
   const spec = given.system === automatic ? await withChosenSystem(given, options) : given
   const roles = roleSystemOf(spec)
   if (roles) return await trainByRoles(roles, spec, options)
 
   const prepared = prepareModelAndRows(spec)
   using _ = keepRows(prepared.rows)
+  using _kept = keepPrepared(prepared.rows, spec, options.signal)
   const sizeOf = () => trainingSize(prepared)
   return await onChosenWorkers(spec, sizeOf, (chosen) => trainPrepared(chosen, prepared, options))
 }

@@ -6,6 +6,7 @@ import { makeDataset } from '../make-dataset.ts'
 import { remembered } from '../preprocessing/remembered.ts'
 import { overSplits, type SplitTask } from '../splits/over-splits.ts'
 import { RememberedPass } from '../splits/remembered-pass.ts'
+import { mapped } from './views.ts'
 
 export type Weights = Tensor<'float64'>
 
@@ -29,6 +30,14 @@ export function asSampleWeight(tensor: Weights): ArrayLike<number> {
 /** The lazy tensor behind the result of {@link asSampleWeight}. It always has a recipe. */
 export const lazyWeightsOf = (weights: ArrayLike<number> | undefined): Weights | undefined => weights && tensors.get(weights)
 
+/** Divides all weights by a number. Lazy weights stay lazy. */
+export function scaledWeights(weights: ArrayLike<number>, divisor: number): ArrayLike<number> {
+  const lazy = lazyWeightsOf(weights)
+  return lazy
+    ? asSampleWeight(mapped(lazy, { kind: 'rescale', centre: 0, divisor }, lazy))
+    : new Float64Array(weights).map((weight) => weight / divisor)
+}
+
 export interface WeightSums {
   total: number
   /** The sum of each class, or of each range of rows. */
@@ -45,7 +54,7 @@ const noSums = ({ classes, ends }: Parts): WeightSums => ({ total: 0, parts: new
 function addWeights(sums: WeightSums, weights: ArrayLike<number>, first: number, labels?: ArrayLike<number>, ends?: readonly number[]) {
   for (let at = 0, part = 0; at < weights.length; at++) {
     const weight = weights[at]
-    if (!(weight >= 0 && weight < Infinity)) sums.invalid ??= { row: first + at, weight }
+    if (!(weight >= 0 && Number.isFinite(weight))) sums.invalid ??= { row: first + at, weight }
     while (ends && first + at >= ends[part]) part++
     sums.total += weight
     if (labels ?? ends) sums.parts[labels ? labels[at] : part] += weight

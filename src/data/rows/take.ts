@@ -23,7 +23,11 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
       features: firstRows(dataset.features, end),
       target: dataset.target && firstRows(dataset.target, end),
     })
-    const rule = foldRuleOf(dataset, () => upTo(end))
+    const rule = foldRuleOf(
+      dataset,
+      () => upTo(end),
+      (tensor) => firstRows(tensor, end),
+    )
     return changeDataset(setFoldRule(first, rule), {
       missingValues: countMissing(first),
       source: derived(dataset.source, 'take', { rows: end }),
@@ -62,9 +66,7 @@ export function takeSetOf<T extends Tensor>(tensor: T, rows: RowSet): T {
 
 /** Selects the same rows of each tensor of a dataset. @param numbers - Lists those rows */
 export function withRows(dataset: Dataset, numbers: () => ArrayLike<number>, pick: <T extends Tensor>(tensor: T) => T): Dataset {
-  const rule = foldRuleOf(dataset, numbers)
-  const { tensor } = Object(foldRuleOf(dataset)) as { readonly tensor?: Tensor }
-  if (rule && tensor) Object.assign(rule, { tensor: pick(tensor) })
+  const rule = foldRuleOf(dataset, numbers, pick)
   const some = changeDataset(dataset, {
     features: pick(dataset.features),
     target: dataset.target && pick(dataset.target),

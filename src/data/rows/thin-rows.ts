@@ -1,6 +1,6 @@
 import type { Dataset, Tensor } from '../dataset.ts'
 import { lazyOf, type LazyRows } from '../disk/lazy-tensor.ts'
-import { fingerprintOf } from '../fingerprint.ts'
+import { hashOfValues } from '../fingerprint.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isSparse, sparseFeatures, widthOf, withoutZeros } from '../sparse.ts'
 import { lazyView } from './views.ts'
@@ -30,5 +30,5 @@ export function thinRows(data: Dataset): Dataset {
   const thin = known.get(features) ?? (lazy ? viewOf(lazy) : thinned(features))
   known.set(features, thin)
   const { name, target, classes, featureNames } = data
-  return makeDataset({ name, target, classes, featureNames, features: thin }, `${fingerprintOf(data)} without zeros`)
+  return makeDataset({ name, target, classes, featureNames, features: thin }, () => `${hashOfValues(data)} without zeros`)
 }

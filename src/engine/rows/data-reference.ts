@@ -4,11 +4,12 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
 import { freeScratchBytes, type ScratchFile } from '../../data/disk/scratch-file.ts'
 import { recipeOf } from '../../data/disk/to-disk.ts'
-import { fingerprintOf } from '../../data/fingerprint.ts'
+import { fingerprintOf, hasFingerprint } from '../../data/fingerprint.ts'
 import { resolveSource } from '../../data/registry/resolve-source.ts'
 import { sparseOf } from '../../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../../base/errors.ts'
 import type { DataReference, Job } from '../job/job.ts'
+import { keepNow } from '../../data/facts/tensor-facts.ts'
 
 /** The datasets in this process, by hash, so that ranks in the driver's process need no second copy. */
 const known = new Map<string, WeakRef<Dataset>>()
@@ -49,14 +50,17 @@ export function closeCopies(job: Job): void {
  */
 export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, prefersRecipe = false): DataReference {
   const { features, target, source } = dataset
-  if (sameProcess) return referenceTo(dataset, true)
+  // The pass for the fingerprint may keep the rows, which changes their recipe.
+  const own = referenceTo(dataset, true)
+  for (const tensor of target ? [features, target] : [features]) keepNow(tensor)
+  if (sameProcess) return own
   if (!lazyOf(features)) {
     const { byteLength } = (sparseOf(features) ?? features).values
     const isCheap = source?.kind === 'registry' || byteLength <= sentShare * mostBytesInMemory()
     if ((isCheap && !prefersRecipe) || 4 * byteLength > freeScratchBytes()) return referenceTo(dataset, false)
   }
   const [ofFeatures, ofTarget] = [recipeOf(features), target && recipeOf(target)]
-  const { hash } = referenceTo(dataset, true)
+  const { hash } = own
   const reference: DataReference = { by: 'recipe', features: ofFeatures.recipe, ...(ofTarget && { target: ofTarget.recipe }), hash }
   copies.set(reference, [...ofFeatures.files, ...(ofTarget?.files ?? [])])
   return reference
@@ -81,7 +85,7 @@ export async function dereference(reference: DataReference): Promise<Dataset> {
   if (reference.by !== 'reference') throw new ConfigError('data: there are no rows — expected a dataset')
   const dataset = await resolveSource(reference.source)
   const hash = fingerprintOf(dataset)
-  if (hash !== reference.hash) {
+  if (!hasFingerprint(dataset, reference.hash)) {
     throw new ProtocolError(
       `data: ${dataset.name} differs from the driver’s — expected SHA-256 ${reference.hash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (copy the driver’s files to this host)`,
       { expected: reference.hash, got: hash },

@@ -1,10 +1,6 @@
-/** Loads the rows that the ranks of a process need: into its data segment, or into scratch files for training in passes. */
-import { setImmediate } from 'node:timers/promises'
-import { throwIfAborted } from '../../base/abort.ts'
-import type { Dataset, Tensor } from '../../data/dataset.ts'
-import { copyTensor, sparseBlocks } from '../../data/disk/blocks.ts'
-import { blockRowsOf, cutRange, emptyArray, lazyTensor, rowLength } from '../../data/disk/lazy-tensor.ts'
-import { requireScratch, ScratchFile } from '../../data/disk/scratch-file.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { lazyTensor } from '../../data/disk/lazy-tensor.ts'
+import { requireScratch } from '../../data/disk/scratch-file.ts'
 import { readAround, type SomeRows } from '../../data/registry/read-rows.ts'
 import { checksumOfRows } from '../../data/rows/row-checksum.ts'
 import { countOf, type RowRange, spanOf } from '../../data/rows/row-numbers.ts'
@@ -17,10 +13,11 @@ import { requireMemory } from '../../base/memory/machine.ts'
 import { Segment } from '../../base/memory/segment.ts'
 import type { PlacedRows } from './batch-source.ts'
 import { dereference, heldHere } from './data-reference.ts'
-import { numbersIn, type RowBlock, rowBytesOf, type RowPlan } from './row-plan.ts'
+import { numbersIn, type RowBlock, rowBytesOf } from './row-plan.ts'
 import { RecipeFollower } from '../../data/splits/follow-recipe.ts'
 import { layOutProcess, layOutRows, type PlacedSet, type ProcessNeeds } from './row-layout.ts'
 import { type RowFiles, RowWindow } from './row-window.ts'
+import { RowLoader, type Values } from './row-loader.ts'
 
 /** The arrays of some rows, or their handles. */
 interface RowArrays<Each> {
@@ -87,22 +84,19 @@ export async function placeRows<Sets extends object>(
 async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): Promise<HeldRows> {
   const { rows: plan, span } = set
   const width = countOf(set.columns)
-  const { rows, targetWidth, units = 1, windowRows = 0 } = plan
+  const { rows, targetWidth, weight, units = 1, windowRows = 0 } = plan
   const { windows, ...arrays } = layOutRows(set, process.ranks.length, (dtype, length, label) =>
     segment.allocate(dtype, length, label, label !== 'features'),
   )
-  const files = windows && { features: fileOfRun(process), targets: fileOfRun(process) }
-  const into = files ?? arrays
-  const sparseFiles = files && plan.entries && { starts: fileOfRun(process), columns: fileOfRun(process), values: files.features }
-  const sparse = sparseFiles ?? arrays.sparse
-  let entries = 0
+  const features = new RowLoader(set, process, arrays.sparse ?? arrays.features, windows !== undefined)
+  const targets = new RowLoader(set, process, arrays.targets, windows !== undefined)
   for (const range of set.ranges) {
-    const { dataset, first } = await openRange(set, range, process)
-    const copy = { plan, range, first, place: range.start - span.start, pause: pauses(process) }
-    if (sparse) entries = await fillSparse(dataset.features, sparse, entries, copy)
-    else await fill(dataset.features, into.features, copy, width < plan.width ? set.columns : undefined)
-    if (dataset.target) await fill(dataset.target, into.targets, copy)
-    arrays.weight?.set(plan.weight!.subarray(range.start, range.end), copy.place)
+    const follower = new RecipeFollower(process)
+    const { dataset, first } = await openRange(set, range, follower)
+    await features.load(dataset.features, range, first, width < plan.width ? set.columns : undefined)
+    if (dataset.target) await targets.load(dataset.target, range, first)
+    if (weight instanceof Float64Array) arrays.weight!.set(weight.subarray(range.start, range.end), range.start - span.start)
+    else if (weight) await new RowLoader(set, process, arrays.weight!, false).load(lazyTensor(await follower.follow(weight, range)), range)
   }
   const handles = (of: RowArrays<Values>): HeldArrays => mapArrays(of, (array) => segment.handleOf(array as NumericArray))
   return {
@@ -113,25 +107,14 @@ async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): 
     units: typeof units === 'number' ? units : units.subarray(span.start, span.end),
     ...plan.normalize,
     ...handles(arrays),
-    ...(files && {
+    ...(windows && {
       disk: {
-        files: {
-          features: files.features.ref,
-          targets: files.targets.ref,
-          rows: countOf(span),
-          ...(sparseFiles && { sparse: { starts: sparseFiles.starts.ref, columns: sparseFiles.columns.ref } }),
-        },
+        files: { features: features.stretches, targets: targets.stretches, rows: countOf(span) },
         windowRows,
         windows: Object.fromEntries(process.ranks.map((rank, index) => [rank, handles(windows[index]!)])),
       },
     }),
   }
-}
-
-function fileOfRun({ closed }: ProcessInfo): ScratchFile {
-  const file = ScratchFile.create()
-  closed.addEventListener('abort', () => file.close())
-  return file
 }
 
 /** The rows as the learner of one rank sees them, in its own thread. */
@@ -148,12 +131,11 @@ export function placedRange({ start, end, weight }: RowBlock, { firstRow = 0 }: 
 }
 
 /** Gets a range of the plan's rows, and checks them if this process has read them itself. */
-async function openRange(set: PlacedSet, range: RowRange, process: ProcessInfo): Promise<SomeRows> {
+async function openRange(set: PlacedSet, range: RowRange, follower: RecipeFollower): Promise<SomeRows> {
   const { data, rows: plan } = set
   if (heldHere(data) || data.by === 'value' || data.by === 'none') return { dataset: await dereference(data), first: 0 }
   const span = spanOf(numbersIn(plan, range))
   if (data.by === 'reference') return checked(await readAround(data.source, plan, span), set, range)
-  const follower = new RecipeFollower(process)
   const features = lazyTensor(await follower.follow(data.features, span))
   const target = data.target && lazyTensor<NonNullable<Dataset['target']>>(await follower.follow(data.target, span))
   const found = { dataset: { features, ...(target && { target }) }, first: 0 }
@@ -176,84 +158,4 @@ function checked(found: SomeRows, { rows: plan, ranks }: PlacedSet, range: RowRa
     )
   }
   return found
-}
-
-/** A range of the plan's rows that is copied from a tensor. */
-interface Copy {
-  readonly plan: RowPlan
-  readonly range: RowRange
-  /** Number of the tensor's first row. */
-  readonly first: number
-  /** The position of the first row in the destination. */
-  readonly place: number
-  readonly pause: () => Promise<void>
-}
-
-/** The maximum time between two checks for signals and messages, in ms. */
-const busyMs = 50
-
-function pauses({ closed }: ProcessInfo): Copy['pause'] {
-  let last = performance.now()
-  return async () => {
-    if (performance.now() - last > busyMs) {
-      await setImmediate()
-      last = performance.now()
-    }
-    throwIfAborted(closed, 'data: loading the rows')
-  }
-}
-
-async function fill(
-  tensor: Tensor,
-  into: NumericArray | ScratchFile,
-  { plan, range, first, place, pause }: Copy,
-  columns?: RowRange,
-): Promise<void> {
-  const [width, blockRows] = [rowLength(tensor), 4 * blockRowsOf(tensor)]
-  const array = into instanceof ScratchFile || columns ? emptyArray(tensor.dtype, blockRows * width) : into
-  for (const some of cutRange(range, blockRows)) {
-    await pause()
-    const at = (place + some.start - range.start) * (columns ? countOf(columns) : width)
-    const block = array.subarray(array === into ? at : 0).subarray(0, countOf(some) * width)
-    copyTensor(tensor, numbersIn(plan, some), block, first)
-    if (array !== into) put(into, columns ? keepColumns(block, width, columns) : block, at)
-  }
-}
-
-/** Moves the given columns of all rows to the front of the block, and returns that part. */
-function keepColumns(block: NumericArray, width: number, { start, end }: RowRange): NumericArray {
-  let kept = 0
-  for (let at = 0; at < block.length; at += width, kept += end - start) block.copyWithin(kept, at + start, at + end)
-  return block.subarray(0, kept)
-}
-
-/** Appends the entries of a range after the `before` earlier ones, and returns the new total. */
-async function fillSparse(
-  features: Dataset['features'],
-  into: SparseRows | Readonly<Record<keyof SparseRows, ScratchFile>>,
-  before: number,
-  { plan, range, first, place, pause }: Copy,
-): Promise<number> {
-  let [row, filled] = [place, before]
-  for (const { starts, columns, values } of sparseBlocks(features, numbersIn(plan, range), first)) {
-    // A file may have more entries than an int32 can count.
-    put(
-      into.starts,
-      new Float64Array(starts).map((at) => filled + at),
-      row,
-    )
-    put(into.columns, columns, filled)
-    put(into.values, values, filled)
-    row += starts.length - 1
-    filled += columns.length
-    await pause()
-  }
-  return filled
-}
-
-type Values = SparseRows[keyof SparseRows] | NumericArray
-
-function put(into: Values | ScratchFile, values: Values, place: number): void {
-  if (into instanceof ScratchFile) into.write(values, place * values.BYTES_PER_ELEMENT)
-  else into.set(values, place)
 }

@@ -66,9 +66,12 @@ export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPe
     sets,
     segmentBytes: bytesOf(sets),
     usedBytes: bytesOf(own) + sharedBytes + bytesPerRank * numRanks,
-    diskBytes: sumOf(own.map(({ rows, span }) => (rows.windowRows ? countOf(span) * rowBytesOf(rows) : 0))),
+    diskBytes: sumOf(own.map(({ rows, span }) => (copiesToDisk(rows) ? countOf(span) * rowBytesOf(rows) : 0))),
   }
 }
+
+const copiesToDisk = ({ windowRows, isFiled, isSparse, entries }: RowPlan): boolean =>
+  windowRows !== undefined && !(isFiled && (entries || !isSparse))
 
 /** Allocates space for dense rows, for the entries of sparse rows, or for one window per rank if the rows stay on the disk. */
 export function layOutRows({ rows: plan, ranks, columns, span }: PlacedSet, numRanks: number, allocate: Allocate) {

@@ -1,6 +1,5 @@
 /**
- * Assigns the rows of a dataset to the ranks. The driver does this, because it has the targets and weights of all rows. Each process then
- * loads its rows (`rank-rows.ts`).
+ * Assigns the rows of a dataset to the ranks. The driver does this, and each process then loads its rows (`rank-rows.ts`).
  *
  *     rows of the dataset    0 1 2 3 4 5 6          without a partition, each rank gets a block of consecutive rows
  *     order                  1 4 6 │ 0 3 │ 2 5      with a partition, the blocks refer to this order
@@ -8,19 +7,20 @@
  */
 import { sumOf } from '../../base/sums.ts'
 import { type Dataset, type DatasetSource, type FeatureDType, paddingOf, type RowOrder, type TargetDType } from '../../data/dataset.ts'
-import { sparseBlocks } from '../../data/disk/blocks.ts'
-import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { lazyOf, rowLength } from '../../data/disk/lazy-tensor.ts'
 import { generators } from '../../data/generators/index.ts'
 import { partition } from '../../data/rows/partition.ts'
-import type { KnownRows } from '../../data/disk/recipe.ts'
+import type { KnownRows, Recipe } from '../../data/disk/recipe.ts'
 import { checksumOfRows } from '../../data/rows/row-checksum.ts'
-import { joined, type RowNumbers, type RowRange } from '../../data/rows/row-numbers.ts'
+import { countOf, joined, type RowNumbers, type RowRange } from '../../data/rows/row-numbers.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
 import { textLengths } from '../../data/text-length.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import { bytesPerElement } from '../../base/memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
+import { countEntries } from '../../data/facts/count-entries.ts'
+import { lazyWeightsOf, loadWeights, sumWeights } from '../../data/rows/lazy-weights.ts'
 
 /** The rows that a system needs on each worker: its own block, all rows, or no dataset. */
 export type RowsNeeded = 'own' | 'all' | 'none'
@@ -60,7 +60,7 @@ export interface RowPlan extends KnownRows {
   /** The row numbers in the order to which `blocks` refers (default: the order of the dataset). */
   readonly order?: Int32Array
   /** The weight of each row, in that order (default: 1). */
-  readonly weight?: Float64Array
+  readonly weight?: Float64Array | Recipe
   /** The positions per row that count in the loss, in that order; a single number if it is the same for all rows (default: 1). */
   readonly units?: number | Int32Array
   /** The order in which training visits the rows (default: random). */
@@ -75,6 +75,8 @@ export interface RowPlan extends KnownRows {
   readonly checksums?: readonly number[]
   /** Whether the dataset is sparse, so that its checksums leave out zeros. */
   readonly isSparse?: boolean
+  /** Whether task workers have the features in their scratch files, so that training in passes needs no copy. */
+  readonly isFiled?: boolean
   /** For training in passes: how many rows each rank has in memory. */
   readonly windowRows?: number
   readonly needs?: RoleRows
@@ -115,17 +117,22 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
       ? undefined
       : partition(data, workers, { ...spec, seed }).rows
   const order = parts && parts.length > 1 ? joined(parts) : undefined
-  const weight = sampleWeight && Float64Array.from({ length: rows }, (_, i) => sampleWeight[order ? order[i]! : i]!)
+  const weight = weightsOf(options, order)
   const sparse = isSparse(features)
   const padding = paddingOf(data.order)
   let start = 0
-  const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
+  const ranges = Array.from({ length: workers }, (_, rank): RowRange => {
     const size = options.sizes?.[rank] ?? (order && parts![rank]!.length)
     const end = needs === 'single' || needs === 'columns' ? rows : size === undefined ? blockRange(rows, workers, rank).end : start + size
-    const block = { start, end, weight: weight ? sumOf(weight.subarray(start, end)) : end - start }
+    const block = { start, end }
     if (needs !== 'columns') start = end
     return block
   })
+  const sums =
+    weight instanceof Float64Array
+      ? ranges.map((range) => sumOf(weight.subarray(range.start, range.end)))
+      : sampleWeight && sumWeights(sampleWeight, { ends: ranges.map(({ end }) => end) }).parts
+  const blocks = ranges.map((range, rank) => ({ ...range, weight: sums?.[rank] ?? countOf(range) }))
   const numbersOf = (block: RowBlock): RowNumbers => numbersIn({ order }, block)
   return {
     name,
@@ -146,23 +153,24 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(positions > 1 && { units: countedPositions(data, positions, order) }),
     ...(data.order && { visits: data.order }),
     ...(padding !== undefined && { lengths: textLengths(features.values, widthOf(data), padding) }),
+    ...(!order && isFiled(features) && { isFiled: true }),
     ...(sparse && { isSparse: true }),
-    ...(sparse && takesSparse && entriesOf(features, blocks.map(numbersOf))),
+    ...(sparse && takesSparse && countEntries(features, blocks.map(numbersOf))),
     ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), sparse)) }),
   }
 }
 
-function entriesOf(features: Dataset['features'], parts: readonly RowNumbers[]): Pick<RowPlan, 'entries' | 'longestRow'> {
-  let longestRow = 0
-  const entries = parts.map((numbers) => {
-    let count = 0
-    for (const { starts, columns } of sparseBlocks(features, numbers)) {
-      count += columns.length
-      for (let row = 1; row < starts.length; row++) longestRow = Math.max(longestRow, starts[row]! - starts[row - 1]!)
-    }
-    return count
-  })
-  return { entries, longestRow }
+/** The weights in the order of a plan. Those of a large table stay with its workers if each rank loads consecutive rows. */
+function weightsOf({ sampleWeight, needs }: RowPlanOptions, order: Int32Array | undefined): RowPlan['weight'] {
+  const lazy = lazyWeightsOf(sampleWeight)
+  if (lazy && !order && needs !== 'splits' && needs !== 'columns') return lazyOf(lazy)!.recipe
+  const all = lazy ? loadWeights(lazy) : sampleWeight
+  return all && new Float64Array(all.length).map((_, i) => all[order ? order[i]! : i]!)
+}
+
+function isFiled(features: Dataset['features']): boolean {
+  const recipe = lazyOf(features)?.recipe
+  return recipe?.kind === 'kept' && !recipe.recodings?.some(Boolean) && recipe.splits.every(({ rows, place }) => rows === 0 || place.filed)
 }
 
 /** The plan of a system that learns from no rows. */

@@ -1,22 +1,12 @@
-/**
- * Training in passes: the rows of a worker stay in scratch files, and only a window of them is in memory. A learner that reads its rows
- * through {@link partsOf} or {@link placeOf} works both in passes and in memory:
- *
- *     const rows = visibleRows(data)
- *     for (const { start, end } of partsOf(data, range)) kernel(rows.features, rows.targets, rows.weight, start, end)
- */
-import { readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { RowRange } from '../../data/rows/row-numbers.ts'
-import type { SparseRows } from '../../data/sparse.ts'
 import type { PlacedRows } from './batch-source.ts'
 import { koffi } from '../../base/memory/koffi.ts'
+import { denseReads, overlaps, readNow, sparseReads, type Stretch } from './stretches.ts'
 
 /** The scratch files with the rows of a process. Plain data. */
 export interface RowFiles {
-  readonly features: ScratchRef
-  readonly targets: ScratchRef
-  /** For sparse rows, whose values are in `features`. The starts are float64. */
-  readonly sparse?: { readonly starts: ScratchRef; readonly columns: ScratchRef }
+  readonly features: readonly Stretch[]
+  readonly targets: readonly Stretch[]
   /** Number of rows in them. */
   readonly rows: number
 }
@@ -36,7 +26,6 @@ export class RowWindow {
   readonly data: PlacedRows
   readonly #files: RowFiles
   readonly #weight: Float64Array | undefined
-  readonly #starts: Float64Array
   #start = 0
   #end = 0
 
@@ -45,7 +34,6 @@ export class RowWindow {
     this.data = data
     this.#files = files
     this.#weight = weight
-    this.#starts = new Float64Array(data.sparse ? data.rows + 1 : 0)
   }
 
   /** Moves the window to `[start, limit)`, unless it has rows `[start, end)`. Returns the position of row `start`. */
@@ -61,36 +49,28 @@ export class RowWindow {
 
   /** Reads rows `[start, end)` to a position in the window, which must be 0 for sparse rows. */
   read(start: number, end: number, place: number): void {
-    const { features, targets, weight, width, targetWidth, rows } = this.data
+    const { features, targets, sparse, weight, width, targetWidth, rows } = this.data
     const last = place + end - start
     if (last > rows) throw new RangeError(`a window of ${rows} rows has no room for ${last}`)
     this.#end = this.#start
-    if (this.data.sparse) this.#readSparse(start, end, this.data.sparse)
-    else readScratch(this.#files.features, features.subarray(place * width, last * width), start * width * features.BYTES_PER_ELEMENT)
-    readScratch(
-      this.#files.targets,
-      targets.subarray(place * targetWidth, last * targetWidth),
-      start * targetWidth * targets.BYTES_PER_ELEMENT,
+    const [files, range] = [this.#files, { start, end }]
+    if (sparse) sparse.starts[0] = 0
+    readNow(
+      sparse ? sparseReads(files.features, range, sparse) : denseReads(files.features, range, features.subarray(place * width), width),
     )
+    readNow(denseReads(files.targets, range, targets.subarray(place * targetWidth), targetWidth))
     weight?.set(this.#weight!.subarray(start, end), place)
-  }
-
-  #readSparse(start: number, end: number, { starts, columns, values }: SparseRows): void {
-    const { features, sparse } = this.#files
-    const inFile = this.#starts.subarray(0, end - start + 1)
-    readScratch(sparse!.starts, inFile, start * inFile.BYTES_PER_ELEMENT)
-    const first = inFile[0]!
-    for (let row = 0; row < inFile.length; row++) starts[row] = inFile[row]! - first
-    readScratch(sparse!.columns, columns.subarray(0, starts[end - start]), first * columns.BYTES_PER_ELEMENT)
-    readScratch(features, values.subarray(0, starts[end - start]), first * values.BYTES_PER_ELEMENT)
   }
 
   /** Lets the system fetch rows from the disk while the worker computes. It does so by itself for rows that are read in order. */
   expect(start: number, end: number): void {
     const { features, targets, width, targetWidth } = this.data
-    const [ofFeatures, ofTargets] = [width * features.BYTES_PER_ELEMENT, targetWidth * targets.BYTES_PER_ELEMENT]
-    readAhead(this.#files.features.fd, start * ofFeatures, (end - start) * ofFeatures)
-    readAhead(this.#files.targets.fd, start * ofTargets, (end - start) * ofTargets)
+    const expectIn = (stretches: readonly Stretch[], rowBytes: number): void => {
+      for (const [{ values, start: first }, some] of overlaps(stretches, { start, end }))
+        readAhead(values.file.fd, values.at + (some.start - first) * rowBytes, (some.end - some.start) * rowBytes)
+    }
+    expectIn(this.#files.features, width * features.BYTES_PER_ELEMENT)
+    expectIn(this.#files.targets, targetWidth * targets.BYTES_PER_ELEMENT)
   }
 }
 

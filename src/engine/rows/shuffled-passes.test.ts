@@ -18,7 +18,8 @@ function visited(start: number, end: number, epoch: number, from = 0): number[] 
     shift: 0,
     units: 1,
   }
-  const passes = new ShuffledPasses(new RowWindow(data, { features: file.ref, targets: file.ref, rows: 10_000 }), { start, end }, 1, 30)
+  const all = [{ start: 0, end: 10_000, values: { file: file.ref, at: 0 } }]
+  const passes = new ShuffledPasses(new RowWindow(data, { features: all, targets: all, rows: 10_000 }), { start, end }, 1, 30)
   return upTo(end - start - from).map((at) => data.features[passes.placeAt(epoch, from + at)]!)
 }
 

@@ -65,7 +65,7 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
       ...loaded,
       rows: count,
       targets: copiedRows(target, numbers).values,
-      ...(weight && { weight: new Float64Array(count).map((_, at) => weight[rowAt(at)]!) }),
+      ...(weight instanceof Float64Array && { weight: new Float64Array(count).map((_, at) => weight[rowAt(at)]!) }),
       ...(only === undefined && featuresOf(numbers)),
     }
   }

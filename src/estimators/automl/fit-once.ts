@@ -4,7 +4,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile, writeFailure } from '../../base/files/replace-file.ts'
 import { readText } from '../../base/memory/machine.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { fingerprintOf } from '../../data/fingerprint.ts'
+import { fingerprintOf, hasFingerprint } from '../../data/fingerprint.ts'
 import { autofitFile, readRun } from '../../engine/records/run-folder.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
 import { type ExplainOptions, explain } from '../explain/explain.ts'
@@ -22,16 +22,21 @@ export async function fitOnce<Result extends object>(
   fit: () => Promise<Result>,
 ): Promise<Result> {
   const deciding = Object.entries(options).filter(([name]) => name === 'seed' || !(name in spreadOptions || name === 'signal'))
-  const call = JSON.stringify([fingerprintOf(table), Object.fromEntries(deciding.sort(([a], [b]) => (a < b ? -1 : 1)))])
+  const callWith = (rows: string | undefined) => JSON.stringify([rows, Object.fromEntries(deciding.sort(([a], [b]) => (a < b ? -1 : 1)))])
   const path = join(dir, autofitFile)
   const saved = objectIn(readText(path) ?? '')
   if (saved === undefined) {
     const result = await fit()
-    const text = JSON.stringify({ call, hasRun: 'run' in result, facts: { ...result, model: undefined, run: undefined } })
+    const text = JSON.stringify({
+      call: callWith(fingerprintOf(table)),
+      hasRun: 'run' in result,
+      facts: { ...result, model: undefined, run: undefined },
+    })
     writeFailure(() => replaceFile(path, new TextEncoder().encode(text)))
     return result
   }
-  if (saved['call'] !== call)
+  const [, rows] = String(saved['call']).split('"')
+  if (saved['call'] !== callWith(rows) || !hasFingerprint(table, rows))
     throw new CheckpointError(`resume: ${dir} has a finished fit — expected the same rows and options, got others (choose another out)`)
   const model = await load(join(dir, 'model.safetensors'))
   return {

@@ -12,12 +12,12 @@ import { type Kind, kinds } from '../../base/option-checks.ts'
 import type { State } from '../../engine/roles/role.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { warn } from '../../base/warn.ts'
-import { type ClassWeight, weightsOfLabels, withClassWeight } from '../class-weight.ts'
+import { type ClassWeight, sumsOfClasses, weightsOfLabels, withClassWeight } from '../class-weight.ts'
 import { bothClasses, Classifier, requireTwoClasses } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
-import { type Rows, transposed, withTargetInMemory } from '../matrix.ts'
+import { type Rows, transposed } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 import { planForSystem } from './plan-for-system.ts'
@@ -81,8 +81,7 @@ const ofShares = linearForm((scores, { onnx, dtype }, outputs) => {
 /** The weight of each class number. */
 function weightsOfClasses(who: string, data: Dataset, classWeight: ClassWeight, sampleWeight?: ArrayLike<number>): readonly number[] {
   if (typeof classWeight === 'object') return weightsOfLabels(who, classWeight, data)
-  const sums = new Float64Array(data.classes!.length)
-  for (const [row, label] of data.target!.values.entries()) sums[label] += sampleWeight?.[row] ?? 1
+  const sums = sumsOfClasses(data, sampleWeight)
   const balanced = sums.slice()
   balanceClasses(balanced, [...sums.keys()], sums.length)
   return Array.from(balanced, (weight, label) => (sums[label] > 0 ? weight / sums[label] : 1))
@@ -151,11 +150,10 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     const { classWeight } = this.options as { readonly classWeight: ClassWeight }
     const rows = usesMpi(how.fabric) || how.passes || ownersOf(data) ? data : thinRows(data)
     if (classWeight === 'none') return super.learn(rows, plan, how)
-    const labelled = withTargetInMemory(data)
-    const weighted = withClassWeight(this.constructor.name, labelled, classWeight, how, this.balances)
+    const weighted = withClassWeight(this.constructor.name, data, classWeight, how, this.balances)
     if (!this.isOneAgainstRest || data.classes!.length === 2) return super.learn(rows, plan, weighted)
     const sampleWeight = this.balances === 'weights' ? how.sampleWeight : undefined
-    const classWeights = weightsOfClasses(this.constructor.name, labelled, classWeight, sampleWeight)
+    const classWeights = weightsOfClasses(this.constructor.name, data, classWeight, sampleWeight)
     return super.learn(rows, { ...plan, input: { ...plan.input, classWeights } }, how)
   }
 

@@ -14,6 +14,9 @@ import { findSystem } from '../../systems/index.ts'
 import { builtInOf } from '../chosen-system.ts'
 import { type ColumnLimits, forPenalty, type UnitLimits } from '../warn-of-units.ts'
 import { classCounts } from '../classifier.ts'
+import { sumWeights } from '../../data/rows/lazy-weights.ts'
+import { factsOf, hasRecipe } from '../../data/facts/tensor-facts.ts'
+import { sumOf } from '../../base/sums.ts'
 
 interface LinearSVMOptions {
   /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
@@ -90,9 +93,7 @@ const fewProducts = 2 ** 26
 function withNewton(plan: Plan, data: Dataset, C: number, sampleWeight: ArrayLike<number> = []): Plan {
   // Only L-BFGS has the option `bend`. The other solvers already use Newton's method.
   if (!('bend' in findSystem(plan.system).options)) return plan
-  let sum = 0
-  for (let row = 0; row < sampleWeight.length; row++) sum += sampleWeight[row]
-  const isHeavy = C * (sampleWeight.length > 0 ? sum / data.rows : 1) > heavyRows
+  const isHeavy = C * (sampleWeight.length > 0 ? sumWeights(sampleWeight).total / data.rows : 1) > heavyRows
   const { outputs } = outputsOf({ classes: data.classes?.length ?? 0 })
   if (!isHeavy && data.rows * widthOf(data) ** 2 * outputs > fewProducts) return plan
   // The tolerance is tightened, because the gradient of a column far from 0 dominates the others. This costs only a few more steps.
@@ -117,6 +118,7 @@ const looks = 4096
 /** Whether dual coordinate descent, which visits one row at a time, is the better solver. */
 function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean {
   if (!isSparse(data.features) || widthOf(data) <= mostProducts) return false
+  if (hasRecipe(data.features) && sumOf(factsOf(data.features, data.normalize).map((split) => split.entries)) > mostEntries) return false
   let [entries, squares] = [0, 0]
   for (const values of storedValues(data.features)) {
     entries += values.length

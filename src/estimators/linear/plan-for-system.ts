@@ -8,6 +8,7 @@ import type { OptionSpec, OptionSpecs } from '../../systems/define.ts'
 import { systems } from '../../systems/index.ts'
 import { requireDefaults, builtInOf, unsuitedSystem } from '../chosen-system.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
+import { sumWeights } from '../../data/rows/lazy-weights.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -98,6 +99,6 @@ function problemOf({ system, systemOptions = {} }: Plan, { rows, classes }: Data
     return { ...given, loss, l1: penalty * given.l1Ratio, l2: penalty * (1 - given.l1Ratio), relative: true }
   }
   const { loss = classes!.length > 2 ? 'softmax' : 'logistic', l1 = 0, l2 = 0 } = given
-  const weight = given['meanLoss'] ? (sampleWeight ? Float64Array.from(sampleWeight).reduce((a, b) => a + b, 0) : rows) : 1
+  const weight = given['meanLoss'] ? (sampleWeight ? sumWeights(sampleWeight).total : rows) : 1
   return { ...given, loss, l1: weight * l1, l2: weight * l2, meanLoss: false }
 }

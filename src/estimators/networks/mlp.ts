@@ -14,7 +14,7 @@ import { Classifier, requireTwoClasses } from '../classifier.ts'
 import type { FitOptions, Given, Plan } from '../estimator.ts'
 import { federatedFit, isFederated, lossesOf } from '../federated.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
-import { type Rows, transposed, withTargetInMemory } from '../matrix.ts'
+import { type Rows, transposed } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { perceptron } from '../../nn/models/perceptron.ts'
@@ -22,6 +22,7 @@ import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
 import { autoBatchSize, mlpDefaults, mlpKinds, type MLPOptions, planMlp } from './mlp-options.ts'
 import { forGradientSteps, type UnitLimits } from '../warn-of-units.ts'
+import { mapped } from '../../data/rows/views.ts'
 
 /** Options of {@link MLPRegressor}. */
 export interface MLPRegressorOptions extends MLPOptions {
@@ -158,14 +159,14 @@ export class MLPRegressor extends Regressor<MLPRegressorOptions, State> {
     if (isFederated(asked)) return learnFederated(this, [data, plan, asked], (...fit) => super.learn(data, ...fit))
     const how = atMostWorkers(data.rows, asked)
     if (!this.options.scaleTarget) return super.learn(data, plan, how)
-    const target = withTargetInMemory(data).target!
+    const target = data.target!
     const {
       mean: [mean],
       std: [spread],
     } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })
     const std = spread || 1
-    const values = Float32Array.from(target.values, (value) => (value - mean) / std)
-    const scaled = changeDataset(data, { target: { shape: target.shape, dtype: 'float32', values }, source: undefined, test: undefined })
+    const unit = mapped<typeof target>({ dtype: 'float32', shape: target.shape }, { kind: 'rescale', centre: mean, divisor: std }, target)
+    const scaled = changeDataset(data, { target: unit, source: undefined, test: undefined })
     const run = await super.learn(scaled, plan, how)
     const last = layersOf(run.state).at(-1)
     // The last layer undoes the scaling, so the saved model needs no further step.

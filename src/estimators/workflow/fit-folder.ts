@@ -4,7 +4,7 @@ import type { Restart } from '../../engine/records/record.ts'
 import { CheckpointError, errorToJSON, TuttiError } from '../../base/errors.ts'
 import { replaceFile, writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { fingerprintOf } from '../../data/fingerprint.ts'
+import { fingerprintOf, hasFingerprint } from '../../data/fingerprint.ts'
 import { namesInFile } from '../../data/preprocessing/table.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
@@ -99,7 +99,7 @@ export class FitFolder {
     new RunFolder(this.#dir)
     const { fitted, script } = (this.#isOwn && readFitState(this.#dir)) || {}
     if (!fitted) return undefined
-    const changed = fitted.rows !== fingerprintOf(this.#table) ? 'rows' : script && script !== this.#script() ? 'options' : undefined
+    const changed = !hasFingerprint(this.#table, fitted.rows) ? 'rows' : script && script !== this.#script() ? 'options' : undefined
     if (changed === undefined) return { path: this.file.path, seconds: fitted.seconds }
     const what = changed === 'rows' ? 'the data has' : 'the options have'
     const advice = changed === 'rows' ? olderReading(readConfig(this.#dir)) : ''

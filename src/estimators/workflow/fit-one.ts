@@ -42,7 +42,7 @@ export async function fitOne(
   const started = performance.now()
   let seconds = earlier?.seconds ?? 0
   const fit = async (options: FitOptions): Promise<void> => {
-    await pipeline.fit(train, { ...timed(options, clock), ...present({ sampleWeight: weights?.train }) }).catch((error: unknown) => {
+    await pipeline.fit(train, { ...timed(options, clock), ...present({ sampleWeight: weights?.forFit.train }) }).catch((error: unknown) => {
       if (!(weights && error instanceof ConfigError && refusesWeights(error.message))) throw error
       throw new ConfigError(
         `weight: ${how.system === undefined ? id : 'this system'} takes no row weights (choose another one, or leave out the option)`,
@@ -56,7 +56,7 @@ export async function fitOne(
   const fitAll = async (options: FitOptions): Promise<Pipeline> =>
     pipeline.clone().fit(openAll ? await openAll() : all, {
       ...unrecorded(options),
-      ...present({ sampleWeight: weights?.all }),
+      ...present({ sampleWeight: weights?.forFit.all }),
       ...(isLarge && folder?.refitRecord()),
     })
   let refit = () => fitAll(how)

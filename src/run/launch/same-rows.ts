@@ -1,14 +1,21 @@
 import type { Dataset } from '../../data/dataset.ts'
-import { fingerprintOf } from '../../data/fingerprint.ts'
+import { fingerprintOf, hasFingerprint } from '../../data/fingerprint.ts'
 import { CheckpointError } from '../../base/errors.ts'
 import type { RunConfig } from '../../engine/records/record.ts'
 import { readConfig } from '../../engine/records/run-folder.ts'
 import type { PartitionSpec } from '../../engine/job/job.ts'
 
 /** The fingerprint of training and test rows before preprocessing, for the configuration of a run. */
-export function givenHashOf(data: Dataset | undefined, hashOf = fingerprintOf): Pick<RunConfig, 'givenHash'> {
+export function givenHashOf(data: Dataset | undefined): Pick<RunConfig, 'givenHash'> {
   if (data === undefined) return {}
-  return { givenHash: data.test ? `${hashOf(data)} ${hashOf(data.test)}` : hashOf(data) }
+  return { givenHash: data.test ? `${fingerprintOf(data)} ${fingerprintOf(data.test)}` : fingerprintOf(data) }
+}
+
+/** Whether the `givenHash` of a record belongs to these rows. */
+export function hasGivenHash(data: Dataset, givenHash = ''): boolean {
+  if (!data.test) return hasFingerprint(data, givenHash)
+  const [ofTraining, ofTest] = givenHash.split(' ')
+  return hasFingerprint(data, ofTraining) && hasFingerprint(data.test, ofTest)
 }
 
 /**
@@ -20,8 +27,7 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
   const first = readConfig(dir)
   // The seed may decide which rows are held out. The workers reject a different seed with a more specific error.
   if (first?.givenHash === undefined || first.givenHash === givenHash || first.seed !== seed) return
-  // Older records hash the zeros of large sparse rows, too.
-  if (first.givenHash === givenHashOf(data, ({ hash }) => hash).givenHash) return
+  if (data && hasGivenHash(data, first.givenHash)) return
   const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
   throw new CheckpointError(
     `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${olderReading(first)})`,

@@ -6,6 +6,8 @@ import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/gra
 import { type LossName, targetType } from '../../nn/losses.ts'
 import { type InputSpec, inputType, type Model } from '../../nn/model.ts'
 import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
+import { factsOf, hasRecipe } from '../../data/facts/tensor-facts.ts'
+import type { SplitFacts } from '../../data/facts/split-facts.ts'
 
 /** The datasets that have been scanned, with the limits that they were checked against. */
 const known = new WeakMap<Dataset, string>()
@@ -32,6 +34,8 @@ export function checkRows(model: Model, data: Dataset, loss: LossName): void {
 }
 
 function checkTargets({ name }: Model, { name: set, target }: Dataset, least: number, most: number, expected: string): void {
+  const isWithin = ({ ranges }: SplitFacts) => ranges?.lowest.every((low, at) => low >= least && ranges.highest[at]! <= most)
+  if (target?.dtype === 'int32' && hasRecipe(target) && factsOf(target).every(isWithin)) return
   for (const { first, block } of target ? tensorBlocks(target) : []) {
     const { values } = block
     const wrong = values.findIndex((value) => !(value >= least && value <= most))

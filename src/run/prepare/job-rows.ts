@@ -14,6 +14,7 @@ import type { TrainSpec } from '../options/spec.ts'
 import type { Spread } from '../launch/spread.ts'
 import { sharesBatches } from './check-combination.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import type { Recipe } from '../../data/disk/recipe.ts'
 
 /** Assigns the rows of a dataset to the workers, and decides how they get them. @throws {ConfigError} if the partition does not fit */
 export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanOptions, 'workers' | 'isReadAgain'>): JobRows {
@@ -26,9 +27,13 @@ export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanO
   const readsSplits = options.needs === 'splits'
   const data = referenceForWorkers(dataset, !hasProcesses, readsSplits)
   const sharesScratch = spread.isLocal && process.platform === 'linux'
-  const isReadAgain = hasProcesses && (data.by === 'reference' || (data.by === 'recipe' && !sharesScratch && !readsSplits))
+  const isReadAgain =
+    hasProcesses && (data.by === 'reference' || (data.by === 'recipe' && !sharesScratch && !readsSplits && !comesFromSplits(data.features)))
   return { data, rows: planRows(dataset, { ...options, workers: spread.workers, isReadAgain }) }
 }
+
+/** Splits that workers have read have their own checksums. */
+const comesFromSplits = (recipe: Recipe): boolean => ('of' in recipe && recipe.of ? comesFromSplits(recipe.of) : recipe.kind === 'kept')
 
 /** {@link jobRows} for a network. Its sparse rows stay sparse, unless they are normalised. */
 export function networkRows(dataset: Dataset, spread: Spread, options: Pick<RowPlanOptions, 'partition' | 'positions' | 'seed'>): JobRows {

@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { present } from '../../../base/present.ts'
 import { formatCount, formatMetric, isShareMetric } from '../../../base/text/format.ts'
-import { fingerprintOf } from '../../../data/fingerprint.ts'
+import { hasFingerprint } from '../../../data/fingerprint.ts'
 import type { PartitionSpec } from '../../../engine/job/job.ts'
 import { readConfig, readRun } from '../../../engine/records/run-folder.ts'
 import { scoreTitle } from '../../../engine/records/run-score.ts'
 import { label } from '../../../estimators/explain/effect-text.ts'
 import { repeatFit } from '../../../estimators/workflow/repeat-fit.ts'
 import { ownersOfFit, ownersOfRun, planContributions, refuse, requireSplittable } from '../../../experiments/worker-contributions.ts'
-import { givenHashOf } from '../../../run/launch/same-rows.ts'
+import { hasGivenHash } from '../../../run/launch/same-rows.ts'
 import { settingsFile } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
@@ -90,12 +90,12 @@ async function openOwners(dir: string, { flags, output, signal }: Asked) {
   if (fit) {
     const options = await optionsOf(fit.flags, present({ workers, fabric, seed: settings.seed }))
     const table = await loadForFit(fit.flags, settings, options, output)
-    if (fingerprintOf(table) !== fit.fingerprint) refuse(`${table.name} has changed since the fit — expected the same rows (fit again)`)
+    if (!hasFingerprint(table, fit.fingerprint)) refuse(`${table.name} has changed since the fit — expected the same rows (fit again)`)
     const again = (await repeatFit(table, { ...options, signal })) ?? refuse('the fit has no score to split, because it held out no rows')
     return { ...again, ...ownersOfFit(record, system, again.train) }
   }
   const { workload, data } = await loadAgain(settings, system, output)
-  if (record.config.givenHash !== givenHashOf(data).givenHash)
+  if (!hasGivenHash(data, record.config.givenHash))
     refuse(`${data.name} does not match the fingerprint in the record — expected the rows of the run (train again)`)
   const { until, train, systemOptions } = workloadOptions(settings, workload)
   const partition = recorded['partition'] as PartitionSpec | undefined

@@ -1,5 +1,5 @@
 import type { Dataset } from '../../../data/dataset.ts'
-import { denseValues } from '../../../data/disk/blocks.ts'
+import { copiedRows } from '../../../data/disk/blocks.ts'
 import { widthOf } from '../../../data/sparse.ts'
 import type { Bin } from '../../../nn/models/perceptron.ts'
 
@@ -35,12 +35,9 @@ function sampledColumns(data: Pick<Dataset, 'features' | 'rows' | 'normalize'>):
   const width = widthOf(data)
   const { scale, shift } = data.normalize
   const every = Math.ceil(data.rows / Math.min(sample.rows, sample.values / width))
-  const columns = Array.from({ length: width }, () => new Float32Array(Math.ceil(data.rows / every)))
-  let row = 0
-  for (const values of denseValues(data.features))
-    for (let at = 0; at < values.length; at += width, row++)
-      if (row % every === 0) for (let j = 0; j < width; j++) columns[j][row / every] = values[at + j] * scale + shift
-  return columns
+  const numbers = new Int32Array(Math.ceil(data.rows / every)).map((_, at) => at * every)
+  const { values } = copiedRows(data.features, numbers)
+  return Array.from({ length: width }, (_, j) => new Float32Array(numbers.length).map((_, row) => values[row * width + j] * scale + shift))
 }
 
 function hasThreeValues(values: Float32Array): boolean {
