@@ -3,9 +3,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ColumnTransformer, crossValScore, data, Pipeline, Ridge, StandardScaler, StringEncoder, TargetEncoder } from '../../dist/index.js'
-import { autofit, crossValidate, GridSearchCV, GroupKFold, holdOut, TimeSeriesSplit } from '../../dist/index.js'
+import {
+  autofit,
+  crossValidate,
+  GridSearchCV,
+  GroupKFold,
+  holdOut,
+  MinMaxScaler,
+  SimpleImputer,
+  TimeSeriesSplit,
+} from '../../dist/index.js'
 import { u } from '../../src/base/rng.ts'
-import { slow } from '../slow.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 /** The shop decides the sales. Each guest has one row, so an encoding that leaks would copy the target. */
 const rows = Array.from({ length: 3000 }, (_, row) => ({ shop: `shop ${row % 30}`, guest: `guest ${Math.floor(1e9 * u(1, 1, row, 0))}` }))
@@ -47,6 +56,34 @@ it('workers get cross-fitted rows from the disk, and cross-fit in their folds', 
   const model = await pipeline.clone().fit(await inOrder(), how)
   expect([...model.estimator_.coef_]).toEqual([...expected.estimator_.coef_].map((value) => expect.closeTo(value, 3)))
   expect(Math.min(...(await crossValScore(pipeline, await read(), { cv: 2, ...how })))).toBeGreaterThan(0.95)
+})
+
+it.for([
+  { fabric: 'threads', split: 'by:region' },
+  { fabric: 'mpi', split: 'random' },
+] as const)('the preprocessing of a large table does not depend on its workers: %j', slowExcept(0), async ({ fabric, split }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    rmSync(folder, { recursive: true })
+  })
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  const path = join(folder, 'sales.csv')
+  const lines = rows.map((_, row) => `${row % 23},shop${row % 60},${row % 9 ? u(1, 6, row, 0) : ''},${sales[row]}.5`)
+  writeFileSync(path, ['region,shop,price,sales', ...lines].join('\n'))
+  // The range of the encoded column takes a second pass, in which the workers apply the folds.
+  const steps = new ColumnTransformer([
+    ['means', [new TargetEncoder(), new MinMaxScaler()], ['shop']],
+    ['parts', new StringEncoder({ nComponents: 1 }), ['shop']],
+    ['numbers', [new SimpleImputer({ strategy: 'median' }), new StandardScaler()], ['price']],
+  ])
+  const fitOn = async (how: { workers: number; fabric?: typeof fabric }) => {
+    const { train } = holdOut(await data.readFile(path, { target: 'sales', ...how }), { split })
+    return new Pipeline([steps, new Ridge()]).fit(train, how)
+  }
+  const [one, two] = [await fitOn({ workers: 1 }), await fitOn({ workers: 2, fabric })]
+  expect(JSON.stringify(two.steps_[0])).toBe(JSON.stringify(one.steps_[0]))
+  expect([...two.estimator_.coef_]).toEqual([...one.estimator_.coef_].map((value) => expect.closeTo(value, 3)))
 })
 
 it.for([

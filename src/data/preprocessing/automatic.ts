@@ -84,7 +84,8 @@ export function automaticPreparation(
   const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target }
   const numeric = [...new Set([...places('number', 'code', 'date'), ...tellingIds(table, target)])]
   const many = places('code', 'many categories', 'text')
-  const needsOnlyCodes = isForTrees && ifLarge(rows) ? places('many categories').filter((at) => hasFrequentCodes(table, at)) : []
+  const needsOnlyCodes =
+    (isForTrees || encodings.isWide) && ifLarge(rows) ? places('many categories').filter((at) => hasFrequentCodes(table, at)) : []
   const spelled = places('many categories', 'text').filter((at) => !needsOnlyCodes.includes(at))
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
   const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
@@ -144,7 +145,7 @@ function categorySteps(
   ]
 }
 
-/** With this many rows for each category on average, trees learn nothing more from its spelling. */
+/** With this many rows for each category on average, a model learns nothing more from its spelling. */
 const rowsPerCode = 1000
 
 const hasFrequentCodes = ({ columns, rows }: Table, at: number): boolean =>

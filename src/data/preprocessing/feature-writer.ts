@@ -3,6 +3,7 @@ import type { Dataset } from '../dataset.ts'
 import { GrowableArray } from '../growable-array.ts'
 import { type SparseRows, sparseFeatures } from '../sparse.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
+import { joinColumns } from '../../base/kernels/join-columns.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
 import { withHugePages } from '../../base/memory/pages.ts'
 import { blockOf, countRows, type DenseBlock, type Floats, type RowBlock } from './row-block.ts'
@@ -93,7 +94,7 @@ function writeRows(rows: Floats, columns: number, width: number, values: Numeric
 }
 
 export function sparseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
-  const join = sparseJoiner(dtype)
+  const join = sparseJoiner(dtype, rows >= 4096)
   const starts = new Int32Array(rows + 1)
   const [columns, values] = [new GrowableArray('int32', 0), new GrowableArray(dtype, 0)]
   let whole: SparseRows | undefined
@@ -112,31 +113,50 @@ export function sparseWriter({ rows, dtype, name }: Written, width: number): Fea
   }
 }
 
-/** Returns a function that joins pieces into sparse rows. Its next call overwrites them. */
-export function sparseJoiner(dtype: Table['dtype']): (pieces: readonly Piece[]) => SparseRows {
+/** Returns a function that joins pieces into sparse rows. Its next call overwrites them. @param isLarge - Whether a kernel pays */
+export function sparseJoiner(dtype: Table['dtype'], isLarge = false): (pieces: readonly Piece[]) => SparseRows {
   const Values = dtype === 'float64' ? Float64Array : Float32Array
   let room: Omit<SparseRows, 'starts'> | undefined
-  return (pieces) => {
-    // Element i + 1 is first the length of row i, then the position of its next value, and so finally its end.
-    const starts = new Int32Array(rowsIn(pieces[0]) + 1)
-    for (const piece of pieces) addLengths(piece, starts)
-    let entries = 0
-    for (let i = 1; i < starts.length; i++) {
-      const length = starts[i]
-      starts[i] = entries
-      entries += length
-    }
+  const roomFor = (starts: Int32Array, entries: number): SparseRows => {
     if (!room || room.columns.length < entries) room = { columns: new Int32Array(entries), values: new Values(entries) }
-    const rows = { starts, columns: room.columns.subarray(0, entries), values: room.values.subarray(0, entries) }
-    let first = 0
-    for (const piece of pieces) {
-      if ('places' in piece) appendOnes(piece.places, first, rows)
-      else if (piece.starts) appendSparse(piece, first, rows)
-      else appendDense('matrix' in piece ? piece.matrix : piece.values, piece.width, first, rows)
-      first += piece.width
-    }
+    return { starts, columns: room.columns.subarray(0, entries), values: room.values.subarray(0, entries) }
+  }
+  return (pieces) => {
+    const joined = isLarge && dtype === 'float32' && joinByKernel(pieces)
+    if (!joined) return joinPieces(pieces, roomFor)
+    const rows = roomFor(joined.starts.slice(), joined.columns.length)
+    rows.columns.set(joined.columns)
+    rows.values.set(joined.values)
     return rows
   }
+}
+
+function joinByKernel(pieces: readonly Piece[]): SparseRows | undefined {
+  if (pieces.some(({ starts }) => starts)) return undefined
+  const arrayOf = (piece: Piece) => ('places' in piece ? piece.places : 'matrix' in piece ? piece.matrix : piece.values)
+  const arrays = pieces.map((piece) => ({ width: piece.width, array: arrayOf(piece) }))
+  return joinColumns(arrays, rowsIn(pieces[0]))
+}
+
+function joinPieces(pieces: readonly Piece[], roomFor: (starts: Int32Array, entries: number) => SparseRows): SparseRows {
+  // Element i + 1 is first the length of row i, then the position of its next value, and so finally its end.
+  const starts = new Int32Array(rowsIn(pieces[0]) + 1)
+  for (const piece of pieces) addLengths(piece, starts)
+  let entries = 0
+  for (let i = 1; i < starts.length; i++) {
+    const length = starts[i]
+    starts[i] = entries
+    entries += length
+  }
+  const rows = roomFor(starts, entries)
+  let first = 0
+  for (const piece of pieces) {
+    if ('places' in piece) appendOnes(piece.places, first, rows)
+    else if (piece.starts) appendSparse(piece, first, rows)
+    else appendDense('matrix' in piece ? piece.matrix : piece.values, piece.width, first, rows)
+    first += piece.width
+  }
+  return rows
 }
 
 function addLengths(piece: Piece, lengths: Int32Array): void {

@@ -157,7 +157,7 @@ export class Transformation {
       const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end, kernels), width, into.fill(0)))
       return { ...rows, blockRows: Math.min(rows.blockRows, blockRows) }
     }
-    const join = sparseJoiner(table.dtype)
+    const join = sparseJoiner(table.dtype, true)
     return {
       ...type,
       blockRows,

@@ -1,6 +1,9 @@
 /** Kernels process large float32 tables. They must give the same bits as the plain loops. */
 import { describe, expect, it } from 'vitest'
 import { fromArrays } from '../convert/from-arrays.ts'
+import { upTo } from '../../base/up-to.ts'
+import { automaticPreparation } from './automatic.ts'
+import { StringEncoder } from './string-encoder.ts'
 import { Normalizer } from './normalizer.ts'
 import { PolynomialFeatures } from './polynomial-features.ts'
 import { fRegression } from './selection/select-k-best.ts'
@@ -29,4 +32,21 @@ describe.each([1, Number.NaN])('a large table that contains %d', (value) => {
   it('is rejected for an infinite value', () => {
     expect(() => new Normalizer().fitTransform(tableOf(features.with(-1, Infinity)))).toThrow(/Infinity/)
   })
+})
+
+it('many texts and dates are transformed like single ones', () => {
+  const table = upTo(300).map((row) => ({
+    text: `${row % 2 ? 'odd' : 'even'} ${row} `.repeat(row === 1 ? 400 : 1),
+    day: new Date(row * 1e9),
+  }))
+  const y = upTo(300).map((row) => row % 2)
+  const [texts, days] = [table.map(({ text }) => ({ text })), table.map(({ day }) => ({ day }))]
+  // Nine folds and nine columns each need a second round of the kernel.
+  const encoder = new StringEncoder({ cv: 9 })
+  const scores = encoder.fitTransform(texts, y).features.values.filter((_, at) => at % 9 === 0)
+  expect(Array.from(scores, (score) => Number(score > 0))).toEqual(y)
+  for (const step of [encoder, automaticPreparation(days).fit(days)]) {
+    const singles = table.flatMap((row) => [...step.transform([row]).features.values])
+    expect([...step.transform(table).features.values]).toEqual(singles)
+  }
 })

@@ -40,6 +40,17 @@ it.each([
   ['scaled twice, then filled', new ColumnTransformer([['a', [scaler, scaler, imputer], [0, 1]]])],
   ['without its empty column', new ColumnTransformer([['a', [imputer, scaler], [3, 0, 1]]])],
   ['by medians and ranges', new ColumnTransformer([['a', [new SimpleImputer({ strategy: 'median' }), new MinMaxScaler()], [0, 1]]])],
+  [
+    'in sparse rows of all kinds',
+    new ColumnTransformer(
+      [
+        ['a', 'passthrough', [2, 0]],
+        ['b', new OneHotEncoder({ categories: [[1, 2]] }), [2]],
+        ['c', scaler, [0]],
+      ],
+      { sparseThreshold: 1 },
+    ),
+  ],
   ['in sparse bins', new ColumnTransformer([['a', new KBinsDiscretizer(), [0]]])],
 ])('a table on the disk is preprocessed as in memory: %s', (_, transformer) => {
   const [inMemory, onDisk] = tables()

@@ -85,19 +85,15 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   places({ name, words, values }, fact, options) {
     const known = placesOf(fact)
     const other = placeOfUnknown(fact, options)
-    const ofCodes = values.length > 1 ? placesOfCodes(fact)(words ?? noWords) : noPlaces
+    const ofCodes = values.length > 1 ? placesOfCodes(fact, words ?? noWords, other) : noPlaces
     const places = new Int32Array(values.length)
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i]
-      const slot = (value + 1) | 0
-      const isCode = slot >= 0 && slot < ofCodes.length && (slot === 0 ? Number.isNaN(value) : slot - 1 === value)
-      let place = isCode ? ofCodes[slot] : unasked
-      if (place === unasked) {
-        place = known.get(comparable(categoryOf(value, words))) ?? -1
-        if (isCode) ofCodes[slot] = place
-      }
-      if (place < 0 && other === undefined) throw unknownCategory(name, categoryOf(value, words), [...known.keys()])
-      places[i] = place < 0 ? other! : place
+    for (let i = copyKnown(values, ofCodes, places, 0); i < values.length; i = copyKnown(values, ofCodes, places, i + 1)) {
+      const category = categoryOf(values[i], words)
+      const place = known.get(comparable(category)) ?? other
+      if (place === undefined) throw unknownCategory(name, category, [...known.keys()])
+      places[i] = place
+      const slot = slotOf(values[i], ofCodes.length)
+      if (slot >= 0) ofCodes[slot] = place
     }
     return { width: fact.own.length + Math.min(1, fact.infrequent.length), places }
   },
@@ -175,10 +171,31 @@ const noPlaces = new Int32Array(0)
 /** In a numeric column, the integers below this count as codes. */
 const smallIntegers = 4096
 
-/** The output positions that were looked up so far: that of a missing value, and then that of each code. Unknown categories have −1. */
-const placesOfCodes = remembered((_: Categories) =>
-  remembered((words: readonly string[]) => new Int32Array(1 + (words === noWords ? smallIntegers : words.length)).fill(unasked)),
-)
+const lookups = remembered((_: Categories) => remembered((_words: readonly string[]) => new Map<number | undefined, Int32Array>()))
+
+/** The output positions that were looked up so far, by {@link slotOf}. @param other - The position of unknown categories */
+function placesOfCodes(fact: Categories, words: readonly string[], other: number | undefined): Int32Array {
+  const known = lookups(fact)(words)
+  if (!known.has(other)) known.set(other, new Int32Array(1 + (words === noWords ? smallIntegers : words.length)).fill(unasked))
+  return known.get(other)!
+}
+
+/** 0 for a missing value, one more than a code, and −1 for any other number. */
+function slotOf(value: number, numSlots: number): number {
+  const code = value | 0
+  if (code === value) return code >= 0 && code < numSlots - 1 ? code + 1 : -1
+  return Number.isNaN(value) && numSlots > 0 ? 0 : -1
+}
+
+/** Fills `places` from row `start` on, and returns the first row that must be looked up. */
+function copyKnown(values: Float64Array, ofCodes: Int32Array, places: Int32Array, start: number): number {
+  for (let i = start; i < values.length; i++) {
+    const slot = slotOf(values[i], ofCodes.length)
+    if (slot < 0 || ofCodes[slot] === unasked) return i
+    places[i] = ofCodes[slot]
+  }
+  return values.length
+}
 
 /** The code of each text category. Undefined for a numeric column. */
 function codesOfWords({ words }: ColumnInfo): ReadonlyMap<Category, number> | undefined {

@@ -40,7 +40,8 @@ export const sampleColumns: SplitTask<Excerpt, NumericArray[]> = {
       let done = 0
       for (const { start, end } of blocks) {
         const { values } = lazy?.read(start, end) ?? copiedRows(features, { start, end })
-        for (const [at, into] of result.entries()) for (let i = 0; i < end - start; i++) into[done + i] = values[i * width + columns[at]]
+        for (const [at, into] of result.entries())
+          for (let from = columns[at], to = done; from < values.length; from += width) into[to++] = values[from]
         done += end - start
       }
       return result

@@ -7,11 +7,11 @@ import { outputOf, type TargetRule } from './cross-fitting.ts'
 import { crossFitter, type Encoded } from './cross-fitter.ts'
 import { learnValues } from './passes/learn-column.ts'
 import type { Learning } from './passes/pass.ts'
-import { distinctTexts, encodeColumn } from './strings/encode-column.ts'
+import { distinctTexts, encodeColumn, projectMany } from './strings/encode-column.ts'
 import { elementKinds, type LearnedColumn } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { ridgeFitter, singularWeights } from './strings/directions.ts'
-import { commonHashes, hashGrams, type Projection, projectAll, renumber } from './strings/grams.ts'
+import { commonHashes, hashGrams, type Projection, renumber } from './strings/grams.ts'
 import { lowerStrings } from './strings/lower-strings.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -92,12 +92,11 @@ function fitColumn(column: Column, target: FoldedTarget | undefined, options: St
       readers.push((row) => scores[row])
     }
   }
-  for (const [at, exact] of singularWeights(rows, rarity, nComponents, seed).entries()) {
-    const weights = rounded(exact)
-    const own = new Float64Array(weights)
-    const ofTexts = projectAll(rows, own)
-    outputs.push({ ending: `_svd${at}`, weights })
-    ofFolds.push(Array(target?.numFolds ?? 1).fill(own))
+  const components = singularWeights(rows, rarity, nComponents, seed).map(rounded)
+  const models = components.map((weights) => new Float64Array(weights))
+  for (const [at, ofTexts] of projectMany(rows, models).entries()) {
+    outputs.push({ ending: `_svd${at}`, weights: components[at] })
+    ofFolds.push(Array(target?.numFolds ?? 1).fill(models[at]))
     readers.push((row) => ofTexts[places[row]])
   }
   return { fact: { analyzer, tokens: [...ids.keys()], hashes, outputs }, readers, ofFolds }

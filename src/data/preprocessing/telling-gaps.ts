@@ -4,6 +4,8 @@ import { lazyOf } from '../disk/lazy-tensor.ts'
 import { sparseOf } from '../sparse.ts'
 import { sampleOf } from './column-kinds.ts'
 import type { FitTarget } from './fit-target.ts'
+import { addSums, noSums } from './passes/spread.ts'
+import { remembered } from './remembered.ts'
 import { upTo } from '../../base/up-to.ts'
 import { sampledColumn, sampledRuns } from './sampled-rows.ts'
 import type { Table, TableRows } from './table.ts'
@@ -51,9 +53,17 @@ function sampledTarget({ rows }: Table, { large, read }: AutomaticTarget): (numb
 
 /** Whether the mean of `y` in at least five gaps is more than 2.5 standard errors from its mean in all rows. */
 function differsInGaps(values: Float64Array, y: Float64Array): boolean {
-  const meanOf = (numbers: Float64Array): number => numbers.reduce((sum, value) => sum + value, 0) / numbers.length
-  const inGaps = y.filter((_, row) => Number.isNaN(values[row]))
-  const mean = meanOf(y)
-  const variance = meanOf(y.map((value) => (value - mean) ** 2)) * (1 / inGaps.length - 1 / y.length)
-  return inGaps.length >= 5 && Math.abs(meanOf(inGaps) - mean) > 2.5 * Math.sqrt(variance)
+  let [count, sum] = [0, 0]
+  for (let row = 0; row < y.length; row++) {
+    if (!Number.isNaN(values[row])) continue
+    count++
+    sum += y[row]
+  }
+  const { mean, variance } = momentsOf(y)
+  return count >= 5 && Math.abs(sum / count - mean) > 2.5 * Math.sqrt(variance * (1 / count - 1 / y.length))
 }
+
+const momentsOf = remembered((y: Float64Array) => {
+  const mean = y.reduce((sum, value) => sum + value, 0) / y.length
+  return { mean, variance: addSums(noSums, y, mean).squares / y.length }
+})

@@ -148,7 +148,7 @@ function tagsOf({ folds: plan, hasClasses, share }: TargetPass, rows: BlockRows)
   const { numFolds } = plan
   for (let i = 0; i < tags.length; i++) {
     const target = targets[i]
-    if (hasClasses) tags[i] = target >= 0 ? target * (numFolds + 1) + tags[i] : numFolds
+    if (hasClasses) tags[i] = target >= 0 ? (target | 0) * (numFolds + 1) + tags[i] : numFolds
     else if (Number.isNaN(target)) tags[i] = numFolds
     else if (!Number.isFinite(target))
       throw cellFault(

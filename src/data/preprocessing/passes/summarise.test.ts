@@ -83,6 +83,15 @@ it('samples the quantiles of a long, sorted column evenly', () => {
   expect(median / 300_000).toBeCloseTo(0.5, 2)
 })
 
+it.each([
+  [59_000, true],
+  [61_000, false],
+])('trees get the spelling of 60 categories in %d rows: %s', (count, isSpelled) => {
+  const codes = upTo(count).map((row) => row % 60)
+  const table = makeDataset({ name: 'codes', features: tensorOf('float32', codes, true, [1]), categories: [upTo(60).map(String)] })
+  expect(automaticPreparation(table, 'codes and gaps').transformers.some(([name]) => name === 'text 0')).toBe(isSpelled)
+})
+
 it('reads the rows once for all parts and steps', () => {
   let passes = 0
   using _ = watchPasses(({ task, done, total }) => (passes += Number(task === 'summariseColumns' && done === total)))

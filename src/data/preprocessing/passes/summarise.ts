@@ -67,6 +67,15 @@ export const isPortable = ({ rule, training }: Step): boolean => !rule.costlyWid
 
 /** The summaries of each request, from the workers that have the rows. */
 export function summariseSplits(dataset: Dataset, table: Table, requests: readonly Request[]): Summary[][] {
+  // Two encoders of one column ask for the same sums of the target.
+  const keys = requests.map((request, at) => (request.steps.length === 0 && readsTarget(request) ? JSON.stringify(request) : at))
+  const distinct = new Map(keys.map((key, at) => [key, requests[at]]))
+  const summaries = mergeSplits(dataset, table, [...distinct.values()])
+  const byKey = new Map([...distinct.keys()].map((key, at) => [key, summaries[at]]))
+  return keys.map((key) => byKey.get(key)!)
+}
+
+function mergeSplits(dataset: Dataset, table: Table, requests: readonly Request[]): Summary[][] {
   const target = requests.some(readsTarget) ? dataset.target : undefined
   const isHere = !requests.every(({ steps }) => steps.every(isPortable))
   const used = new Set(requests.flatMap(({ columns }) => columns))

@@ -6,6 +6,8 @@ export type Cells = Readonly<Record<'values' | 'tags' | 'counts' | 'means' | 'sq
 /** The positions of the fields in a record. `sum` and `square` count from `origin`, the first target, so that they keep their digits. */
 const field = { value: 0, tag: 1, count: 2, origin: 3, sum: 4, square: 5 } as const
 const recordLength = 6
+const directValues = 512
+const directTags = 32
 
 /** A hash table of {@link Cells}, in order of appearance. */
 export class Tally {
@@ -13,14 +15,23 @@ export class Tally {
   #slots = new Int32Array(64)
   #records = new Float64Array(16 * recordLength)
   #end = 0
+  /** Like `#slots`, for small integers with small tags, which need no hash. */
+  readonly #direct = new Int32Array(directValues * directTags)
 
   /** Adds rows. Those with a negative tag are skipped. */
   add(values: Float64Array, tags?: Int32Array, targets?: Float64Array): void {
+    const direct = this.#direct
     for (let row = 0; row < values.length; row++) {
       const tag = tags ? tags[row] : 0
       if (tag < 0) continue
       const target = targets ? targets[row] : 0
-      const at = this.#find(values[row], tag, target)
+      const code = values[row] & (directValues - 1)
+      const slot = code === values[row] && tag < directTags ? tag * directValues + code : -1
+      let at = slot < 0 ? -1 : direct[slot] - recordLength
+      if (at < 0) {
+        at = this.#find(values[row], tag, target)
+        if (slot >= 0) direct[slot] = at + recordLength
+      }
       const records = this.#records
       records[at + field.count]++
       if (!targets) continue

@@ -3,9 +3,12 @@
  * weights include it, so the TF-IDF matrix is never built.
  */
 import { permutation, rng } from '../../../base/rng.ts'
+import { gramLanes, numLanes } from '../../../base/kernels/gram-lanes.ts'
+import { cutRange } from '../../disk/lazy-tensor.ts'
+import { upTo } from '../../../base/up-to.ts'
 import { dot } from '../../../base/sums.ts'
-import { type FoldedTarget, momentsOf } from '../cross-fitting.ts'
-import { type Grams, project } from './grams.ts'
+import { type FoldedTarget, type Moments, momentsOf } from '../cross-fitting.ts'
+import { type Grams, gramsAt, project } from './grams.ts'
 
 const [ridgePasses, powerIterations] = [3, 2]
 /** The singular vectors are learned from at most this many texts. */
@@ -38,18 +41,27 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
   const alpha = (penalty * squares.reduce((sum, square) => sum + square)) / squares.length
   const orders = Array.from({ length: ridgePasses }, (_, pass) => permutation(seed, 0, squares.length, pass))
 
-  const solve = (counts: Float64Array, means: Float64Array): void => {
-    const duals = new Float64Array(counts.length)
-    own.fill(0)
+  /** Fits one model in each lane. The last lane has `rarity`. */
+  const solve = (models: readonly Moments[]): Float64Array[] => {
+    const [lanes, duals] = [gramLanes(), new Float64Array(models.length * squares.length)]
+    const { values } = lanes
+    lanes.load([...Array<undefined>(numLanes - 1), rarity], rarity.length)
     for (const order of orders)
-      for (let at = 0; at < order.length; at++) {
-        const text = order[at]
-        if (counts[text] === 0) continue
-        const slack = alpha / counts[text]
-        const step = (means[text] - project(rows, text, own) - slack * duals[text]) / (squares[text] + slack)
-        duals[text] += step
-        addText(rows, text, step, rarity, own)
+      for (const text of order) {
+        const grams = gramsAt(rows, text)
+        lanes.sum(grams)
+        for (let lane = 0, at = text * models.length; lane < models.length; lane++, at++) {
+          const { counts, means } = models[lane]
+          const slack = alpha / counts[text]
+          const step =
+            counts[text] === 0 ? 0 : (means[text] - values[lane] * rows.scales[text] - slack * duals[at]) / (squares[text] + slack)
+          duals[at] += step
+          values[lane] = step * rows.scales[text]
+        }
+        values[numLanes - 1] = 0
+        lanes.add(grams)
       }
+    return models.map((_, lane) => lanes.weightsOf(lane, rarity.length))
   }
 
   return (y: Float64Array): { readonly weights: Float64Array; readonly scores: Float32Array; readonly ofFolds: Float64Array[] } => {
@@ -57,18 +69,17 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
     const deviation = Math.sqrt(all.squares[0] / all.counts[0]) || 1
     const standard = y.map((value) => (value - all.means[0]) / deviation)
     const [weights, scores] = [new Float64Array(own.length), new Float32Array(y.length)]
-    const ofFolds: Float64Array[] = []
-    for (let fold = 0; fold < numFolds; fold++) {
-      const { counts, means } = momentsOf(standard, target, fold, texts, squares.length)
-      solve(counts, means)
-      if (target.counts) ofFolds.push(own.slice())
+    const ofFolds = [...cutRange({ start: 0, end: numFolds }, numLanes - 1)].flatMap(({ start, end }) =>
+      solve(upTo(end - start).map((lane) => momentsOf(standard, target, start + lane, texts, squares.length))),
+    )
+    for (const [fold, own] of ofFolds.entries()) {
       for (let at = 0; at < own.length; at++) weights[at] += own[at] / numFolds
       for (let row = 0; row < y.length; row++) if (folds[row] === fold) scores[row] = project(rows, texts[row], own)
     }
     for (let row = 0; row < y.length; row++) if (folds[row] === numFolds) scores[row] = project(rows, texts[row], weights)
     // A model would give noise a weight of any sign, and that weight would multiply the much larger scores of the training texts.
     if (isNoise(scores, standard, target)) for (const numbers of [weights, scores, ...ofFolds]) numbers.fill(0)
-    return { weights, scores, ofFolds }
+    return { weights, scores, ofFolds: target.counts ? ofFolds : [] }
   }
 }
 

@@ -1,9 +1,10 @@
 /** Applies a fitted `StringEncoder`. If the column has few different texts, each is encoded only once. */
+import { gramLanes, numLanes } from '../../../base/kernels/gram-lanes.ts'
 import type { OutOfFold } from '../cross-fitting.ts'
 import { remembered } from '../remembered.ts'
 import type { Column } from '../table.ts'
 import { textsOf } from '../terms.ts'
-import { emptyTexts, gramsOf, project, type Projection, weightsOf } from './grams.ts'
+import { emptyTexts, type Grams, gramsAt, gramsOf, projectAll, type Projection, weightsOf } from './grams.ts'
 
 /** For each output column, the weights of each fold. */
 type Weights = OutOfFold['ofFolds']
@@ -27,12 +28,29 @@ export function distinctTexts(column: Column): { readonly texts: readonly string
 
 function encodeRows(column: Column, fact: Projection, weights: Weights, folds?: ArrayLike<number>): Float64Array[] {
   const { texts, places } = distinctTexts(column)
-  const grams = gramsOf(texts, fact)
+  const models = [...new Set(weights.flat())]
+  const projected = projectMany(gramsOf(texts, fact), models)
   return weights.map((ofFolds) => {
-    const values = new Float64Array(places.length)
-    for (let row = 0; row < values.length; row++) values[row] = project(grams, places[row], ofFolds[folds ? folds[row] : 0])
+    const [values, ofTexts] = [new Float64Array(places.length), ofFolds.map((own) => projected[models.indexOf(own)])]
+    for (let row = 0; row < values.length; row++) values[row] = ofTexts[folds ? folds[row] : 0][places[row]]
     return values
   })
+}
+
+/** The value of each text in each model. The kernel must first load the weights, which pays only for many texts. */
+export function projectMany(rows: Grams, models: readonly Float64Array[]): Float64Array[] {
+  const [{ scales }, numGrams] = [rows, models[0]?.length]
+  if (models.length < 2 || rows.grams.length < 2 * numGrams) return models.map((own) => projectAll(rows, own))
+  const [lanes, results] = [gramLanes(), models.map(() => new Float64Array(scales.length))]
+  for (let first = 0; first < models.length; first += numLanes) {
+    const some = models.slice(first, first + numLanes)
+    lanes.load(some, numGrams)
+    for (let text = 0; text < scales.length; text++) {
+      lanes.sum(gramsAt(rows, text))
+      for (let lane = 0; lane < some.length; lane++) results[first + lane][text] = lanes.values[lane] * scales[text]
+    }
+  }
+  return results
 }
 
 /** The slot of a text is `(code + 1) · folds + fold`. A missing value has the code −1. */

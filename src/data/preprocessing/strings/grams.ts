@@ -30,7 +30,7 @@ export interface Grams {
   readonly scales: Float64Array
 }
 
-function tokensIn(text: string, analyzer: Analyzer): ArrayLike<string> {
+function tokensIn(text: string, analyzer: Analyzer): string | readonly string[] {
   const { pattern, ascii } = analyzers[analyzer]
   if (beyondAscii.test(text)) return matchesOf(pattern, text.normalize()).map((token) => token.toLowerCase())
   return ascii ? (text.toLowerCase().match(ascii) ?? []) : text.toLowerCase()
@@ -40,22 +40,38 @@ function tokensIn(text: string, analyzer: Analyzer): ArrayLike<string> {
 export function hashGrams(texts: readonly string[], analyzer: Analyzer, ids: Map<string, number>, mostTokens = 0): Grams {
   const { longest } = analyzers[analyzer]
   const add = (token: string): number => (ids.size < mostTokens ? ids.set(token, tokenIds.first + ids.size).get(token)! : tokenIds.unknown)
-  const [starts, scales, grams] = [new Int32Array(texts.length + 1), new Float64Array(texts.length), new GrowableArray('int32')]
-  const own: number[] = [tokenIds.start]
+  const idOf = (token: string): number => ids.get(token) ?? add(token)
+  const [starts, scales] = [new Int32Array(texts.length + 1), new Float64Array(texts.length)]
+  const expected = texts.reduce((sum, { length }) => sum + longest * (2 + (analyzer === 'char' ? length : length >> 2)), 0)
+  const grams = new GrowableArray('int32', Math.min(expected, 2 ** 26))
+  const ofAscii: number[] = Array(128).fill(0)
+  let [own, hashes] = [new Int32Array(0), new Int32Array(0)]
   for (let text = 0; text < texts.length; text++) {
     const tokens = tokensIn(texts[text], analyzer)
     const length = tokens.length + 2
-    for (let at = 0; at < tokens.length; at++) own[at + 1] = ids.get(tokens[at]) ?? add(tokens[at])
+    if (own.length < length) [own, hashes] = [new Int32Array(length), new Int32Array(longest * length)]
+    own[0] = tokenIds.start
+    if (typeof tokens === 'string')
+      for (let at = 0; at < tokens.length; at++) own[at + 1] = ofAscii[tokens.charCodeAt(at)] ||= idOf(tokens[at])
+    else for (let at = 0; at < tokens.length; at++) own[at + 1] = idOf(tokens[at])
     own[length - 1] = tokenIds.end
-    for (let first = 0; first < length; first++)
-      for (let at = first, hash = 0; at < first + longest && at < length; at++) {
-        hash = Math.imul(hash + own[at], hashFactor) & (numHashes - 1)
-        grams.push(hash)
-      }
+    grams.append(hashSequences(own, length, longest, hashes))
     starts[text + 1] = grams.length
     scales[text] = 1 / Math.sqrt(length)
   }
   return { starts, grams: grams.view(), scales }
+}
+
+/** The hashes of all sequences of up to `longest` of the first `length` tokens. */
+function hashSequences(tokens: Int32Array, length: number, longest: number, into: Int32Array): Int32Array {
+  const [factor, mask] = [hashFactor | 0, (numHashes - 1) | 0]
+  let count = 0
+  for (let first = 0; first < length; first++)
+    for (let at = first, hash = 0, end = Math.min(length, first + longest); at < end; at++) {
+      hash = Math.imul(hash + tokens[at], factor) & mask
+      into[count++] = hash
+    }
+  return into.subarray(0, count)
 }
 
 /** The hashes that occur in the most texts, and the numbers of those texts. The first entry, −1, stands for all other hashes. */
@@ -71,6 +87,8 @@ export function commonHashes({ starts, grams }: Grams): { readonly hashes: numbe
   const kept = found.length > mostKept ? found.sort((a, b) => counts[b] - counts[a]).slice(0, mostKept) : found
   return { hashes: [-1, ...kept], counts: [0, ...kept.map((hash) => counts[hash])] }
 }
+
+export const gramsAt = ({ starts, grams }: Grams, text: number): Int32Array => grams.subarray(starts[text], starts[text + 1])
 
 /** The scaled sum of the weights of the n-grams in a text. */
 export function project({ starts, grams, scales }: Grams, text: number, weights: Float64Array): number {
