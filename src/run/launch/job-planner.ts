@@ -18,6 +18,7 @@ import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import type { Launched } from './assemble-record.ts'
 import { HostPool, type Placement } from './host-pool.ts'
 import type { Described } from './run-config.ts'
+import { hasLostTaskWorkers } from './start-workers.ts'
 
 export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number }
 
@@ -63,7 +64,9 @@ export class JobPlanner<Plan extends JobPlan> {
 
   constructor(spec: JobSpec, options: JobOptions, plan: PlanJob<Plan>) {
     if ((spec.minWorkers ?? spec.hostsFrom) !== undefined) checkHostOptions(spec)
-    this.pool = new HostPool(residentWorld() ? present({ workers: spec.workers }) : spec)
+    // If the job has continued without a host, so does its run.
+    const elastic = hasLostTaskWorkers(spec) ? { ...spec, minWorkers: spec.minWorkers ?? 1 } : spec
+    this.pool = new HostPool(residentWorld() ? present({ workers: spec.workers }) : elastic)
     if (spec.minWorkers !== undefined && !this.pool.isElastic && !residentWorld())
       warn('minWorkers has no effect without hosts, because lost workers restart on this machine')
     this.#spec = spec

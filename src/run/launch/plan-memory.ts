@@ -13,6 +13,7 @@ import { layOutProcess, type NeededRows, type ProcessNeeds } from '../../engine/
 import { windowStep } from '../../engine/rows/row-window.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Spread } from './spread.ts'
+import { taskWorkerBytes } from './start-workers.ts'
 
 /** A job, and the functions that count its memory. */
 export interface MemoryQuestion<J extends Job> {
@@ -78,7 +79,8 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   if (spread.memory !== undefined) giveBackMemory()
   const loaded = usageOf(question, job)
   const { freeBytes } = memoryFor(loaded.workerBytes / safeShare)
-  const driverBytes = process.memoryUsage.rss()
+  // Like the driver, the task workers of this host already have their memory.
+  const driverBytes = process.memoryUsage.rss() + (taskWorkerBytes() * spread.processesOnHost) / spread.processes
   const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
   const isSafe = ({ segmentBytes, workerBytes }: Usage, mostBytes = limitBytes): boolean =>
     segmentBytes <= maximumSegmentBytes && driverBytes + workerBytes <= safeShare * mostBytes

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { availableCores, machineMemory } from '../../base/memory/machine.ts'
 import { givenEnvironment } from '../../base/memory/native-environment.ts'
 import { present } from '../../base/present.ts'
+import { sumOf } from '../../base/sums.ts'
 import { callingThread } from '../../data/splits/calling-thread.ts'
 import type { TaskWorkers } from '../../data/splits/task.ts'
 import { fabricNames, usesMpi } from '../../fabric/launch.ts'
@@ -46,6 +47,14 @@ export function startWorkers(options: SpreadOptions = {}): TaskWorkers {
   shared.scheduler.start()
   return workersOn(shared, isLocal, usesMpi(settings.fabric))
 }
+
+const withRows = (): Scheduler[] => [...bySettings.values()].flatMap(({ scheduler }) => (scheduler.holdsRows ? scheduler : []))
+
+/** The memory of the processes that keep splits, on all hosts together. They stay during a run. */
+export const taskWorkerBytes = (): number => sumOf(withRows().map(({ memoryBytes }) => memoryBytes))
+
+/** Whether the job has lost task workers, so that some of its hosts may be down. */
+export const hasLostTaskWorkers = ({ hosts }: SpreadOptions): boolean => withRows().some((scheduler) => scheduler.hadLossOn(hosts))
 
 function settingsOf(options: SpreadOptions): { readonly settings: Settings; readonly isLocal: boolean } {
   const { threadsPerProcess, hostsFrom, minWorkers, restarts, mpirunArgs, timeoutMs } = options

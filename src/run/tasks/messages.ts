@@ -27,7 +27,7 @@ export type Outcome = { readonly bytes: Uint8Array } | { readonly error: ErrorJS
 
 /** Results and answers come in the order of their items and questions. */
 export type FromWorker =
-  | ({ readonly type: 'result'; readonly cpuSeconds: number } & Outcome)
+  | ({ readonly type: 'result'; readonly cpuSeconds: number; readonly memoryBytes: number } & Outcome)
   | { readonly type: 'question'; readonly question: unknown }
   | { readonly type: 'warning'; readonly text: string }
 

@@ -54,7 +54,7 @@ export class MpiCrew implements Crew {
     const { error, loss } = await launch({
       ...{ fabric, workers, threadsPerProcess, ...present({ hosts, mpirunArgs, timeoutMs }) },
       module: new URL('./task-rank.js', import.meta.url),
-      job: { firstId, isAlone: threadsPerProcess === 1 },
+      job: { firstId, threadsPerProcess },
       survives: restarts !== 0,
       stopAtOnce: this.#stop.signal,
       answerRank: (rank) => relays[rank as number]!.next(),

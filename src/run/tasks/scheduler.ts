@@ -1,6 +1,7 @@
 import { serialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
 import { type ErrorJSON, errorFromJSON, errorToJSON } from '../../base/errors.ts'
+import { sumOf } from '../../base/sums.ts'
 import { counted } from '../../base/text/format.ts'
 import { warn, warnOnce } from '../../base/warn.ts'
 import { answerAtOnce } from '../../data/splits/answer-worker.ts'
@@ -15,6 +16,7 @@ interface Member {
   /** The calls whose input it has. */
   readonly calls: Set<Call>
   cpuSeconds: number
+  memoryBytes: number
 }
 
 /** Without the option `restarts`, an item may lose this many workers. It is then probably the cause. */
@@ -46,6 +48,17 @@ export class Scheduler {
 
   get holdsRows(): boolean {
     return this.#batches.size > 0
+  }
+
+  /** The memory of all workers outside the driver's process, after their last items. */
+  get memoryBytes(): number {
+    return sumOf(Array.from(this.#members.values(), ({ memoryBytes }) => memoryBytes))
+  }
+
+  /** Whether workers on these hosts have been lost. */
+  hadLossOn(hosts: Settings['hosts']): boolean {
+    const hadLoss = this.#numRestarts > 0 || this.#loss !== undefined
+    return hadLoss && this.#settings.fabric !== 'threads' && String(this.#settings.hosts) === String(hosts)
   }
 
   start(): void {
@@ -135,7 +148,7 @@ export class Scheduler {
   }
 
   #add(id: number, port: MessagePort): void {
-    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0 }
+    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0 }
     this.#members.set(id, member)
     this.#supervisor?.listen(port, (message: FromWorker) => this.#fromWorker(member, message))
   }
@@ -161,6 +174,7 @@ export class Scheduler {
       if ('bytes' in message) this.usage.receivedBytes += message.bytes.length
       this.usage.cpuSeconds += message.cpuSeconds - member.cpuSeconds
       member.cpuSeconds = message.cpuSeconds
+      member.memoryBytes = message.memoryBytes
       this.#settle(member.items.shift()!, message)
       this.dispatch()
     }

@@ -11,17 +11,17 @@ import type { FromWorker, Outcome, ToWorker } from './messages.ts'
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
   readonly #send: (message: FromWorker) => void
-  readonly #isAlone: boolean
+  readonly #share: number
   /** The function of each open call. */
   readonly #calls = new Map<number, (item: unknown) => Promise<unknown>>()
   readonly #asked: ((answer: Outcome) => void)[] = []
   #work = Promise.resolve()
   #isClosed = false
 
-  /** @param isAlone - Whether the worker has its own process, whose processor time it then reports */
-  constructor(id: number, isAlone: boolean, send: (message: FromWorker) => void) {
+  /** @param share - The worker's share of its process, or 0 in that of the driver */
+  constructor(id: number, share: number, send: (message: FromWorker) => void) {
     this.#send = send
-    this.#isAlone = isAlone
+    this.#share = share
     thisWorker.id = id
     thisWorker.ask = (question) => this.#ask(question)
     askDriverWith(thisWorker.ask)
@@ -69,7 +69,8 @@ export class TaskServer {
     } catch (error) {
       outcome = { error: errorToJSON(error, thisWorker.id) }
     }
-    this.#send({ type: 'result', cpuSeconds: usageNow(this.#isAlone).cpuSeconds, ...outcome })
+    const memoryBytes = this.#share && this.#share * process.memoryUsage.rss()
+    this.#send({ type: 'result', cpuSeconds: usageNow(this.#share === 1).cpuSeconds, memoryBytes, ...outcome })
   }
 
   async #ask(question: unknown): Promise<unknown> {

@@ -4,7 +4,7 @@ import { type Line, sendUp, type ToWorker } from './messages.ts'
 import { TaskServer } from './task-server.ts'
 
 const line = workerData as Line & { readonly id: number }
-const server = new TaskServer(line.id, false, (message) =>
+const server = new TaskServer(line.id, 0, (message) =>
   sendUp(line, message, 'bytes' in message ? [message.bytes.buffer as ArrayBuffer] : []),
 )
 line.port.on('message', (message: ToWorker) => server.receive(message))
