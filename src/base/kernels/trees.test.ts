@@ -192,3 +192,21 @@ test.each([
     { seed: 4, numRuns: 100 },
   )
 })
+
+test.each([
+  ['logistic', 1, 64 / (1 + Math.exp(6))],
+  ['softmax', 3, 64 / 3 - 64],
+  ['squared', 1, -0.3],
+] as const)('coarse gradients of %s have the right sum, wherever the rows of a worker start', (loss, outputs, gradient) => {
+  const coarse = { gradient: loss === 'squared' ? 0.05 : 64, hessian: 256, loss: 1 }
+  function gradientsOf(firstRow: number, rows: number): Int32Array {
+    const [scores, pairs] = [arena.allocate('float32', outputs * 1000).fill(-6), arena.allocate('int32', outputs * 2000)]
+    const of = { scores, targets: arena.allocate('int32', 1000), weights: undefined, rows, pairs, firstRow }
+    if (loss === 'softmax') fast.softmax(of, outputs, coarse)
+    else fast[loss](of, coarse)
+    return pairs.subarray(0, 2 * rows).filter((_, at) => at % 2 === 1)
+  }
+  const all = gradientsOf(0, 1000)
+  expect(all.reduce((a, b) => a + b) / 1000).toBeCloseTo(gradient, 2)
+  expect(gradientsOf(333, 667)).toEqual(all.subarray(333))
+})

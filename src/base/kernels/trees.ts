@@ -38,6 +38,8 @@ export interface Scored {
   readonly rows: number
   /** `[outputs, stride, 2]`: hessian, gradient. */
   readonly pairs: Int32Array
+  /** The number of the first row in the whole table. With it, each row rounds at its own fraction, so that sums have no bias. */
+  readonly firstRow?: number
 }
 
 /** The factors by which gradients, hessians and losses are multiplied before they are rounded to integers. */
@@ -102,18 +104,19 @@ export function treeKernels(segment: Segment) {
      * `softmax` for more, and `squared` for values. For classes, hessians p(1 − p) are at most ¼, so `units.hessian` is 4 · `units.gradient`.
      * @returns the loss of all rows as an integer, scaled by `units.loss`
      */
-    logistic({ scores, targets, weights, rows, pairs }: Scored, { gradient, loss }: Units): number {
+    logistic({ scores, targets, weights, rows, pairs, firstRow = -1 }: Scored, { gradient, loss }: Units): number {
       requireRoom('logistic', 'pairs', pairs, 2 * rows)
-      return wasm.logisticPairs(...addressesOf(scores, targets, weights), rows, gradient, loss, pairs.byteOffset)
+      return wasm.logisticPairs(...addressesOf(scores, targets, weights), rows, gradient, loss, pairs.byteOffset, firstRow)
     },
-    softmax({ scores, targets, weights, rows, pairs }: Scored, classes: number, { gradient, loss }: Units): number {
+    softmax({ scores, targets, weights, rows, pairs, firstRow = -1 }: Scored, classes: number, { gradient, loss }: Units): number {
       const stride = scores.length / classes
       requireRoom('softmax', 'pairs', pairs, 2 * scores.length)
-      return wasm.softmaxPairs(scores.byteOffset, stride, classes, ...addressesOf(targets, weights), rows, gradient, loss, pairs.byteOffset)
+      const ofRows = addressesOf(targets, weights)
+      return wasm.softmaxPairs(scores.byteOffset, stride, classes, ...ofRows, rows, gradient, loss, pairs.byteOffset, firstRow)
     },
-    squared({ scores, weights, rows, pairs }: Scored, { gradient, hessian, loss }: Units): number {
+    squared({ scores, weights, rows, pairs, firstRow = -1 }: Scored, { gradient, hessian, loss }: Units): number {
       requireRoom('squared', 'pairs', pairs, 2 * rows)
-      return wasm.squaredPairs(...addressesOf(scores, weights), rows, gradient, hessian, loss, pairs.byteOffset)
+      return wasm.squaredPairs(...addressesOf(scores, weights), rows, gradient, hessian, loss, pairs.byteOffset, firstRow)
     },
   }
 }

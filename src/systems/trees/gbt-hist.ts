@@ -46,6 +46,7 @@ export const gbtHist = defineRoleSystem({
   workloads: ['boosting/ringnorm', 'boosting/covtype', 'boosting/waveform', 'boosting/wide'],
   deviations: [
     'Gradients are quantised to integers whose sums fit into 31 bits, so the trees do not depend on the number of workers.',
+    'Above a million rows, the gradients of the loss `auto` are dithered before they are rounded, so that their sums have no bias.',
     'Workers split promising leaves before it is their turn, and drop the splits that the tree does not reach. This saves messages, and does not change the trees.',
     'A feature has at most 255 bins, which are computed from a sample of 10,000 rows.',
     'The losses `quantile` and `huber` send the residual of every row in each round.',

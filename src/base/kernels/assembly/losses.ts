@@ -81,6 +81,29 @@ function whole(x: v128): v128 {
   return i32x4.trunc_sat_f32x4_s(f32x4.nearest(x))
 }
 
+/** 2^32 divided by the golden ratio. Its multiples are spread evenly, for almost any choice of rows. */
+const goldenStep: i32 = 0x9e3779b9
+const firstPhases = memory.data<i32>([0, goldenStep, 2 * goldenStep, 3 * goldenStep], 16)
+/** 2^-32 */
+const phaseUnit = memory.data<f32>([2.3283064365386963e-10])
+
+/**
+ * Numbers from -1/2 to 1/2 that four rows add before they round, so that the sum of many rows is right even if each is below 1/2. They
+ * depend only on the numbers of the rows in the whole table. If `firstRow` is -1, they are 0.
+ */
+@inline
+function ditherOf(firstRow: i32, row: i32): v128 {
+  if (firstRow < 0) return f32x4.splat(0)
+  const phases = i32x4.add(i32x4.splat((firstRow + row) * goldenStep), v128.load(firstPhases))
+  return f32x4.mul(f32x4.convert_i32x4_s(phases), entry(phaseUnit, 0))
+}
+
+/** Rounds a * b + dither to int32. */
+@inline
+function wholeProduct(a: v128, b: v128, dither: v128): v128 {
+  return whole(f32x4.add(f32x4.mul(a, b), dither))
+}
+
 /** Four rows of [hessian, gradient]. */
 @inline
 function storePairs(at: usize, h: v128, g: v128): void {
@@ -111,7 +134,7 @@ const blockRows = 512
  * Writes up to three pairs past the end.
  */
 export function logisticPairs(
-  scores: usize, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize,
+  scores: usize, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize, firstRow: i32,
 ): f64 {
   const one = entry(logScales, 2)
   const zero = f32x4.splat(0)
@@ -138,8 +161,9 @@ export function logisticPairs(
       const near = f32x4.div(one, f32x4.add(one, t))
       const far = f32x4.mul(t, near)
       const p = v128.bitselect(near, far, f32x4.ge(F, zero))
-      const h = whole(f32x4.mul(f32x4.mul(w, hessianUnit), f32x4.mul(near, far)))
-      storePairs(at, h, whole(f32x4.mul(f32x4.mul(w, gradientUnit), f32x4.sub(p, y))))
+      const dither = ditherOf(firstRow, row)
+      const h = wholeProduct(f32x4.mul(w, hessianUnit), f32x4.mul(near, far), dither)
+      storePairs(at, h, wholeProduct(f32x4.mul(w, gradientUnit), f32x4.sub(p, y), dither))
     }
   }
   return lanesSum(loss)
@@ -150,7 +174,7 @@ export function logisticPairs(
  * class, with `stride` rows each, a multiple of 4. Returns the sum of w * lossUnit * -ln p_y.
  */
 export function softmaxPairs(
-  scores: usize, stride: usize, classes: i32, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize,
+  scores: usize, stride: usize, classes: i32, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize, firstRow: i32,
 ): f64 {
   const one = f32x4.splat(1)
   let loss = f64x2.splat(0)
@@ -172,12 +196,13 @@ export function softmaxPairs(
       own = f32x4.add(own, v128.and(F, i32x4.eq(y, i32x4.splat(k))))
     }
     const share = f32x4.div(one, sum)
+    const dither = ditherOf(firstRow, row)
     for (let k = 0; k < classes; k++) {
       const at = into + (((k as usize) * stride) << 3)
       const p = f32x4.mul(v128.load(at), share)
       const isOwn = v128.and(i32x4.eq(y, i32x4.splat(k)), one)
-      const h = whole(f32x4.mul(f32x4.mul(w, f32x4.splat(4 * unit)), f32x4.mul(p, f32x4.sub(one, p))))
-      const g = whole(f32x4.mul(f32x4.mul(w, f32x4.splat(unit)), f32x4.sub(p, isOwn)))
+      const h = wholeProduct(f32x4.mul(w, f32x4.splat(4 * unit)), f32x4.mul(p, f32x4.sub(one, p)), dither)
+      const g = wholeProduct(f32x4.mul(w, f32x4.splat(unit)), f32x4.sub(p, isOwn), dither)
       storePairs(at, h, g)
     }
     loss = addWhole(loss, whole(f32x4.mul(f32x4.mul(w, f32x4.splat(lossUnit)), f32x4.sub(log4(sum), own))), count - row)
@@ -190,14 +215,15 @@ export function softmaxPairs(
  * rounded to integers in float64, because their range is not known in advance.
  */
 export function squaredPairs(
-  residuals: usize, weights: usize, count: i32, unit: f32, hessianUnit: f32, lossUnit: f64, pairs: usize,
+  residuals: usize, weights: usize, count: i32, unit: f32, hessianUnit: f32, lossUnit: f64, pairs: usize, firstRow: i32,
 ): f64 {
   let loss = f64x2.splat(0)
   for (let row = 0; row < count; row += 4) {
     const w = weightOf(weights, row)
     const r = v128.load(residuals + ((row as usize) << 2))
     const weighted = f32x4.mul(w, r)
-    storePairs(pairs + ((row as usize) << 3), whole(f32x4.mul(w, f32x4.splat(hessianUnit))), whole(f32x4.mul(weighted, f32x4.splat(unit))))
+    const g = wholeProduct(weighted, f32x4.splat(unit), ditherOf(firstRow, row))
+    storePairs(pairs + ((row as usize) << 3), whole(f32x4.mul(w, f32x4.splat(hessianUnit))), g)
     const kept = v128.and(weighted, i32x4.gt_s(i32x4.splat(count - row), i32x4(0, 1, 2, 3)))
     loss = f64x2.add(loss, squares(kept, r, lossUnit))
     loss = f64x2.add(loss, squares(v128.shuffle<i32>(kept, kept, 2, 3, 0, 1), v128.shuffle<i32>(r, r, 2, 3, 0, 1), lossUnit))

@@ -18,6 +18,9 @@ export type LossMemory = ReturnType<typeof layOutLoss>
 /** Held-out rows that are scored at a time. */
 const blockRows = 512
 
+/** With more rows, a gradient has at most ten bits. Rounding to the nearest integer would then erase the small gradients of a frequent class. */
+const mostPlainRows = 2 ** 20
+
 /** The number of scores per row: one for two classes or a regression, and otherwise one per class. */
 export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
   return classes > 2 ? classes : 1
@@ -168,7 +171,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
 
   const finest = (bound: number): number => finestUnit(bound, n)
-  const ownRows: Scored = { scores, targets: targets as Int32Array, weights: learned, rows, pairs }
+  const ownRows: Scored = { scores, targets: targets as Int32Array, weights: learned, rows, pairs, ...(n > mostPlainRows && { firstRow }) }
   const run = (scored: Scored): number => {
     if (classes === 0) return kernels.squared(scored, units)
     return classes > 2 ? kernels.softmax(scored, classes, units) : kernels.logistic(scored, units)
