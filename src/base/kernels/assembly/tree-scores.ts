@@ -6,13 +6,14 @@ import { areInSet, hasBit, intAt, setInt } from './basics'
 const OF_CATEGORIES: i32 = 1 << 24
 const NO_CATEGORY = 255
 
-/** The addresses of a tree's arrays, and of two lists of 64 words. group-scores.ts writes them in this order. */
+/** The addresses of a tree's arrays, and of two lists for 64 rows. group-scores.ts writes them in this order. */
 @unmanaged
 class Tree {
   features: usize
   thresholds: usize
   children: usize
   leaves: usize
+  /** 0 if no tree has categories. */
   sets: usize
   /** The node that each row of a group has reached. */
   reached: usize
@@ -86,46 +87,54 @@ function sweepNodes<T>(tree: Tree, numInner: i32, values: usize, categories: usi
   }
 }
 
+/** Converts an index to an integer without a branch. The addition of 2^52 moves it into the lowest bits. */
 @inline
-function childOf<T>(tree: Tree, node: i32, values: usize, categories: usize): i32 {
-  const feature = intAt(tree.features, node)
-  const column = feature ^ (feature >> 31)
-  const limit = load<T>(tree.thresholds + node * sizeof<T>())
-  let goesLeft = feature >>> 31
-  if (column >= OF_CATEGORIES) {
-    const category = load<u8>(categories + ((column - OF_CATEGORIES) << 6)) as i32
-    if (category != NO_CATEGORY) goesLeft = hasBit(tree.sets + ((limit as i32) << 5), category) as i32
-  } else {
-    const value = load<T>(values + (column << 6) * sizeof<T>())
-    goesLeft = ((value <= limit) as i32) | (goesLeft & ~((value > limit) as i32))
-  }
-  return intAt(tree.children, 2 * node + 1 - goesLeft)
+function lowBitsOf(index: f64): i32 {
+  return reinterpret<i64>(index + 4503599627370496.0) as i32
 }
 
-/** For a large tree: moves all rows down one level at a time, so that their cache misses overlap. A node takes one word. */
+/**
+ * For a large tree: moves all rows down one level at a time, so that their cache misses overlap. A node takes one word. An entry of `open`
+ * has a node and a row.
+ */
 function walkLevels<T>(tree: Tree, values: usize, categories: usize): void {
-  const reached = tree.reached
-  const open = tree.open
-  for (let row = 0; row < 64; row++) setInt(open, row, row)
-  for (let row = 0; row < 64; row++) setInt(reached, row, 0)
-  for (let numOpen = 64; numOpen > 0; ) {
+  const features = tree.features
+  const thresholds = tree.thresholds
+  const children = tree.children
+  const sets = tree.sets
+  for (let row = 0, at = tree.open; row < 64; row++, at += 8) store<u64>(at, (row as u64) << 32)
+  for (let end = tree.open + 512; end > tree.open; ) {
     let signs = 0
-    for (let i = 0; i < numOpen; i++) {
-      const row = intAt(open, i)
-      const child = childOf<T>(tree, intAt(reached, row), values + row * sizeof<T>(), categories + row)
-      setInt(reached, row, child)
+    for (let at = tree.open; at < end; at += 8) {
+      const node = load<i32>(at)
+      const feature = intAt(features, node)
+      const column = feature ^ (feature >> 31)
+      const limit = load<T>(thresholds + node * sizeof<T>())
+      const place = ((column & (OF_CATEGORIES - 1)) << 6) + load<i32>(at, 4)
+      const value = load<T>(values + place * sizeof<T>())
+      let goesLeft = ((value <= limit) as i32) | ((feature >>> 31) & ~((value > limit) as i32))
+      if (sets != 0) {
+        // Both kinds of test are made, because a branch between them would often be mispredicted.
+        const isSet = column >> 24
+        const category = load<u8>(categories + place) as i32
+        const isIn = hasBit(sets + ((lowBitsOf(limit as f64) & -isSet) << 5), category) as i32
+        goesLeft ^= isSet & (goesLeft ^ (category == NO_CATEGORY ? feature >>> 31 : isIn))
+      }
+      const child = intAt(children, 2 * node + 1 - goesLeft)
+      store<i32>(at, child)
       signs |= child
     }
-    if (signs < 0) numOpen = keepOpen(open, numOpen, reached)
+    if (signs < 0) end = keepOpen(tree.open, end, tree.reached)
   }
 }
 
-function keepOpen(open: usize, numOpen: i32, reached: usize): i32 {
-  let kept = 0
-  for (let i = 0; i < numOpen; i++) {
-    const row = intAt(open, i)
-    setInt(open, kept, row)
-    kept += ~intAt(reached, row) >>> 31
+/** Records the nodes of the rows, and removes the entries of leaves. Returns the new end. */
+function keepOpen(kept: usize, end: usize, reached: usize): usize {
+  for (let at = kept; at < end; at += 8) {
+    const entry = load<u64>(at)
+    setInt(reached, (entry >> 32) as i32, entry as i32)
+    store<u64>(kept, entry)
+    kept += (~(entry as u32) >> 31) << 3
   }
   return kept
 }

@@ -27,7 +27,7 @@ export function groupScores(trees: readonly Tree[], prior: Float64Array, x: Arra
   const isFloat64 = values instanceof Float64Array
   fillGroups(x, d, values)
   writeCategories(values.byteOffset, isFloat64, categories.length, categories.byteOffset)
-  addresses.set(addressesOf(feature, threshold, children, leaves, sets, reached, open))
+  addresses.set(addressesOf(feature, threshold, children, leaves, sets.length > 0 ? sets : undefined, reached, open))
   const groups = [isFloat64, ...addressesOf(values, categories), numGroups, d, sums.byteOffset] as const
   const scores = new Float64Array(rows * outputs)
   for (let first = 0; first < outputs; first += ofTree) {
@@ -59,7 +59,7 @@ function layOutGroups(trees: readonly Tree[], rows: number, d: number, allocate:
     leaves: allocate('float32', longest('leaves'), 'leaves'),
     sets: allocate('int32', setWords, 'sets of categories'),
     reached: allocate('int32', groupRows, 'nodes of rows'),
-    open: allocate('int32', groupRows, 'rows without a leaf'),
+    open: allocate('int32', 2 * groupRows, 'rows without a leaf'),
     addresses: allocate('int32', 7, 'addresses of a tree'),
     values: allocate(dtype, rows * d, 'groups of rows'),
     categories: allocate('uint8', setWords > 0 ? rows * d : 0, 'categories of rows'),
