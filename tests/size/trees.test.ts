@@ -5,6 +5,9 @@ import {
   GradientBoostingRegressor,
   HistGradientBoostingClassifier,
   HistGradientBoostingRegressor,
+  IsolationForest,
+  DecisionTreeRegressor,
+  DecisionTreeClassifier,
 } from '../../dist/estimators/index.js'
 import { layOutPairs } from '../../src/systems/trees/parts/pair-site.ts'
 import { countBytes } from '../../src/base/memory/allocate.ts'
@@ -42,13 +45,30 @@ it.each([
   expect([isLazy(lazy), isLazy(data)]).toEqual([true, false])
 })
 
+it('an isolation forest finds the same threshold for a lazy dataset', async () => {
+  const forest = new IsolationForest({ nEstimators: 5, contamination: 0.013 })
+  const { offset_ } = await forest.clone().fit(classes, alone)
+  expect((await forest.fit(await asLazy(classes), alone)).offset_).toBe(offset_)
+})
+
+// A tree that grows best first never copies its nodes.
+it.each([
+  [DecisionTreeClassifier, classes],
+  [DecisionTreeRegressor, values],
+] as const)('copies of deep nodes do not change a tree (%#)', async (Tree, data) => {
+  const lazy = await asLazy(data)
+  const expected = await new Tree({ maxDepth: 9, maxLeafNodes: 512 }).fit(data, alone)
+  expect((await new Tree({ maxDepth: 9 }).fit(lazy, alone)).predict(data)).toEqual(expected.predict(data))
+  expect(isLazy(lazy)).toBe(true)
+})
+
 it('an interrupted run in passes resumes', slow, async () => {
   const create = () => new HistGradientBoostingRegressor({ maxIter: 30, earlyStopping: false })
   const model = await resumed((how) => create().fit(values, how))
   expect(model.toBytes()).toEqual((await create().fit(values, alone)).toBytes())
 })
 
-it('a row of 20 columns takes 48 bytes', () => {
+it('a row of 20 columns takes 48 bytes, or 80 if memory is left', () => {
   const options = {
     leaves: 31,
     depth: 64,
@@ -78,4 +98,5 @@ it('a row of 20 columns takes 48 bytes', () => {
     options,
   }
   expect(countBytes((allocate) => layOutPairs(shape, allocate)) / 1e7).toBeCloseTo(48, 0)
+  expect(countBytes((allocate) => layOutPairs({ ...shape, hasSpareMemory: true }, allocate)) / 1e7).toBeCloseTo(80, 0)
 })

@@ -1,8 +1,9 @@
 import type { Dataset } from '../../data/dataset.ts'
-import { denseValues } from '../../data/disk/blocks.ts'
+import { overSplits } from '../../data/splits/over-splits.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { shown } from '../../base/option-checks.ts'
+import { findInvalidCode } from './invalid-values.ts'
 
 /** Resolves a column name or number to its position. */
 export function columnOf(who: string, name: number | string, data: Dataset): number {
@@ -22,13 +23,8 @@ export function categoriesOf(who: string, named: 'from_dtype' | readonly (number
     return data.categories.flatMap((words, column) => (words && words.length > 0 && words.length <= 255 ? [column] : []))
   }
   const columns = Array.from(named, (name) => columnOf(who, name, data))
-  const [d, { scale, shift }] = [widthOf(data), data.normalize]
-  for (const values of columns.length > 0 ? denseValues(data.features) : [])
-    for (const column of columns)
-      for (let at = column; at < values.length; at += d) {
-        const value = values[at] * scale + shift
-        if (Number.isNaN(value) || (Number.isInteger(value) && value >= 0 && value < 255)) continue
-        throw new ConfigError(`${who}: column ${column} is not categorical — expected integers from 0 to 254, got ${value}`)
-      }
+  for (const found of columns.length > 0 ? overSplits(data, findInvalidCode, columns) : [])
+    if (found)
+      throw new ConfigError(`${who}: column ${found.column} is not categorical — expected integers from 0 to 254, got ${found.value}`)
   return columns.sort((a, b) => a - b)
 }

@@ -147,11 +147,7 @@ export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradie
   }
 
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    const { sampleWeight: given, ...others } = how
-    // Classes are balanced by their number of rows, regardless of `sampleWeight`.
-    const { sampleWeight: ofClasses } = withClassWeight(this.constructor.name, data, this.options.classWeight, others)
-    const both = given && ofClasses ? Float64Array.from(given, (weight, row) => weight * ofClasses[row]) : (given ?? ofClasses)
-    return super.learn(data, plan, { ...others, ...(both && { sampleWeight: both }) })
+    return super.learn(data, plan, withClassWeight(this.constructor.name, data, this.options.classWeight, how, 'rows'))
   }
 
   protected plan(data: Dataset): Plan {

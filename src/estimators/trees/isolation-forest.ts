@@ -1,11 +1,13 @@
 import { afterRows, Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { type Forest, forestFrom, forestMeans, GrowingForest } from '../../systems/trees/parts/forest.ts'
 import { anomalyScores, meanPath } from '../../systems/trees/parts/isolation.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { defineForm } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
+import { areUnequal, scoreQuantile } from './isolation-passes.ts'
 import { treeNodes } from './tree-nodes.ts'
 import { ofSorted } from '../../base/quantile.ts'
 import { warn } from '../../base/warn.ts'
@@ -102,11 +104,14 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
   override fit(x: Rows, y: Target | undefined, how?: FitOptions): Promise<this>
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
     await super.fit(x, second as Target | undefined, third)
-    const weights = Array.from(afterRows(second, third).how.sampleWeight ?? []).filter((weight) => weight > 0)
-    if (weights.some((weight) => weight !== weights[0]))
+    if (areUnequal(afterRows(second, third).how.sampleWeight ?? []))
       warn('IsolationForest: all rows with a sampleWeight above 0 count equally (repeat rows instead)')
     const { contamination } = this.options
-    if (contamination !== 'auto') this.model.offset = ofSorted(this.scoreSamples(x).sort(), contamination)
+    if (contamination === 'auto') return this
+    const isLarge = 'features' in x && lazyOf(x.features) !== undefined
+    this.model.offset = isLarge
+      ? scoreQuantile(this.model, this.rowsOf(x), contamination)
+      : ofSorted(this.scoreSamples(x).sort(), contamination)
     return this
   }
 

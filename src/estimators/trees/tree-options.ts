@@ -1,5 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
+import { overSplits } from '../../data/splits/over-splits.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -7,6 +8,7 @@ import { warn } from '../../base/warn.ts'
 import { type ClassWeight, weightsOfLabels } from '../class-weight.ts'
 import type { Plan, Reading } from '../estimator.ts'
 import { optionTable } from '../read-options.ts'
+import { hasNegativeTarget } from './invalid-values.ts'
 
 /** Options of single trees and forests, with scikit-learn's names and meanings. */
 export interface TreeOptions {
@@ -98,7 +100,7 @@ export function treePlan(who: string, options: Required<TreeOptions> & { readonl
   const { criterion, maxDepth, minSamplesSplit, minSamplesLeaf, maxLeafNodes, seed, classWeight = 'none' } = options
   const share = (of: number): number => (of < 1 ? Math.max(1, Math.ceil(of * data.rows)) : of)
   const minLeaf = share(minSamplesLeaf)
-  if (data.target?.values.some((y) => criterion === 'poisson' && y < 0))
+  if (criterion === 'poisson' && data.target && [...overSplits(data, hasNegativeTarget, undefined)].includes(true))
     throw new ConfigError(`${who}: criterion poisson needs counts — expected targets of at least 0, got a negative one`)
   const isText = typeof classWeight === 'string'
   return {
