@@ -1,6 +1,6 @@
 import { moveSignal, throwIfAborted } from '../base/abort.ts'
 import type { OpenSplit } from './readers/splits/file-split.ts'
-import type { WorkerOptions } from './readers/splits/worker-options.ts'
+import type { TableWorkers } from './readers/splits/table-plan.ts'
 
 /** The progress of a long operation. */
 export interface DataProgress {
@@ -20,7 +20,7 @@ export interface ReadContext {
   /** Makes a reader read only these rows of its table. @internal */
   readonly split?: OpenSplit
   /** Lets these workers read a large table. @internal */
-  readonly spread?: WorkerOptions
+  readonly tableWorkers?: TableWorkers
 }
 
 /**

@@ -81,8 +81,16 @@ export class CellParser implements Disposable {
    * @param kinds - {@link cellKinds} for each column. Further columns are text.
    * @param fullRecords - Empty records are skipped until this many records have been read (default: always).
    * @param thread - Parses the next block while the caller reads the current one. With a thread, the parser must be closed.
+   * @param isBrief - Whether the parser reads only the head or one split of a file.
    */
-  constructor(contentBytes: number, syntax: CellSyntax, kinds: Uint8Array, fullRecords = 2 ** 32 - 1, thread?: KernelThread) {
+  constructor(
+    contentBytes: number,
+    syntax: CellSyntax,
+    kinds: Uint8Array,
+    fullRecords = 2 ** 32 - 1,
+    thread?: KernelThread,
+    isBrief = kinds.length === 0,
+  ) {
     const content = Math.ceil(Math.min(contentBytes, 2 ** 30)) + 2 ** 10
     // Apart from the first 2¹⁶, distinct texts take at least four bytes each, including the delimiter.
     const numTexts = 2 ** Math.ceil(Math.log2(Math.min(content, 2 ** 16) + Math.min(content / 4, 2 ** 25)))
@@ -102,8 +110,8 @@ export class CellParser implements Disposable {
     const numRecords = Math.min(content, blockRecords)
     const frameBytes = CellBlock.sizeBytes(numCells, kinds.length, numRecords, numTexts) + 8 * numRecords + 64
     const sizeBytes = Object.values(sizes).reduce((sum, bytes) => sum + bytes + 64, (thread ? 2 : 1) * frameBytes)
-    // A large segment would start a garbage collection, even if the parser reads only the head of a file.
-    this.#reserved = thread || (kinds.length === 0 && sizeBytes > 2 ** 23) ? new ReservedMemory(sizeBytes) : undefined
+    // A large segment would start a garbage collection, which would take much of the time of a brief parser.
+    this.#reserved = thread || (isBrief && sizeBytes > 2 ** 23) ? new ReservedMemory(sizeBytes) : undefined
     const segment = this.#reserved ?? Segment.create(sizeBytes, 'text')
     const frame = (): Frame => {
       const records = segment.allocate('uint8', 8 * numRecords, 'records')

@@ -12,6 +12,7 @@ import { localPath, noteRowsRead } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
 import { withoutWarnings } from '../../base/warn.ts'
+import type { ReadContext } from '../../data/read-context.ts'
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
 export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
@@ -100,17 +101,22 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   }
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
-  if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
-  const { workerOptionsOf } = await import('../../data/readers/splits/worker-options.ts')
-  const spread = readBy && { spread: workerOptionsOf({ ...readBy, mpirunArgs: readBy.mpirunArg }) }
+  const workers = readBy && (await workersOf(readBy))
+  if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }, workers), check)
   const dataset = await showLoading(output, basename(path), async (onProgress) => {
-    const read = await readFile(path, options, { onProgress, ...spread })
+    const read = await readFile(path, options, { onProgress, ...workers })
     return image ? (await import('../../nn/pretrained/image-rows.ts')).asModelImages(read, image, { onProgress }) : read
   }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
   if (!settings.isRepeated) noteRowsRead(path, dataset.rows, output)
   return dataset
+}
+
+async function workersOf(flags: RunSettings): Promise<ReadContext> {
+  const { workerOptionsOf } = await import('../../data/readers/splits/worker-options.ts')
+  const { tableWorkers } = await import('../../data/readers/splits/table-workers.ts')
+  return { tableWorkers: tableWorkers(workerOptionsOf({ ...flags, mpirunArgs: flags.mpirunArg })) }
 }
 
 /** Reads a table whose times become features. If their offsets differ, it is read again, because people act by their local hour. */

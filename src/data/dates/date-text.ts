@@ -28,6 +28,8 @@ const shortYear = /^(\d{1,2}\/\d{1,2}\/|\d\d([-.])\d\d\2)\d\d\b/
 export function daysOf(text: string, rules: DateOrder): number {
   const { order, firstYear, isLocal } = rulesOf(rules)
   if (order === 'time') return daysOfTime(text)
+  const usual = daysOfUsual(text)
+  if (!Number.isNaN(usual)) return usual
   const numbered = withMonthNumber(text, firstYear)
   const found = yearFirst.exec(withFirstDay(numbered))
   const match = found ?? (order === 'year' ? null : yearLast.exec(numbered))
@@ -39,6 +41,20 @@ export function daysOf(text: string, rules: DateOrder): number {
   // `Date.UTC` maps the years 0 to 99 to the 20th century, so the year is shifted by 400 and the result shifted back.
   const days = Date.UTC(year + 400, month - 1, day) / 86_400_000 - daysOf400Years
   return match[5] === undefined ? days : daysAnd(days, microsOfDay(match, isLocal))
+}
+
+const usualStamp = /^[12]\d{3}-\d\d-\d\d[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{3})?Z?$/
+const twoDigits = (text: string, at: number): number => 10 * (text.charCodeAt(at) & 15) + (text.charCodeAt(at + 1) & 15)
+
+/** The fast path, for timestamps such as `2024-01-31 08:15:00`. It returns NaN for all other texts, and for leap days. */
+function daysOfUsual(text: string): number {
+  if (!usualStamp.test(text)) return Number.NaN
+  const month = twoDigits(text, 5) - 1
+  const day = twoDigits(text, 8)
+  if (day < 1 || !(day <= monthDays[month])) return Number.NaN
+  const seconds = 3600 * twoDigits(text, 11) + 60 * twoDigits(text, 14) + twoDigits(text, 17)
+  const millis = text.length > 20 ? Number(text.slice(20, 23)) : 0
+  return daysAnd(Date.UTC(100 * twoDigits(text, 0) + twoDigits(text, 2), month, day) / 86_400_000, 1e6 * seconds + 1e3 * millis)
 }
 
 /**

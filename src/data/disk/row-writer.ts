@@ -14,6 +14,7 @@ export const mostRows = 2 ** 31 - 1
 
 /** Number of bytes that are buffered for one write. */
 const writeBytes = 2 ** 18
+const mostLentBytes = 2 ** 26
 
 /** Features above this size go to a scratch file. `TUTTI_SCRATCH_ABOVE` sets it, in bytes (default: 16 MiB). */
 export function mostBytesInMemory(): number {
@@ -29,6 +30,7 @@ export class RowWriter<D extends DType> {
   #limit: number
   #file: ScratchFile | undefined
   #written = 0
+  #isLent = false
 
   /**
    * @param expected - Estimated number of values
@@ -40,6 +42,16 @@ export class RowWriter<D extends DType> {
     const most = mostBytesInMemory() / (part === 'target' ? 8 : 1) / size
     this.#limit = expected > 2 * most ? Math.min(most, writeBytes / size) : most
     this.#pending = new GrowableArray(dtype, Math.ceil(Math.min(expected, this.#limit, 2 ** 28)))
+  }
+
+  /** A writer for one split, which reuses memory because new pages are slow. Its tensor is valid until `room` is used again. */
+  static within<D extends DType>(room: GrowableArray<D>): RowWriter<D> {
+    const writer = new RowWriter(room.dtype, 0)
+    room.truncate(0)
+    writer.#pending = room
+    writer.#limit = mostLentBytes / bytesPerElement(room.dtype)
+    writer.#isLent = true
+    return writer
   }
 
   get length(): number {
@@ -88,7 +100,8 @@ export class RowWriter<D extends DType> {
     requireRowCount(this.length / width, 'the data')
     if (change) this.change(width, change)
     if (this.#file) this.#write()
-    return this.#file ? lazyTensor<Tensor<D>>(storedRows(type, this.#file)) : { ...type, values: this.#pending.toArray() }
+    if (this.#file) return lazyTensor<Tensor<D>>(storedRows(type, this.#file))
+    return { ...type, values: this.#isLent ? this.#pending.view() : this.#pending.toArray() }
   }
 
   /** Writes the pending values to the file, or else `direct`, if none are pending. */

@@ -35,6 +35,8 @@ export interface ColumnBlock {
   readonly cells?: CellBlock
   /** The texts whose ids are in `cells`. */
   readonly texts?: TextPool | undefined
+  /** Set on a copy of a block whose columns were all numbers in `cells`. */
+  readonly areNumbers?: boolean
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
   readonly line: number
@@ -137,11 +139,14 @@ function decisiveValues(values: readonly unknown[]): readonly unknown[] {
   return kept
 }
 
+export const hasOnlyNumbers = ({ areNumbers, columns, texts }: Omit<ColumnBlock, 'path'>): boolean =>
+  areNumbers ?? (!texts && columns.every((column) => column === undefined))
+
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, late, days, types } = facts()
-  const { columns, texts, line } = blocks[0]
+  const { columns, line } = blocks[0]
   // Numeric columns need only a small sample, unless the first column may be an index.
-  const areNumbers = !texts && columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
+  const areNumbers = hasOnlyNumbers(blocks[0]) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
   const fields = columns.map((_, c) => {
@@ -241,7 +246,7 @@ export class ColumnReader {
   #start(plan: TablePlan): Reading {
     const { columns: found, options, days, rows } = plan
     const cells = new ValueCells(found, days)
-    const table = new Table(found, options, (number) => cells.textAt(number), rows)
+    const table = new Table(found, options, (number) => cells.textAt(number), rows, this.#source.parts.split?.room)
     table.merged = new MergedTexts(found, (number) => cells.sourceText(number))
     this.wanted.skip = options.skipRows ?? 0
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))

@@ -115,7 +115,7 @@ export async function* csvRecords(
         // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.
         const contentBytes = stream.isPacked || files.length > 1 ? Infinity : stream.fileBytes * (options.encoding === undefined ? 1.5 : 3)
         const fullRecords = split ? 0 : layout.skip
-        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? fullRecords : undefined, thread)
+        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? fullRecords : undefined, thread, split !== undefined)
       }
       parser.restart(layout, split?.line)
       const setKind = (column: number, kind: number): void => parser!.setKind(start.order?.[column] ?? column, kind)

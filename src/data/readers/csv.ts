@@ -71,7 +71,7 @@ export async function readTable(
     lineNotes = block.lineNotes
     if (!table) {
       const rows = parts.split?.expectedRows ?? (await expectedRows(parts.files, layout, options))
-      table = new Table(columns, options, (number) => texts!.at(number), rows)
+      table = new Table(columns, options, (number) => texts!.at(number), rows, parts.split?.room)
       table.merged = new MergedTexts(columns, (number) => queryText(texts!.unchanged(number)))
       settled = { ...layout, sample: [], assumed: [] }
       assumed = [...layout.assumed, ...columns.assumed]

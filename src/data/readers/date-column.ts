@@ -88,6 +88,7 @@ export const localAdvice = "zones: 'local' keeps the local hours"
 export function textsByOffset(texts: readonly string[]): Map<number, string> {
   const offsets = new Map<number, string>()
   for (const text of texts) {
+    if (offsets.has(0) && !/:.*[+-]/.test(text)) continue
     const [time, hours = '0', minutes = '00'] = /:[^+-]*(?:([+-]\d\d):?(\d\d)?)?/.exec(text) ?? []
     if (time) offsets.set(Number(hours + minutes), text)
   }

@@ -42,11 +42,13 @@ export class MergedTexts {
   /** Examines `count` records. The first begins at cell `at`, and each next one `step` cells later. */
   add({ cells, words, columnStep }: CellBlock, at: number, step: number, count: number): void {
     for (const [column, { seen }] of this.#open) {
-      for (let r = 0, cell = at + column * columnStep; r < count; r++, cell += step) {
+      const end = at + column * columnStep + count * step
+      for (let cell = end - count * step; ; cell += step) {
+        cell = firstUnseen(words, seen, cell, end, step)
+        if (cell >= end) break
+        if (!Number.isNaN(cells[cell])) continue
         const number = words[2 * cell]
-        const slot = number & (cacheSize - 1)
-        if (seen[slot] === number || !Number.isNaN(cells[cell])) continue
-        seen[slot] = number
+        seen[number & (cacheSize - 1)] = number
         this.compare(column, this.#textAt(number))
         if (!this.#open.has(column)) break
       }
@@ -69,6 +71,16 @@ export class MergedTexts {
       text: `${both}: they are read as one value; to keep them apart, replace one in the source`,
     })
   }
+}
+
+/** The fast path: skips the cells whose texts were examined. */
+function firstUnseen(words: Uint32Array, seen: Int32Array, start: number, end: number, step: number): number {
+  const mask = seen.length - 1
+  for (let cell = start; cell < end; cell += step) {
+    const number = words[2 * cell] | 0
+    if (seen[number & mask] !== number) return cell
+  }
+  return end
 }
 
 const shown = (text: string | null): string =>

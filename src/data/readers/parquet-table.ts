@@ -200,6 +200,9 @@ export class ParquetTable {
       next += Number(group.num_rows)
       const [before, rows] = [Math.max(0, range.start - first), Math.min(next, range.end) - first]
       if (before >= rows) continue
+      const needed = columns.filter((_, c) => !wanted.ignored?.has(c)).map(({ chunks }) => bytesOfChunk(chunks[g]))
+      // Before the column types are known, the caller may need only the first rows.
+      this.#file.expect?.(needed, wanted.ignored !== undefined && rows - before === next - first)
       for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g], before)
       texts?.makeRoom([...cells.pooled!].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
       for (let start = before, end = 0; start < rows; start = end) {
@@ -290,6 +293,11 @@ export async function durationsIn({ key_value_metadata: notes, schema }: FileMet
   const { fields } = tableFromIPC(checkedArrow(Buffer.from(note, 'base64'))).schema
   return new Map(fields.flatMap(({ name, type }) => (type.typeId === Type.Duration ? [[name, dayUnit(type)!.unit]] : [])))
 }
+
+const bytesOfChunk = (chunk: ColumnMetaData): RowRange => ({
+  start: startOf(chunk),
+  end: startOf(chunk) + Number(chunk.total_compressed_size),
+})
 
 function isWithin(chunk: ColumnMetaData, fileBytes: number): boolean {
   const start = startOf(chunk)

@@ -12,6 +12,7 @@ import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 import { pieceOf } from './splits/file-split.ts'
+import { sampledRows } from './column-table.ts'
 
 /** Reads Apache Parquet, in every encoding and compression, one row group after the other. The index of a pandas frame is left out. */
 export const parquet: Reader<TableOptions> = {
@@ -55,6 +56,8 @@ async function readParquet(
   using buffers = new ParquetBuffers()
   const check = (): void => throwIfAborted(context.signal, `data: reading ${basename(path)}`)
   const progress = { phase: 'read', name: basename(path), unit: 'bytes', total: totalBytes(parts.files) } as const
+  // A call for a few rows, such as an early check of the memory, needs only the first block.
+  const firstRows = options.rows === undefined ? sampledRows : 2 * sampledRows
   let done = 0
   const open = async (part: string): Promise<ColumnFile> => {
     const file = await openFileBytes(part, context)
@@ -74,7 +77,9 @@ async function readParquet(
           const ordered = order.map((place) => names[place])
           try {
             const rowBytes = totalBytes([part]) / table.rows
-            for await (const block of table.blocks(ordered, wanted, buffers, check, range)) {
+            const first = wanted.ignored ? undefined : await parts.workers?.firstBlock(part, ordered, firstRows)
+            if (first) yield first
+            for await (const block of table.blocks(ordered, wanted, buffers, check, { ...range, start: first?.rows ?? range.start })) {
               yield block
               done += block.rows * rowBytes
               context.onProgress?.({ ...progress, done: Math.round(done) })

@@ -22,8 +22,6 @@ import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
 import { filesOf } from './splits/file-split.ts'
-import { workersFor } from './splits/workers-for.ts'
-import { withWorkers } from './splits/start-readers.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -51,9 +49,10 @@ export async function readFile<R extends ReaderId = ReaderId>(
     requireQuery([path], query, 'query')
     using copy = await localCopy(path, { ...context, query, encoding: (ofFile as CsvOptions).encoding })
     // Workers get their rows from this process, because the copy may be gone by then.
-    const { spread, ...alone } = context
+    const { tableWorkers, ...alone } = context
     const dataset = await readFile(copy.path, ofFile, remoteKind(path) === 's3' ? context : alone)
-    return await withWorkers(changeDataset(dataset, { source: undefined }), spread)
+    await tableWorkers?.attach(dataset)
+    return changeDataset(dataset, { source: undefined })
   }
   const { reader: id, ...rest } = ofFile as { reader?: string } & ReadOptions
   const reader = id === undefined ? await findReader(path, context) : readerById(id)
@@ -105,7 +104,7 @@ async function readWith<O extends ReadOptions>(
   const files = reader.id === 'images' ? undefined : (filesOf(context.split) ?? (await currentParts(path)))
   const read = async (more?: object) => {
     const parts = new Parts(files ?? [path])
-    parts.workers = workersFor(reader.id, parts, options, context)
+    parts.workers = context.tableWorkers?.forFiles(reader.id, parts, options, context)
     const all = { ...(files && { name: sourceName(path) }), ...options, ...inner, ...more }
     return { parts, dataset: await readParts(reader, path, all, context, files || parts.workers ? parts : undefined) }
   }
@@ -132,7 +131,9 @@ async function readWith<O extends ReadOptions>(
     ...folderNotes(reader.id, files ?? [], dataset, options),
   ]
   const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
-  return await withWorkers(withOrigin(noted, needsOption ? source : { ...source, options: strict }), context.spread)
+  const table = withOrigin(noted, needsOption ? source : { ...source, options: strict })
+  await context.tableWorkers?.attach(table)
+  return table
 }
 
 /** Reads the files of `parts`, or else `path`, with options that have been checked. */

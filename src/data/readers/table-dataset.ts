@@ -2,7 +2,6 @@ import { basename } from 'node:path'
 import { shownText } from '../../base/text/fault-text.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
-import { valueReader } from '../disk/blocks.ts'
 import { faultAt } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { ifAny, makeDataset } from '../make-dataset.ts'
@@ -29,6 +28,8 @@ export interface TableFindings {
 /** The rows with their final codes. */
 interface TableRows extends Pick<Dataset, 'features' | 'target' | 'classes'> {
   readonly facts: readonly FeatureFacts[]
+  /** Reads one of the first values of a feature. */
+  readonly valueAt: (row: number, feature: number) => number
 }
 
 /** Whether the target has regression values, even if they are a few integers. */
@@ -90,10 +91,9 @@ function notesOf(found: TableFindings, { facts, classes }: TableRows): Assumptio
   ]
 }
 
-function idNotes(found: TableFindings, { facts, features }: TableRows, declared: ReadonlyMap<number, unknown>): Assumption[] {
+function idNotes(found: TableFindings, { facts, features, valueAt }: TableRows, declared: ReadonlyMap<number, unknown>): Assumption[] {
   const { names } = found.columns
   const [rows] = features.shape
-  const valueAt = valueReader(features)
   const isWhole = found.options.missing !== 'drop' && found.unlabelledCount === 0
   const ids = found.features.filter(({ column, isClosed }, i) => {
     if (declared.has(column)) return false

@@ -15,6 +15,8 @@ import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCode
 import type { MergedTexts } from './merged-texts.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
 import { hasGrades, tableDataset, type TableFindings } from './table-dataset.ts'
+import type { SplitReader } from './splits/table-plan.ts'
+import { valueReader } from '../disk/blocks.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
 const sortedRows = 1000
@@ -51,7 +53,13 @@ export class Table {
   #unlabelledCount = 0
 
   /** @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive */
-  constructor(columns: TableColumns, options: SelectingOptions, textAt: (number: number) => string, expectedRows = 1024) {
+  constructor(
+    columns: TableColumns,
+    options: SelectingOptions,
+    textAt: (number: number) => string,
+    expectedRows = 1024,
+    room?: SplitReader['room'],
+  ) {
     const { roles, literals } = columns
     this.#columns = columns
     this.#path = columns.path
@@ -88,7 +96,7 @@ export class Table {
       throw this.#fault(1, 'there are no features', 'at least one column besides the target', got, mend)
     }
     this.#limit = new CategoryLimit(this.#features, columns, options)
-    this.#values = new RowWriter(dtype, expectedRows * this.width)
+    this.#values = room ? RowWriter.within(room) : new RowWriter(dtype, expectedRows * this.width)
     this.#plan = { dtype, places: Int32Array.from(this.#features, ({ column }) => column), gaps: [...this.#missingNumbers] }
   }
 
@@ -171,7 +179,8 @@ export class Table {
   finish(assumed: readonly Assumption[]): Dataset {
     const facts = this.#features.map((feature) => factsOf(feature, this.#columns, this.#options))
     const labelled = this.label.rows > 0 ? this.label.finish(hasGrades(this.#columns)) : undefined
-    return tableDataset(this.findings, { facts, features: this.finishFeatures(facts), ...labelled }, assumed)
+    const features = this.finishFeatures(facts)
+    return tableDataset(this.findings, { facts, features, valueAt: valueReader(features), ...labelled }, assumed)
   }
 
   /** Returns the features, with the given numbers in place of their codes. */

@@ -14,7 +14,8 @@ import { addressOf, startTask } from './start-task.ts'
 import type { ItemTask, TaskWorkers } from './task.ts'
 import { thisWorker } from './this-worker.ts'
 
-type Read<Summary> = SplitTensors & { readonly summary: Summary }
+/** `release` is called if the memory of the tensors is no longer needed. */
+type Read<Summary> = SplitTensors & { readonly summary: Summary; readonly release?: () => void }
 type Kept = Pick<KeptSplit, 'rows' | 'isSparse' | 'checksum' | 'place'> & { readonly summary: unknown }
 
 /** Runs the lineage of a batch for the first time. */
@@ -26,7 +27,7 @@ export const readAndKeep: ItemTask<Batch, [number, unknown], Kept> = {
 
 function keeping(batch: Batch, read: (item: never) => unknown, isDriver = false) {
   return async ([index, item]: [number, unknown]): Promise<Kept> => {
-    const { summary, ...tensors } = (await read(item as never)) as Read<unknown>
+    const { summary, release, ...tensors } = (await read(item as never)) as Read<unknown>
     const features = tensors.features as Dataset['features']
     const place = { worker: thisWorker.id, filed: thisWorker.store.keep(batch, index, tensors) }
     // The calling thread could not read the split again within a synchronous call.
@@ -35,7 +36,9 @@ function keeping(batch: Batch, read: (item: never) => unknown, isDriver = false)
         requireRowMemory(4 * denseBytes(features), `${batch.lineage!.name}, for which the scratch folder has no room,`)
       thisWorker.store.hold(batch, index, tensors)
     }
-    return { summary, place, rows: features.shape[0], isSparse: isSparse(features), checksum: checksumOfSplit(tensors) }
+    const checksum = checksumOfSplit(tensors)
+    if (place.filed) release?.()
+    return { summary, place, rows: features.shape[0], isSparse: isSparse(features), checksum }
   }
 }
 

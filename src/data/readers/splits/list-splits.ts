@@ -11,7 +11,7 @@ import { type FilePiece, type FileSplit, hasSplits } from './file-split.ts'
 import { canBeCut } from './text-piece.ts'
 
 interface SplitSize {
-  /** The size of a split, in bytes of text, or of float32 values for Parquet (default: 8 to 64 MiB, depending on the table). */
+  /** The size of a split, in bytes of text, or of float32 values for Parquet (default: 8 to 32 MiB, depending on the table). */
   readonly splitBytes?: number | undefined
 }
 
@@ -45,7 +45,7 @@ export async function splitFiles(
   // Compressed text has about a quarter of its size.
   const growth = reader === 'parquet' ? Math.max(1, (4 * (await parquetSize(largest.name)).values) / largest.sizeBytes) : isCut ? 1 : 4
   const usual = Math.max(leastBytes, mostBytesInMemory() / 2)
-  const bytes = (splitBytes ?? Math.max(usual, Math.min(2 ** 26, (growth * totalBytes(files)) / manySplits))) / growth
+  const bytes = (splitBytes ?? Math.max(usual, Math.min(2 ** 25, (growth * totalBytes(files)) / manySplits))) / growth
   return Array.from(groupsOf(wholes, bytes, isCut), (pieces) => ({ reader, pieces, isAlone: files.length === 1 }))
 }
 

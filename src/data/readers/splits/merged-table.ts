@@ -1,8 +1,7 @@
-import type { Dataset } from '../../dataset.ts'
+import type { Dataset, Tensor } from '../../dataset.ts'
 import type { DateOrder } from '../../dates/date-order.ts'
 import type { KeptSplit } from '../../splits/kept-split.ts'
 import { keptTensor } from '../../splits/kept-tensor.ts'
-import type { Categories } from '../categories.ts'
 import type { LabelColumn } from '../label-column.ts'
 import { joinNotes, type LineNotes, listNotes } from '../line-notes.ts'
 import { MergedTexts } from '../merged-texts.ts'
@@ -12,6 +11,9 @@ import { Table } from '../table.ts'
 import type { FileSplit } from './file-split.ts'
 import type { TablePlan } from './table-plan.ts'
 import type { SplitSummary, TableItem } from './table-split.ts'
+import { MergedCategories } from './merged-categories.ts'
+import { copiedRows } from '../../disk/blocks.ts'
+import { columnOf } from '../../rows/views.ts'
 
 /** Thrown if the splits were read in ways that do not fit together. With `task`, they will fit after another reading. */
 export class Mismatch extends Error {
@@ -45,6 +47,7 @@ export class MergedTable {
   skipped = 0
   readonly #plan: TablePlan
   readonly #limit: CategoryLimit
+  readonly #categories: readonly (MergedCategories | undefined)[]
   readonly #labelPlaces = new Map<string, number>()
   #notes: LineNotes
 
@@ -55,6 +58,7 @@ export class MergedTable {
     this.label = label
     this.#plan = plan
     this.#limit = new CategoryLimit(findings.features, columns, options)
+    this.#categories = findings.features.map(({ codes }) => codes && new MergedCategories(codes, this.#limit))
     this.#notes = { encoding }
   }
 
@@ -63,7 +67,7 @@ export class MergedTable {
     const { findings } = this
     const own: MergedSplit = { kept, item: summary.item, places: new Map(), orders: new Map(), labels: this.#addLabels(summary) }
     for (const [at, { texts, order }] of summary.features) {
-      const places = this.#addTexts(findings.features[at].codes!, texts)
+      const places = this.#categories[at]!.add(texts, summary.rows)
       if (order) own.orders.set(at, order)
       else own.places.set(at, places)
     }
@@ -88,7 +92,7 @@ export class MergedTable {
     const kept = this.splits.map((split) => split.kept)
     const recodings = this.splits.map(({ places }) => recoding(facts.map(({ numbers }, at) => finalCodes(places.get(at), numbers))))
     const features = keptTensor(kept, 'features', { dtype: options.dtype!, shape: [this.rows, facts.length] }, recodings)
-    const rows = { facts, features: features as Dataset['features'], ...(columns.roles.includes('label') && this.#labelled(kept)) }
+    const rows = { facts, features, valueAt: leadingValues(features), ...(columns.roles.includes('label') && this.#labelled(kept)) }
     return tableDataset(this.findings, rows, [...this.#plan.assumed, ...listNotes(this.#notes)])
   }
 
@@ -96,16 +100,6 @@ export class MergedTable {
     const { target: merged, ...classes } = this.label.finish(hasGrades(this.findings.columns))
     const recodings = this.splits.map(({ labels }) => recoding([finalCodes(labels, merged.values)]))
     return { ...classes, target: keptTensor(kept, 'target', { dtype: merged.dtype, shape: [this.rows] }, recodings) as typeof merged }
-  }
-
-  #addTexts(codes: Categories, texts: readonly string[]): Int32Array {
-    const places = new Int32Array(texts.length)
-    for (let i = 0; i < texts.length; i++) {
-      const known = codes.get(texts[i])
-      if (known === undefined) this.#limit.add(texts[i], codes.size)
-      places[i] = known ?? codes.texts.push(texts[i]) - 1
-    }
-    return places
   }
 
   #addLabels({ labels, hasValues }: SplitSummary): Int32Array {
@@ -133,10 +127,26 @@ export class MergedTable {
   }
 }
 
+/** Reads the first values of columns. Beyond a few rows, the workers send only the wanted column. */
+function leadingValues(features: Tensor): (row: number, column: number) => number {
+  const [rows, width] = features.shape
+  const head = copiedRows(features, { start: 0, end: Math.min(rows, 256) })
+  let held = { column: -1, values: head.values }
+  return (row, column) => {
+    if (row < head.shape[0]) return head.values[row * width + column]
+    if (held.column !== column || row >= held.values.length) {
+      const numbers = new Int32Array(Math.min(rows, 8 * row)).map((_, number) => number)
+      held = { column, values: copiedRows(columnOf(features, column), numbers).values }
+    }
+    return held.values[row]
+  }
+}
+
 /** The final value of each code of a split. Undefined if the codes are final already. */
 function finalCodes(places: Int32Array | undefined, numbers: ArrayLike<number> | undefined): ArrayLike<number> | undefined {
   if (!places || !numbers || places.every((place, code) => numbers[place] === code)) return undefined
-  const values = new Float64Array(places).map((place) => numbers[place])
+  const values = new Float64Array(places.length)
+  for (let code = 0; code < values.length; code++) values[code] = numbers[places[code]]
   return values.every((value) => Math.fround(value) === value) ? new Float32Array(values) : values
 }
 

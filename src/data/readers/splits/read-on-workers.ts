@@ -21,29 +21,27 @@ import { requireRoomOnWorkers } from './room-on-workers.ts'
 import { runSplits, type Steering } from './run-splits.ts'
 import type { TablePlan } from './table-plan.ts'
 import { type TableInput, type TableItem, tableSplit } from './table-split.ts'
-import { startReaders } from './start-readers.ts'
 
 interface PlannedTable {
   readonly reader: string
   readonly parts: Parts
   readonly plan: TablePlan
   readonly context: ReadContext
+  readonly workers: TaskWorkers
 }
 
 interface Job extends PlannedTable {
-  readonly workers: TaskWorkers
   readonly splits: readonly FileSplit[]
 }
 
 /** Undefined if the calling thread must read the table. @param sizeBytes - The estimated size of its features */
 export async function readOnWorkers(table: PlannedTable, sizeBytes: number): Promise<Dataset | undefined> {
-  const { reader, parts, plan, context } = table
+  const { reader, parts, plan, context, workers } = table
   const splits = await splitFiles(reader, parts.files, plan.options)
   if (!splits || splits.length < 2) return undefined
-  const workers = await startReaders(context.spread)
   const what = `${basename(plan.columns.path)}, about ${grouped(plan.rows)} rows`
   if (!parts.needsRoom) await requireRoomOnWorkers(workers, sizeBytes, what, context.signal)
-  return await readOrGiveBack({ ...table, workers, splits })
+  return await readOrGiveBack({ ...table, splits })
 }
 
 async function readOrGiveBack(job: Job): Promise<Dataset | undefined> {

@@ -13,6 +13,11 @@ import type { LineNotes } from '../line-notes.ts'
 import type { DayColumns, TableColumns } from '../table-columns.ts'
 import type { SelectingOptions } from '../table-options.ts'
 import type { Table } from '../table.ts'
+import type { ReadContext } from '../../read-context.ts'
+import type { ColumnBlock } from '../column-table.ts'
+import type { Parts } from '../parts.ts'
+import type { ReadOptions } from '../reader.ts'
+import type { GrowableArray } from '../../growable-array.ts'
 
 /** The decisions from the first rows of a table. They survive a structured clone. */
 export interface TablePlan {
@@ -35,6 +40,14 @@ export interface TypeDoubts {
   lateKeys?: Keys
 }
 
+/** The workers of one call of `readFile`. */
+export interface TableWorkers {
+  /** Undefined if the files have no splits. */
+  forFiles(reader: string, parts: Parts, options: ReadOptions, context: ReadContext): ReadingWorkers | undefined
+  /** If the driver has read a large table alone, such as one compressed file, the workers still make the later passes over it. */
+  attach(dataset: Dataset): Promise<void>
+}
+
 /** The workers to which a reader on the driver offers its table. */
 export interface ReadingWorkers {
   /** Whether they keep the rows on other hosts. */
@@ -45,12 +58,16 @@ export interface ReadingWorkers {
   readonly notes: Assumption[]
   /** Undefined if the reader must continue alone. */
   read(plan: TablePlan): Promise<Dataset | undefined>
+  /** Up to `count` rows from the start of a Parquet file. Undefined unless a worker gets them more cheaply than the driver. */
+  firstBlock(path: string, names: readonly string[], count: number): Promise<Omit<ColumnBlock, 'path'> | undefined>
 }
 
 /** Replaces the decisions of a reader, which sees only one split. */
 export interface SplitReader {
   readonly plan: TablePlan
   readonly expectedRows: number
+  /** The memory for the features. */
+  readonly room: GrowableArray<'float32' | 'float64'>
   readonly startsFile: boolean
   begin(table: Table): void
   finish(table: Table, notes: LineNotes): Dataset

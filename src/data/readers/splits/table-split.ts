@@ -19,6 +19,7 @@ import { type FileSplit, filesOf } from './file-split.ts'
 import { readSplit, type SplitOutcome } from './run-splits.ts'
 import { datesInOrder, decisiveDates, guessDates } from './split-dates.ts'
 import type { SplitReader, TablePlan, TypeDoubts } from './table-plan.ts'
+import { GrowableArray } from '../../growable-array.ts'
 
 export interface TableInput {
   readonly plan: TablePlan
@@ -65,25 +66,23 @@ interface SplitRows {
   readonly features: Tensor
   readonly target?: Tensor
   readonly summary: SplitOutcome<SplitSummary>
+  readonly release?: () => void
 }
 
 /** Up to this number, a worker sorts its categories. Most splits then have the final codes. */
-const mostSorted = 2 ** 16
+const mostSorted = 2 ** 12
 
 export const tableSplit: ItemTask<TableInput, TableItem, SplitRows> = {
   module: import.meta.url,
   name: 'tableSplit',
-  start: (input) => async (item) => {
-    const { columns, options, layout } = input.plan
-    const { rows: _, skipRows: __, ...ofAll } = options
-    const parts = new Parts(filesOf(item)!)
-    const reader = new SummarisingReader(input, item, parts)
-    parts.split = reader
-    const { value, ...ending } = await readSplit({ ...item, layout }, (context) =>
-      readerById(item.reader)!.read(columns.path, { ...ofAll, ...item.range }, context, parts),
-    )
-    const features = value?.features ?? { dtype: 'float32', shape: [0, 1], values: new Float32Array(0) }
-    return { features, ...(value?.target && { target: value.target }), summary: { ...ending, value: reader.summary } }
+  start(input) {
+    const { columns, options } = input.plan
+    const rooms: SplitReader['room'][] = []
+    const capacity = Math.min(2 ** 23, input.expectedRows * columns.roles.length)
+    return async (item) => {
+      const room = rooms.pop() ?? new GrowableArray(options.dtype ?? columns.dtype ?? 'float32', capacity)
+      return { ...(await new SummarisingReader(input, item, room).read()), release: () => void rooms.push(room) }
+    }
   },
 }
 
@@ -91,18 +90,31 @@ class SummarisingReader implements SplitReader {
   readonly plan: TablePlan
   readonly expectedRows: number
   readonly startsFile: boolean
-  summary: SplitSummary | undefined
+  readonly room: SplitReader['room']
+  #summary: SplitSummary | undefined
   readonly #input: TableInput
   readonly #item: TableItem
   readonly #parts: Parts
 
-  constructor(input: TableInput, item: TableItem, parts: Parts) {
+  constructor(input: TableInput, item: TableItem, room: SplitReader['room']) {
     this.plan = input.plan
     this.expectedRows = input.expectedRows
     this.startsFile = item.pieces[0].start === 0
     this.#input = input
     this.#item = item
-    this.#parts = parts
+    this.room = room
+    this.#parts = new Parts(filesOf(item)!)
+    this.#parts.split = this
+  }
+
+  async read(): Promise<SplitRows> {
+    const [{ columns, options, layout }, item] = [this.plan, this.#item]
+    const { rows: _, skipRows: __, ...ofAll } = options
+    const { value, ...ending } = await readSplit({ ...item, layout }, (context) =>
+      readerById(item.reader)!.read(columns.path, { ...ofAll, ...item.range }, context, this.#parts),
+    )
+    const features = value?.features ?? { dtype: 'float32', shape: [0, 1], values: new Float32Array(0) }
+    return { features, ...(value?.target && { target: value.target }), summary: { ...ending, value: this.#summary } }
   }
 
   begin({ findings: { strays, columns } }: Table): void {
@@ -115,7 +127,7 @@ class SummarisingReader implements SplitReader {
     const { counts, skipped, doubts } = this.#parts
     const coded = features.map((feature, at) => codesOf(feature, table, this.#input.orders?.[at]))
     const { target, texts: labels } = label.finishPart()
-    this.summary = {
+    this.#summary = {
       ...{ item: this.#item, rows, skipped, counts, missingCount, unlabelledCount, labels, notes, doubts },
       features: new Map(coded.flatMap(({ summary }, at) => (summary ? [[at, summary]] : []))),
       rounded: features.flatMap(({ isRounded }, at) => (isRounded ? at : [])),

@@ -23,10 +23,9 @@ const chunkBytes = 2 ** 19
 /** Opens a file, or the piece of it that the context names. @param syntax - Undefined if every line is a row */
 export async function openPiece(path: string, context: ReadContext, syntax?: CellSyntax, encoding?: string): Promise<PieceStream> {
   const piece = pieceOf(context.split)
-  if (!piece) return await openByteStream(path, context)
+  if (!piece) return await openWhole(path, context)
   await using file = await openRawFile(path, context)
-  if (!(await canBeCut(file, encoding)))
-    return piece.start === 0 ? await openByteStream(path, context) : memoryStream(path, new Uint8Array(0))
+  if (!(await canBeCut(file, encoding))) return piece.start === 0 ? await openWhole(path, context) : memoryStream(path, new Uint8Array(0))
   const start = await cutAt(file, piece, piece.start, syntax)
   const end = await cutAt(file, piece, piece.end, syntax)
   if (end < start) context.split!.isMiscut = true
@@ -34,6 +33,22 @@ export async function openPiece(path: string, context: ReadContext, syntax?: Cel
     startsAtCut: start > 0,
     endsAtCut: end < piece.sizeBytes,
   })
+}
+
+/** A split must get the same codes in every reading. They depend on the sizes of the chunks, which an inflater chooses by its timing. */
+async function openWhole(path: string, context: ReadContext): Promise<ByteStream> {
+  const stream = await openByteStream(path, context)
+  return context.split && stream.isPacked ? { ...stream, [Symbol.asyncIterator]: () => equalChunks(stream) } : stream
+}
+
+async function* equalChunks(stream: ByteStream): AsyncGenerator<Uint8Array> {
+  const size = chunkBytes / 4
+  let rest = new Uint8Array(0)
+  for await (const bytes of stream) {
+    rest = Buffer.concat([rest, bytes])
+    for (; rest.length >= size + tailBytes; rest = rest.subarray(size)) yield rest.subarray(0, size)
+  }
+  if (rest.length > 0) yield rest
 }
 
 /** Whether a line of a file can be decoded without the bytes before it. */

@@ -6,6 +6,7 @@ import type { CsvOptions } from '../csv-options.ts'
 import type { ReaderId } from '../index.ts'
 import * as files from '../read-file.ts'
 import { textList } from '../reader.ts'
+import { tableWorkers } from './table-workers.ts'
 
 /** The workers that read a large table and keep its rows. The options mean the same as those of `fit`. */
 export interface WorkerOptions {
@@ -52,7 +53,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
   outer: ReadContext = {},
 ): Promise<Dataset> {
   const [own, spread] = separate('readFile', options)
-  return await files.readFile<R>(path, own, { ...outer, spread })
+  return await files.readFile<R>(path, own, { ...outer, tableWorkers: tableWorkers(spread) })
 }
 
 /** Reads delimited text, with or without a header; see {@link CsvOptions}. */
@@ -62,7 +63,7 @@ export async function readCsv(
   context: ReadContext = {},
 ): Promise<Dataset> {
   const [own, spread] = separate('csv', options)
-  return await files.readCsv(path, own, { ...context, spread })
+  return await files.readCsv(path, own, { ...context, tableWorkers: tableWorkers(spread) })
 }
 
 function separate<Options>(where: string, options: Options): [Options, WorkerOptions] {

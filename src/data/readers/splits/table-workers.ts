@@ -1,0 +1,68 @@
+import type { Assumption } from '../../assumption.ts'
+import { lazyOf } from '../../disk/lazy-tensor.ts'
+import { mostBytesInMemory } from '../../disk/row-writer.ts'
+import { fileRef, refAt } from '../../files/file-refs.ts'
+import { totalBytes } from '../../files/part-files.ts'
+import type { ReadContext } from '../../read-context.ts'
+import type { TaskWorkers } from '../../splits/task.ts'
+import type { Parts } from '../parts.ts'
+import type { ReadOptions } from '../reader.ts'
+import { hasSplits } from './file-split.ts'
+import type { ReadingWorkers, TablePlan, TableWorkers } from './table-plan.ts'
+import type { WorkerOptions } from './worker-options.ts'
+
+/** Offers workers to the readers. They start only for a large table, so a small one never loads their code. */
+export function tableWorkers(spread: WorkerOptions): TableWorkers {
+  return {
+    forFiles: (reader, parts, options, context) => (hasSplits(reader) ? forFiles(spread, reader, parts, options, context) : undefined),
+    async attach(dataset) {
+      const hasColumns = (dataset.featureNames ?? dataset.columnNumbers) !== undefined
+      if (!hasColumns || lazyOf(dataset.features)?.recipe?.kind !== 'stored') return
+      const { attachWorkers } = await import('../../splits/attach-workers.ts')
+      attachWorkers(dataset, await start(spread))
+    },
+  }
+}
+
+async function start(spread: WorkerOptions): Promise<TaskWorkers> {
+  const { startWorkers } = await import('../../../run/launch/start-workers.ts')
+  return startWorkers(spread)
+}
+
+/** A table is large if its features do not stay in memory, or if its files have twice that size. */
+function forFiles(
+  spread: WorkerOptions,
+  reader: string,
+  parts: Parts,
+  { rows }: ReadOptions,
+  context: ReadContext,
+): ReadingWorkers | undefined {
+  const { files } = parts
+  if (files.length === 1 && /\.(gz|zst|zip)$/i.test(files[0])) return undefined
+  const hasLargeFiles = totalBytes(files) > 2 * mostBytesInMemory()
+  const areCertain = hasLargeFiles && rows === undefined
+  const areRemote = Boolean(spread.hosts?.length || spread.hostsFrom || spread.mpirunArgs?.length)
+  const notes: Assumption[] = []
+  return {
+    areCertain,
+    areRemote,
+    notes,
+    async read(plan) {
+      if (notes.length > 0 || !(areCertain || featureBytes(plan) > mostBytesInMemory())) return undefined
+      const workers = await start(spread)
+      const { readOnWorkers } = await import('./read-on-workers.ts')
+      return await readOnWorkers({ reader, parts, plan, context, workers }, featureBytes(plan))
+    },
+    async firstBlock(path, names, count) {
+      if (!areRemote || !hasLargeFiles || !refAt(path)) return undefined
+      const [workers, { parquetSample }] = [await start(spread), await import('./parquet-sample.ts')]
+      for await (const block of workers.run(parquetSample, { names, count }, [fileRef(path)], { signal: context.signal })) return block
+      return undefined
+    },
+  }
+}
+
+function featureBytes({ columns, options, rows }: TablePlan): number {
+  const width = columns.roles.filter((role) => role === 'numeric' || role === 'categorical').length
+  return rows * width * ((options.dtype ?? columns.dtype) === 'float64' ? 8 : 4)
+}
