@@ -23,6 +23,7 @@ export type * from './public-options.ts'
 // These names replace those of the folders below.
 export type { DependenceOptions, ExplainOptions, FitOptions, ImportanceOptions, StreamSpec } from './public-options.ts'
 export type { RunEvent } from './run/options/events.ts'
+export { predictFile } from './estimators/predict/predict-file.ts'
 export { load, type LoadedModel, type LoadOptions } from './estimators/load.ts'
 export type { Prediction, PredictOptions } from './nn/inference/prediction.ts'
 export { loadModel, TrainedModel } from './nn/inference/trained-model.ts'

@@ -7,6 +7,11 @@ const controls = /[^\P{Cc}\t\n\r]+/gu
 /** The option that turns off the protection of {@link CsvCells}, and its help. */
 export const exactFlag = ['--exact', 'write text cells unchanged, even if a spreadsheet would run them as formulas'] as const
 
+export interface CellChanges {
+  readonly formulas: number
+  readonly withControls: number
+}
+
 /** Formats CSV cells so that text from users stays text, and counts the cells that this changes. */
 export class CsvCells {
   readonly #isExact: boolean
@@ -30,6 +35,17 @@ export class CsvCells {
     if (typeof cell === 'number') return String(cell)
     const text = this.#isExact ? cell : this.#harmless(cell)
     return this.#needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  }
+
+  /** The numbers of changed cells so far. */
+  get changes(): CellChanges {
+    return { formulas: this.#formulas, withControls: this.#withControls }
+  }
+
+  /** Adds the changes of cells that were formatted elsewhere. */
+  count({ formulas, withControls }: CellChanges): void {
+    this.#formulas += formulas
+    this.#withControls += withControls
   }
 
   /** Says how many cells have changed, if any. */

@@ -21,10 +21,19 @@ export function scoresClasses({ graph }: Pick<Model, 'graph'>, classes: number):
 /** Converts the output for one row to class probabilities. */
 export function probabilitiesOf(row: ArrayLike<number>, scores: Scores): number[] {
   const all = Array.from(row)
-  if (scores === 'probabilities') return all
-  if (scores === 'logarithms') return all.map(Math.exp)
-  const most = all.reduce((a, b) => Math.max(a, b), -Infinity)
-  const powers = all.map((score) => Math.exp(score - most))
-  const sum = powers.reduce((a, b) => a + b, 0)
-  return powers.map((power) => power / sum)
+  if (scores !== 'probabilities') toProbabilities(all, 0, all.length, scores)
+  return all
+}
+
+/** Converts the row at `[start, end)` in place. */
+export function toProbabilities(all: number[] | Float64Array, start: number, end: number, scores: 'logarithms' | 'scores'): void {
+  if (scores === 'logarithms') {
+    for (let at = start; at < end; at++) all[at] = Math.exp(all[at]!)
+    return
+  }
+  let most = -Infinity
+  let sum = 0
+  for (let at = start; at < end; at++) most = Math.max(most, all[at]!)
+  for (let at = start; at < end; at++) sum += all[at] = Math.exp(all[at]! - most)
+  for (let at = start; at < end; at++) all[at]! /= sum
 }

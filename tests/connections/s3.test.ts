@@ -230,6 +230,21 @@ describe.skipIf(!weed)('S3', () => {
     expect(readdirSync(join(home, 'cache/tutti/runs'))).toEqual([])
   })
 
+  it('lets workers write predictions as parts, which replace only those of an earlier job', async () => {
+    const model = join(home, 'for-parts')
+    await fitInto(model)
+    const long = part(0, 1200) + `${lines.join('\n')}\n`
+    await Promise.all([s3.put('long.csv', long), s3.put('bad.csv', `${long}1,2\n${lines[0]}\n`), s3.put('new.csv/README.md', 'mine')])
+    vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+    const predict = (name: string) => tutti('predict', model, `s3://lake/${name}`, '-o', 's3://lake/new.csv/', '--workers', '2')
+    expect((await predict('long.csv')).stdout).toContain('2,400 predictions')
+    expect((await predict('bad.csv')).stderr).toContain('s3://lake/bad.csv line 2402')
+    expect(await s3.keys('new.csv/')).toContain('part-000001.tutti.csv')
+    expect((await data.readFile('s3://lake/new.csv/')).rows).toBe(2400)
+    await predict('sales-old/part-1.csv')
+    expect(await s3.keys('new.csv/')).toEqual(['README.md', '_SUCCESS', 'part-000000.tutti.csv'])
+  })
+
   const fitInto = (out: string, ...more: string[]) => tutti('fit', file, '--estimator', 'logistic-regression', '--out', out, ...more)
 
   it('keeps a fit, and replaces it only with --force', async () => {

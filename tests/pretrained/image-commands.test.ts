@@ -34,6 +34,11 @@ it('writes embeddings with the name of each file', async () => {
   expect(largestDifference(values, expectedOutputs['dinov2']!)).toBeLessThan(1e-4)
 })
 
+it('predicts the same on workers', slow, async () => {
+  const args = ['predict', tinyModel('resnet'), 'pets']
+  expect((await tutti(...args, '--workers', '2')).stdout).toBe((await tutti(...args)).stdout)
+})
+
 it('trains adapters with federated averaging, and predicts a CIFAR batch', slow, async () => {
   const trained = await run('--adapt 2 --system fl-fedavg --set clients=4 --workers 2 --steps 2 --out federated')
   expect(trained.exitCode, trained.stderr).toBe(0)

@@ -37,6 +37,14 @@ const lines = file('lines.txt', `${texts.join('\r\n')}\r\n`)
 const table = file('table.csv', `id,review,n\n${texts.map((text, row) => `00${row},"${text}",1\n`).join('')}`)
 
 describe('tutti predict with a model that reads texts', () => {
+  it('gives workers the model, and gets the same answers', slow, async () => {
+    for (const args of [
+      [bert, table, '--text', 'review', '--keep', 'id', '--max-tokens', '4'],
+      [classifier, lines, lines],
+    ])
+      expect(await predictions(...args, '--workers', '2')).toEqual(await predictions(...args))
+  })
+
   it('writes one column for each dimension, and keeps the order of rows across blocks', async () => {
     const rows = reviews(600)
     const [input, output] = [file('reviews.csv', `id,text\n${rows.map(({ id, text }) => `${id},${text}\n`).join('')}`), file('out.csv', '')]

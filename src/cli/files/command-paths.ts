@@ -23,7 +23,7 @@ export function refuseAddresses(where: string, kind: PathUse['kind'], value: unk
  */
 export async function guardPaths(command: Command, output: Output): Promise<Disposable | undefined> {
   await fetchInputs(command, output)
-  const declared = declaredPaths(command)
+  const declared = declaredPaths(command).filter(({ mayHaveParts, get }) => !(mayHaveParts && textsOf(get())[0]?.endsWith('/')))
   for (const { where, kind, get } of declared) refuseAddresses(where, kind, get())
   const [written] = ofKind(declared, 'output')
   const [target] = textsOf(written?.get())

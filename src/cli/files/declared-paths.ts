@@ -25,6 +25,8 @@ export interface PathUse {
   readonly writesInPlace?: boolean
   /** For an output: it may name the model of the run folder, because both have the same content. */
   readonly isModelOfRun?: boolean
+  /** For an output: a path with a final slash is a folder of parts, which the command checks itself. It may be on S3. */
+  readonly mayHaveParts?: boolean
   /** For an output that may also be a folder: the endings of a file. */
   readonly fileEndings?: readonly string[]
 }

@@ -100,6 +100,11 @@ export async function takeS3Variables(): Promise<void> {
   Object.assign(process.env, variables)
 }
 
+/** Lets workers take the driver's settings for S3, so that they can write there. */
+export function offerS3Variables(): void {
+  offered.hasObjects = true
+}
+
 export const s3Variables = (): NodeJS.ProcessEnv =>
   Object.fromEntries(Object.entries(process.env).filter(([name]) => sharedVariable.test(name)))
 

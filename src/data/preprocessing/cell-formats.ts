@@ -39,23 +39,24 @@ export function noteUtc({ name, date }: ColumnInfo, cell: unknown, notes: Readin
 export class CellFormats implements KeyOrder {
   keys?: readonly string[]
   readonly given: GivenFormats
-  readonly #decided: (ColumnInfo | undefined)[] = []
+  readonly decided: (ColumnInfo | undefined)[]
 
-  constructor(given: GivenFormats = {}) {
+  constructor(given: GivenFormats = {}, decided: CellFormats['decided'] = []) {
+    this.decided = [...decided]
     this.given = given
   }
 
   isDecided(at: number): boolean {
-    return this.#decided[at] !== undefined
+    return this.decided[at] !== undefined
   }
 
   /** The format of the column at the position `at`, which has numbers or dates. @param cells - Some of its new cells */
   of(at: number, column: ColumnInfo, cells: readonly unknown[]): ColumnInfo {
     if (!this.isDecided(at)) {
       const texts = [...new Set(cells)].filter((cell) => typeof cell === 'string').map((text) => text.trim())
-      this.#decided[at] = column.date ? this.#ofDates(column, texts) : this.#ofNumbers(column, texts)
+      this.decided[at] = column.date ? this.#ofDates(column, texts) : this.#ofNumbers(column, texts)
     }
-    return this.#decided[at] ?? column
+    return this.decided[at] ?? column
   }
 
   #ofDates(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {

@@ -16,10 +16,24 @@ export interface Note {
 }
 
 /** Compares new rows with the training rows. */
-export interface RowCheck {
+export interface RowCheck<Counts = unknown> {
   /** Counts the rows `[start, end)` of a table in the training columns. Only the used columns can be read. */
   count(table: Table, start: number, end: number, like: TrainedColumns): void
+  /** The counts so far, as plain data. */
+  counts(): Counts
+  /** Adds the counts of later rows. */
+  merge(counts: Counts): void
   notes(): readonly Note[]
+}
+
+type AbsentKeys = Map<string, { rows: number; readonly similar: string | undefined }>
+
+/** The state of {@link RowNotes}, which a worker sends to the driver. */
+export interface NoteCounts {
+  readonly rows: number
+  readonly said: readonly string[]
+  readonly absent: AbsentKeys | undefined
+  readonly checks: readonly unknown[]
 }
 
 const blockRows = 4096
@@ -33,7 +47,7 @@ export class RowNotes implements ReadingNotes {
   readonly #like: TrainedColumns | undefined
   readonly #checks: readonly RowCheck[]
   readonly #said: string[] = []
-  #absent: Map<string, { rows: number; readonly similar: string | undefined }> | undefined
+  #absent: AbsentKeys | undefined
   #rows = 0
 
   constructor(like?: TrainedColumns, checks: readonly RowCheck[] = []) {
@@ -45,11 +59,11 @@ export class RowNotes implements ReadingNotes {
     this.#rows += rows
   }
 
-  lacks(column: string, similar: string | undefined): void {
+  lacks(column: string, similar: string | undefined, rows = 1): void {
     this.#absent ??= new Map()
     const tally = this.#absent.get(column)
-    if (tally) tally.rows++
-    else this.#absent.set(column, { rows: 1, similar })
+    if (tally) tally.rows += rows
+    else this.#absent.set(column, { rows, similar })
   }
 
   say(text: string): void {
@@ -63,6 +77,18 @@ export class RowNotes implements ReadingNotes {
     const table = matchedTable(block, like, usedColumns(like))
     for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows ?? blockRows))
       for (const check of this.#checks) check.count(table, start, end, like)
+  }
+
+  counts(): NoteCounts {
+    return { rows: this.#rows, said: this.#said, absent: this.#absent, checks: this.#checks.map((check) => check.counts()) }
+  }
+
+  /** Adds the notes about later rows of the same model. */
+  merge({ rows, said, absent, checks }: NoteCounts): void {
+    this.checked(rows)
+    for (const text of said) this.say(text)
+    for (const [column, tally] of absent ?? []) this.lacks(column, tally.similar, tally.rows)
+    for (const [at, counts] of checks.entries()) this.#checks[at].merge(counts)
   }
 
   all(): Note[] {

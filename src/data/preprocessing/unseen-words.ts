@@ -9,6 +9,15 @@ import type { Part } from './rule.ts'
 
 /** The number of new categories that the note names per column. */
 const namedWords = 3
+/** The note counts only this many further ones, because a column of ids has a new category in every row. */
+const countedWords = 10_000
+
+interface UnseenCounts {
+  readonly words: ReadonlyMap<string, ReadonlySet<string>>
+  readonly gaps: ReadonlySet<string>
+  readonly rows: number
+  readonly unseenRows: number
+}
 
 /** Whether a step encodes a new category by its spelling, or like the rare ones. */
 const guessesNew = ({ rule, options }: Part['steps'][number]): boolean =>
@@ -22,7 +31,7 @@ const partsWithCategories = remembered(({ columns: all, parts = rawColumns(all, 
 )
 
 /** Finds categories and missing values that did not occur in training. */
-export class UnseenWords implements RowCheck {
+export class UnseenWords implements RowCheck<UnseenCounts> {
   readonly #like: TrainedColumns
   readonly #partlyListed: readonly number[]
   /** New categories by column. */
@@ -45,7 +54,8 @@ export class UnseenWords implements RowCheck {
     const note = ({ name, words }: ColumnInfo, value: number, row: number): void => {
       if (Number.isNaN(value) && this.#isOfSites) return
       if (Number.isNaN(value)) this.#gaps.add(name)
-      else this.#words.set(name, (this.#words.get(name) ?? new Set()).add(excerpt(words?.[value] ?? String(value))))
+      else this.#roomIn(name)?.add(excerpt(words?.[value] ?? String(value)))
+      this.#unseenRows += 1 - isUnseen[row]
       isUnseen[row] = 1
     }
     for (const { columns, steps } of partsWithCategories(this.#like)) {
@@ -68,7 +78,24 @@ export class UnseenWords implements RowCheck {
       }
     }
     this.#rows += end - start
-    for (const unseen of isUnseen) this.#unseenRows += unseen
+  }
+
+  counts(): UnseenCounts {
+    return { words: this.#words, gaps: this.#gaps, rows: this.#rows, unseenRows: this.#unseenRows }
+  }
+
+  merge({ words, gaps, rows, unseenRows }: UnseenCounts): void {
+    for (const [name, own] of words) for (const word of own) this.#roomIn(name)?.add(word)
+    for (const name of gaps) this.#gaps.add(name)
+    this.#rows += rows
+    this.#unseenRows += unseenRows
+  }
+
+  /** The new categories of a column, unless there are enough. */
+  #roomIn(name: string): Set<string> | undefined {
+    const words = this.#words.get(name) ?? new Set()
+    this.#words.set(name, words)
+    return words.size < namedWords + countedWords ? words : undefined
   }
 
   /** The columns are sorted, so that the note does not depend on the sizes of the blocks. */
@@ -77,7 +104,8 @@ export class UnseenWords implements RowCheck {
     const [kind, reason] = this.#isOfSites ? ['unknown', 'were rare or absent at the sites'] : ['new', 'did not occur in training']
     const categories = [...this.#words.keys()].sort().map((name) => {
       const words = this.#words.get(name)!
-      const more = words.size > namedWords ? ` and ${formatCount(words.size - namedWords)} more` : ''
+      const more =
+        words.size > namedWords ? ` and ${this.#roomIn(name) ? '' : 'at least '}${formatCount(words.size - namedWords)} more` : ''
       return `${name} has the ${kind} ${words.size > 1 ? 'categories' : 'category'} ${[...words].slice(0, namedWords).join(', ')}${more}`
     })
     const columns = [...categories, ...[...this.#gaps].sort().map((name) => `${name} is empty`)]

@@ -134,6 +134,12 @@ export class S3Place implements Disposable {
     return (await this.#try('PutObject', () => new Upload(upload).done())).ETag
   }
 
+  /** Copies an object of at most 5 GB within the store. */
+  async copy(from: string, to: string): Promise<void> {
+    const CopySource = [this.bucket, ...from.split('/')].map(encodeURIComponent).join('/')
+    await this.#try('PutObject', () => this.#client.copyObject({ ...this.#at(to), CopySource }, this.#sending))
+  }
+
   async remove(key: string): Promise<void> {
     await this.#try('DeleteObject', () => this.#client.deleteObject(this.#at(key), this.#sending))
   }

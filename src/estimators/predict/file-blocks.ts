@@ -1,47 +1,29 @@
-/** Reads a file in the blocks that a model takes, and predicts them. */
+/** Reads a file in the blocks that a model takes. */
 import { basename } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { blockOfDataset } from '../../data/preprocessing/column-block.ts'
 import { columnPlaces, looseName } from '../../data/preprocessing/column-places.ts'
 import { isSparse } from '../../data/sparse.ts'
-import {
-  type Answerer,
-  type AnswerOptions,
-  answerBlock,
-  type Block,
-  type ColumnInputs,
-  type NumberInputs,
-} from '../../nn/inference/answerer.ts'
-import type { Answers } from '../../nn/inference/prediction.ts'
+import type { Answerer, Block, ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor, type FileBlock, type FileContext, type FileReading, rowOptions } from './file-reading.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import { headerOf, columnNames } from './kept-columns.ts'
-import { hasRecords, recordBlocks, hasListsOf } from './record-blocks.ts'
-import { optionsFor, rowBlocks } from './row-blocks.ts'
-import { tableBlocks } from './table-blocks.ts'
+import { hasRecords, recordBlocks, type RecordFormats, recordFormats, hasListsOf } from './record-blocks.ts'
+import { optionsFor, rowBlocks, type RowOptions, withDelimiter } from './row-blocks.ts'
+import { tableBlocks, type TableReading, tableReading } from './table-blocks.ts'
 import { textBlocks } from './text-blocks.ts'
 import { meaningOf } from '../../data/preprocessing/table.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 
-/** Predicts the rows of a file, block by block. @throws {DataError} naming the file and a bad row */
-export async function* answerFile(
-  file: string,
-  model: Answerer,
-  options: FileReading & AnswerOptions,
-  context: FileContext,
-): AsyncGenerator<FileBlock & { readonly answers: Answers }> {
-  let done = 0
-  for await (const read of fileBlocks(file, model, options, context)) {
-    const answers = await answerBlock(model, read.block, options, context.notes).catch((error: unknown) => {
-      throw inWhole(error, done, file)
-    })
-    yield { ...read, answers }
-    done += read.block.rows
-  }
-}
+/** All decisions about a table that depend on more than one of its splits. Plain data. */
+export type FilePlan = { readonly path: string } & (
+  | { readonly kind: 'records'; readonly formats: RecordFormats }
+  | { readonly kind: 'table'; readonly options: TableReading }
+  | { readonly kind: 'numbers'; readonly options: RowOptions; readonly blockRows: number }
+)
 
 /** The texts of a block are sorted by length, so a larger block needs less padding. But the progress moves only between blocks. */
 const textRows = 512
@@ -60,37 +42,59 @@ export async function* fileBlocks(file: string, model: Answerer, reading: FileRe
   }
   if (inputs.kind !== 'columns' && inputs.kind !== 'numbers')
     throw new ConfigError(`predict: ${model.name} cannot read a file in blocks — expected a model of single rows with one input`)
-  let done = 0
-  for await (const read of tableOrNumbers(file, inputs, reading, context)) {
+  yield* plannedBlocks(await planFile(file, inputs, reading, context), inputs, context)
+}
+
+/** Reads a table, or the split that the context has. */
+export async function* plannedBlocks(plan: FilePlan, inputs: ColumnInputs | NumberInputs, context: FileContext): AsyncGenerator<FileBlock> {
+  const file = plan.path
+  let done = context.before?.inTable ?? 0
+  for await (const read of tableOrNumbers(plan, inputs, context)) {
     if (isDataset(read)) tellGuesses(read, done === 0 ? file : undefined, context)
     yield { block: isDataset(read) && inputs.kind === 'columns' ? inColumns(read, inputs, done, file) : read }
     done += read.rows
   }
 }
 
-async function* tableOrNumbers(
+function tableOrNumbers(plan: FilePlan, inputs: ColumnInputs | NumberInputs, context: FileContext): AsyncGenerator<Block> {
+  if (plan.kind === 'records') return recordBlocks(plan.path, inputs, plan.formats, context)
+  const { notes, onGuess: _, before: __, ...plain } = context
+  if (plan.kind === 'table') return tableBlocks(plan.path, inputs, plan.options, { ...plain, notes })
+  return rowBlocks(plan.path, inputs, plan.blockRows, plan.options, plain)
+}
+
+/** @throws {ConfigError} for an option that does not apply to the model */
+export async function planFile(
   file: string,
   inputs: ColumnInputs | NumberInputs,
   reading: FileReading,
   { notes, onGuess, ...context }: FileContext,
-): AsyncGenerator<Block> {
-  const { keep, target, indexBase, missingValues, batchSize = 4096 } = reading
+): Promise<FilePlan> {
+  const { keep, target, dates, decimal, indexBase, missingValues, batchSize = 4096 } = reading
   const options = {
     ...(await optionsFor(file, rowOptions(reading))),
     ...(indexBase !== undefined && { indexBase: Number(indexBase) as 0 | 1 }),
     // A model without column names uses all columns except these.
     ...(keep && { ignore: keep.filter((column) => column !== target) }),
   }
+  const asRecords = async (): Promise<FilePlan> => ({
+    path: file,
+    kind: 'records',
+    formats: await recordFormats(file, inputs, { dates, decimal, missingValues }, context),
+  })
   const isPlain = [target, keep, reading.scale, reading.shift, missingValues].every((option) => option === undefined)
-  if (isPlain && (inputs.kind === 'columns' || !inputs.isScaled) && (await hasListsOf(file, inputs.width)))
-    return yield* recordBlocks(file, inputs, reading, notes, context)
+  if (isPlain && (inputs.kind === 'columns' || !inputs.isScaled) && (await hasListsOf(file, inputs.width))) return asRecords()
   if (await isTableFor(file, inputs, reading, onGuess)) {
     const isRecords = inputs.kind === 'columns' && (await hasNamedRecords(file, inputs, target))
-    if (isRecords) return yield* recordBlocks(file, inputs, reading, notes, context)
-    return yield* tableBlocks(file, inputs, { ...options, missingValues: missingValues ?? [] }, { ...context, notes })
+    if (isRecords) return asRecords()
+    return {
+      path: file,
+      kind: 'table',
+      options: await tableReading(file, inputs, { ...options, missingValues: missingValues ?? [] }, notes),
+    }
   }
   const blockRows = Math.min(batchSize, Math.max(256, blockRowsFor(inputs.width, batchSize)))
-  if (!missingValues) return yield* rowBlocks(file, inputs, blockRows, options, context)
+  if (!missingValues) return { path: file, kind: 'numbers', options: withDelimiter(file, options), blockRows }
   const what = 'predict: --missing-values does not apply to this model'
   throw new ConfigError(`${what} — expected one that learned from a table, got one that takes numbers (leave the option out)`)
 }

@@ -27,6 +27,8 @@ export interface FileReading extends Pick<RowOptions, 'sheet' | 'headerRow' | 'e
 export interface FileContext extends ReadContext {
   /** Collects the notes about the rows. */
   readonly notes: RowNotes
+  /** For a split: the number of rows before it, in its table and in its file. */
+  readonly before?: { readonly inTable: number; readonly inFile: number } | undefined
   /** Receives a guess about the file as soon as it is made. */
   readonly onGuess?: (line: string) => void
 }

@@ -4,15 +4,20 @@ import { csvRecords } from '../../data/readers/csv-records.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { onlyInFolders } from '../../data/readers/folder-columns.ts'
-import { readFile, readNeeded } from '../../data/readers/read-file.ts'
+import { readNeeded } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+import type { RowOptions } from './row-blocks.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
 import { hasRecords, mapRecords } from './record-blocks.ts'
 import { sampledRows } from '../../data/readers/column-table.ts'
+import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
+import { cellAt, type Cells, rowCount } from '../../data/tables/cells.ts'
+import { fieldCells } from '../../data/tables/cell-blocks.ts'
+import { textOf } from '../../data/tables/columns.ts'
+import type { Dataset } from '../../data/dataset.ts'
 
 /** The number of rows whose texts are in memory at once. */
 const usualWindow = 2 ** 19
@@ -20,29 +25,74 @@ const usualWindow = 2 ** 19
 /** The unchanged text of the kept columns of one row: `{ customer_id: '0017' }`. */
 export type KeptRow = Readonly<Record<string, string>>
 
+/** The kept columns of some rows, by name. */
+export type KeptTexts = Readonly<Record<string, Cells<string>>>
+
+/** Says how the texts of some columns are read. Plain data. */
+export interface KeptPlan {
+  readonly path: string
+  /** Column names. For separated text, they may also be numbers from 0. */
+  readonly keep: readonly string[]
+  readonly options: CsvOptions
+}
+
 /**
- * Reads the columns of `--keep`, separately from the features.
+ * Finds the columns of `--keep`, which are read separately from the features.
  * @param keep - Column names, or numbers from 0
  * @throws {ConfigError} for an unknown column, or a file without columns
  */
+export async function planKept(path: string, keep: readonly string[], given: RowOptions): Promise<KeptPlan> {
+  if (await isSeparatedText(path)) return { path, keep, options: given }
+  const { options } = await findReader(path)
+  if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
+  const stored = await columnNames(path, given)
+  const names = [...stored, ...onlyInFolders(path, stored, keep)]
+  const keys = [...new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]))]
+  return { path, keep: keys, options: { ...(await allColumns(path, given)), keys, ignore: names.filter((name) => !keys.includes(name)) } }
+}
+
+/** Reads the kept columns in blocks. */
+export async function* keptTexts(plan: KeptPlan, context: ReadContext, windowRows = usualWindow): AsyncGenerator<KeptTexts> {
+  if (await isSeparatedText(plan.path, context)) yield* keptFields(plan, context)
+  else if (context.split?.reader === 'json') yield* keptOfRecords(plan, context)
+  else yield* keptOfFile(plan, context, context.split ? undefined : windowRows)
+}
+
+/** Reads the kept columns row by row. */
 export async function* keptRows(
   path: string,
   keep: readonly string[],
   given: RowOptions,
   context: ReadContext,
-  windowRows = usualWindow,
+  windowRows?: number,
 ): AsyncGenerator<KeptRow> {
-  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, given, context, windowRows)
+  for await (const block of keptTexts(await planKept(path, keep, given), context, windowRows)) {
+    const columns = Object.entries(block)
+    for (let row = 0; row < rowCount(columns[0][1]); row++)
+      yield Object.fromEntries(columns.map(([name, cells]) => [name, cellAt(cells, row)]))
+  }
+}
+
+/** A split may lack a key in all its records, which the reader of tables would refuse. */
+function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {
+  const textIn = (record: unknown, name: string): string => {
+    const value = Object.hasOwn(Object(record), name) ? (record as Record<string, unknown>)[name] : undefined
+    return Number.isNaN(value) ? '' : textOf(value).trim().normalize('NFC')
+  }
+  return mapRecords(path, usualWindow, context, (records) =>
+    Object.fromEntries(keep.map((name) => [name, { values: records.map((record) => textIn(record, name)) }])),
+  )
+}
+
+async function* keptFields({ path, keep, options: given }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {
   const { header, delimiter, headerRow, encoding } = given
   const options = { target: 'none', categorical: keep, ...present({ header, delimiter, headerRow, encoding }) }
   const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
-  for await (const { layout, columns, parser, texts, first, end, at } of records) {
-    const { names, roles } = columns
+  for await (const block of records) {
+    const { names, roles } = block.columns
     const places = keep.map((column) => columnIndex('--keep', column, roles.length, names))
-    for (let row = at; row < at + (end - first) * layout.width; row += layout.width)
-      yield Object.fromEntries(
-        places.map((place) => [names?.[place] ?? `column${place}`, texts.at(parser.block.words[2 * (row + place)]!)]),
-      )
+    const textAt = (number: number): string => block.texts.at(number)
+    yield Object.fromEntries(places.map((place) => [names?.[place] ?? `column${place}`, fieldCells(block, place, textAt)]))
   }
 }
 
@@ -93,26 +143,23 @@ export async function headerOf(path: string, given: RowOptions): Promise<readonl
   return 'dates' in (await findReader(path)).options ? (await columnNames(path, given)).map((name) => ({ name })) : []
 }
 
-async function* keptOfFile(
-  path: string,
-  keep: readonly string[],
-  given: RowOptions,
-  context: ReadContext,
-  windowRows: number,
-): AsyncGenerator<KeptRow> {
-  const { options } = await findReader(path)
-  if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
-  const stored = await columnNames(path, given)
-  const names = [...stored, ...onlyInFolders(path, stored, keep)]
-  const all = await allColumns(path, given)
-  const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
-  const asText = { ...all, keys: [...kept], ignore: names.filter((name) => !kept.has(name)) }
+async function* keptOfFile({ path, keep, options }: KeptPlan, context: ReadContext, windowRows?: number): AsyncGenerator<KeptTexts> {
   for (let skipRows = 0; ; skipRows += windowRows) {
-    const { rows, features, featureNames = [], categories = [] } = await readFile(path, { ...asText, skipRows, rows: windowRows }, context)
-    const { values } = features
-    const places = Array.from(kept, (name) => [name, featureNames.indexOf(name)] as const)
-    for (let row = 0; row < rows; row++)
-      yield Object.fromEntries(places.map(([name, at]) => [name, categories[at]![values[row * featureNames.length + at]!] ?? '']))
-    if (rows < windowRows) return
+    // One more row shows whether another window follows.
+    const table = await readNeeded(path, { ...options, ...(windowRows && { skipRows, rows: windowRows + 1 }) }, {}, context)
+    const rows = Math.min(table.rows, windowRows ?? table.rows)
+    yield Object.fromEntries(keep.map((name) => [name, textsOf(table, name, rows)]))
+    if (windowRows === undefined || table.rows === rows) return
   }
+}
+
+function textsOf({ features: { values }, featureNames = [], categories = [] }: Dataset, name: string, rows: number): Cells<string> {
+  const at = featureNames.indexOf(name)
+  const words = categories[at]!
+  const codes = new Int32Array(rows)
+  for (let row = 0; row < rows; row++) {
+    const code = values[row * featureNames.length + at]
+    codes[row] = code >= 0 ? code : words.length
+  }
+  return { values: [...words, ''], codes }
 }

@@ -9,8 +9,8 @@ import { openForecaster, openSaved, type Saved } from '../open-saved.ts'
 
 type Loaded = Saved | { readonly kind: 'forecaster'; readonly model: Forecaster }
 
-/** An open model with its answerer. */
-export type Opened = Loaded & AsyncDisposable & { readonly answerer: Answerer }
+/** An open model with its answerer. A pretrained model has no `file`. */
+export type Opened = Loaded & AsyncDisposable & { readonly answerer: Answerer; readonly file?: string }
 
 export interface AnswererOptions {
   /** For a model that classifies or embeds texts: the number of tokens that it reads. */
@@ -22,7 +22,7 @@ export interface AnswererOptions {
 export async function openAnswerer(who: string, file: string, options: AnswererOptions = {}): Promise<Opened> {
   const forecaster = await openForecaster(who, file)
   const loaded: Loaded = forecaster ? { kind: 'forecaster', model: forecaster } : await openSaved(who, file)
-  return loaded.kind === 'network' ? openNetwork(loaded.model, options) : opened(loaded)
+  return { ...(loaded.kind === 'network' ? await openNetwork(loaded.model, options) : opened(loaded)), file }
 }
 
 const opened = (loaded: Loaded, own = loaded.model[answerer]()): Opened => ({

@@ -3,17 +3,18 @@ import { basename } from 'node:path'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { partFiles } from '../../data/files/part-files.ts'
 import { CellFormats, type GivenFormats } from '../../data/preprocessing/cell-formats.ts'
-import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { recordsOf } from '../../data/readers/json.ts'
 import { withProgress } from '../../data/readers/parts.ts'
 import type { Block, ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { decideDates, inWhole, readRows } from '../../nn/inference/read-rows.ts'
-import { blockRowsFor } from './file-reading.ts'
-import { isSeparatedText } from './row-blocks.ts'
+import { blockRowsFor, type FileContext } from './file-reading.ts'
 import { readHead } from '../../data/files/byte-stream.ts'
 import { FoundKeys } from '../../data/preprocessing/found-keys.ts'
+import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
+import { present } from '../../base/present.ts'
+import { filesOf } from '../../data/readers/splits/file-split.ts'
 
 export const hasRecords = async (path: string): Promise<boolean> => !(await isSeparatedText(path)) && (await findReader(path)).id === 'json'
 
@@ -29,11 +30,11 @@ export async function hasListsOf(path: string, width: number): Promise<boolean> 
 export async function* mapRecords<Result>(
   path: string,
   blockRows: number,
-  all: ReadContext,
+  all: ReadContext & Pick<FileContext, 'before'>,
   convert: (records: readonly unknown[]) => Result | Promise<Result>,
 ): AsyncGenerator<Result> {
-  for (const { file, context } of withProgress(partFiles(path) ?? [path], all)) {
-    let done = 0
+  for (const { file, context } of withProgress(filesOf(all.split) ?? partFiles(path) ?? [path], all)) {
+    let done = all.before?.inFile ?? 0
     for await (const { records } of recordsOf(file, context))
       for (const { start, end } of cutRange({ start: 0, end: records.length }, blockRows)) {
         try {
@@ -46,31 +47,42 @@ export async function* mapRecords<Result>(
   }
 }
 
-/** @throws {DataError} for a bad record, or if no record has one of the columns */
-export function recordBlocks(
+/** The state of {@link CellFormats}, as plain data. */
+export type RecordFormats = Pick<CellFormats, 'given' | 'decided'>
+
+/**
+ * Finds the formats of a file. Its first block usually has every column, and shows the order of its dates. Otherwise, later blocks must.
+ * @throws {DataError} if no record has one of the columns
+ */
+export async function recordFormats(
   path: string,
   inputs: ColumnInputs | NumberInputs,
   given: GivenFormats,
-  notes: ReadingNotes,
-  context: ReadContext,
-): AsyncGenerator<Block> {
-  const blockRows = blockRowsFor(inputs.width)
-  if (inputs.kind === 'numbers') return mapRecords(path, blockRows, context, (records) => readRows(inputs, records, notes))
+  { signal }: ReadContext,
+): Promise<RecordFormats> {
   const formats = new CellFormats(given)
+  if (inputs.kind === 'numbers') return formats
   const keys = new FoundKeys(inputs.like)
   const isSettledBy = (records: readonly unknown[]): boolean => {
     const hasAll = keys.add(records)
     return decideDates(inputs.like, records, formats) && hasAll
   }
-  let isFirst = true
-  return mapRecords(path, blockRows, context, async (records) => {
-    // The first block usually has every column, and shows the order of its dates. Otherwise, later blocks must show them.
-    if (isFirst && !isSettledBy(records)) {
-      const { onProgress: _, ...silent } = context
-      for await (const isSettled of mapRecords(path, blockRows, silent, isSettledBy)) if (isSettled) break
-      keys.requireAll(basename(path))
-    }
-    isFirst = false
-    return readRows(inputs, records, notes, formats)
-  })
+  let isEmpty = true
+  for await (const isSettled of mapRecords(path, blockRowsFor(inputs.width), present({ signal }), isSettledBy)) {
+    isEmpty = false
+    if (isSettled) break
+  }
+  if (!isEmpty) keys.requireAll(basename(path))
+  return formats
+}
+
+/** @throws {DataError} for a bad record */
+export function recordBlocks(
+  path: string,
+  inputs: ColumnInputs | NumberInputs,
+  { given, decided }: RecordFormats,
+  context: FileContext,
+): AsyncGenerator<Block> {
+  const formats = new CellFormats(given, decided)
+  return mapRecords(path, blockRowsFor(inputs.width), context, (records) => readRows(inputs, records, context.notes, formats))
 }

@@ -17,6 +17,7 @@ import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { layoutFlags } from './file-reading.ts'
 import type { NumberInputs, ValueBlock } from '../../nn/inference/answerer.ts'
+import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
@@ -29,15 +30,6 @@ export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | '
 
 type InputWidth = Omit<NumberInputs, 'kind'>
 
-const textFile = /\.(csv|tsv|tab|data|txt|dat)(\.(gz|zst|zip))?$/i
-
-/** Whether a file or its parts are separated text, which is read line by line. */
-export async function isSeparatedText(path: string): Promise<boolean> {
-  if (partFiles(path)) return 'delimiter' in (await findReader(path)).options
-  // If the format cannot be detected, the CSV reader reports what is wrong with the file.
-  return textFile.test(path) && (await findReader(path).catch(() => undefined))?.id !== 'libsvm'
-}
-
 /** Leaves out the layout flags that the format of a file does not have, with a warning. Another file of the command may need them. */
 export async function optionsFor(path: string, options: RowOptions): Promise<RowOptions> {
   if (!layoutFlags.some((name) => name in options)) return options
@@ -45,6 +37,11 @@ export async function optionsFor(path: string, options: RowOptions): Promise<Row
   const unused = layoutFlags.filter((name) => !(name in reader.options))
   warnOfUnused(basename(path), options, unused, `the format is ${reader.id}`)
   return Object.fromEntries(Object.entries(options).filter(([name]) => !unused.includes(name)))
+}
+
+/** Adds the delimiter that the name of a file says. */
+export function withDelimiter(path: string, options: RowOptions): RowOptions {
+  return /\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? { delimiter: '\t', ...options } : options
 }
 
 /**
@@ -60,10 +57,9 @@ export async function* rowBlocks(
 ): AsyncGenerator<ValueBlock | Dataset> {
   const { dtype } = input
   const given = { scale: scale ?? 1, shift: shift ?? 0 }
-  if (await isSeparatedText(path)) {
-    const delimiter = options.delimiter ?? (/\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? '\t' : 'auto')
-    if (dtype === 'float64' || input.acceptsMissing) return yield* exactBlocks(path, input, { ...options, delimiter, ...given }, context)
-    for await (const { rows, values } of csvRows(path, input.width, blockRows, { ...options, delimiter }, context)) {
+  if (await isSeparatedText(path, context)) {
+    if (dtype === 'float64' || input.acceptsMissing) return yield* exactBlocks(path, input, { ...options, ...given }, context)
+    for await (const { rows, values } of csvRows(path, input.width, blockRows, options, context)) {
       const block = values.subarray(0, rows * input.width)
       yield { rows, values: scaled(block, dtype, given.scale, given.shift) }
     }

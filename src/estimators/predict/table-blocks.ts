@@ -21,25 +21,33 @@ import type { SelectingOptions } from '../../data/readers/table-options.ts'
 import { columnNeeds } from './column-needs.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
-import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+import type { RowOptions } from './row-blocks.ts'
 import { blockRowsFor, type FileContext } from './file-reading.ts'
 import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { isDated, orderOfNew, noteOrder, noteUtc } from '../../data/preprocessing/cell-formats.ts'
 import { usedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { haveOtherRules, isLocal, plainOrder, withRules } from '../../data/dates/date-order.ts'
+import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
+import { present } from '../../base/present.ts'
+
+/** The options with which a reader parses each column as in training. */
+export type TableReading = CsvOptions & Pick<RowOptions, 'indexBase'>
+
+const usedBy = (inputs: ColumnInputs | NumberInputs): ReadonlySet<number> | undefined =>
+  inputs.kind === 'columns' && (inputs.like.parts ?? inputs.takesCodes) ? usedColumns(inputs.like) : undefined
 
 /**
- * Reads a file in blocks, with each column parsed as in training.
+ * Finds the columns of a model in a file.
  * The columns of `ignore` are left out only if the file has no header and that many columns more than the training data.
- * @throws {DataError} naming a missing column, or the column, text and line of an invalid value
+ * @throws {DataError} naming a missing column
  */
-export async function* tableBlocks(
+export async function tableReading(
   path: string,
   inputs: ColumnInputs | NumberInputs,
   { scale: _, shift: __, indexBase, missingValues = [], ignore: kept = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
-  { notes, ...context }: FileContext,
-): AsyncGenerator<Dataset> {
+  notes: ReadingNotes,
+): Promise<TableReading> {
   const like = inputs.kind === 'columns' ? inputs.like : undefined
   const isText = await isSeparatedText(path)
   const options: CsvOptions = {
@@ -50,12 +58,24 @@ export async function* tableBlocks(
     ...(like ? { missingValues: [...missingTexts(like.columns), ...missingValues] } : {}),
     ...(isText && like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
   }
-  const used = inputs.kind === 'columns' && (inputs.like.parts ?? inputs.takesCodes) ? usedColumns(inputs.like) : undefined
+  return { ...options, ...(isText ? await columnOptions(path, like, options, usedBy(inputs), kept, notes) : present({ indexBase })) }
+}
+
+/** Reads a file in blocks. @throws {DataError} naming a missing column, or the column, text and line of an invalid value */
+export async function* tableBlocks(
+  path: string,
+  inputs: ColumnInputs | NumberInputs,
+  { indexBase, ...options }: TableReading,
+  { notes, ...context }: FileContext,
+): AsyncGenerator<Dataset> {
+  const like = inputs.kind === 'columns' ? inputs.like : undefined
+  const isText = await isSeparatedText(path, context)
+  const used = usedBy(inputs)
   const libsvm = { dims: inputs.width, ...(indexBase !== undefined && { indexBase }) }
   const datasets = isText
-    ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used, kept, notes)) }, context)
+    ? csvBlocks(path, options, context)
     : [
-        await ((await findReader(path)).id === 'libsvm'
+        await ((await findReader(path, context)).id === 'libsvm'
           ? readForModel(path, libsvm, context)
           : readWhole(path, like, used, options, context)),
       ]
@@ -83,7 +103,7 @@ async function readWhole(
   options: CsvOptions,
   context: ReadContext,
 ): Promise<Dataset> {
-  if (!('dates' in (await findReader(path)).options)) return readFile(path, {}, context)
+  if (!('dates' in (await findReader(path, context)).options)) return readFile(path, {}, context)
   // The types of training count, so a column of numbers may now be stored as text.
   const inner = {
     guessTypes: true,

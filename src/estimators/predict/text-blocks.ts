@@ -11,13 +11,14 @@ import { columnIndex } from '../../data/readers/table-columns.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { isTextFile, linesOf } from '../../data/files/text-file.ts'
 import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
-import { isSeparatedText, optionsFor, type RowOptions } from './row-blocks.ts'
+import { optionsFor, type RowOptions } from './row-blocks.ts'
 import { type FileBlock, type FileReading, rowOptions } from './file-reading.ts'
 import type { ValueBlock } from '../../nn/inference/answerer.ts'
 import { readTexts } from '../../nn/inference/read-rows.ts'
 import { hasRecords, mapRecords } from './record-blocks.ts'
 import { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
+import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 
 /** How the texts of a file are found and grouped. */
 export interface TextReading extends FileReading {

@@ -32,8 +32,13 @@ interface Tally {
   farthest: number
 }
 
+interface DriftCounts {
+  readonly sampled: number
+  readonly tallies: readonly Omit<Tally, 'column'>[]
+}
+
 /** Compares new rows with the training rows. It takes the rows in blocks, and its memory does not grow with their number. */
-export class DriftCheck implements RowCheck {
+export class DriftCheck implements RowCheck<DriftCounts> {
   readonly #profile: Profile
   readonly #tallies: readonly Tally[]
   readonly #margin: number
@@ -80,6 +85,18 @@ export class DriftCheck implements RowCheck {
     this.#sampled += end - start
   }
 
+  counts(): DriftCounts {
+    return { sampled: this.#sampled, tallies: this.#tallies.map(({ column: _, ...counts }) => counts) }
+  }
+
+  merge({ sampled, tallies }: DriftCounts): void {
+    for (const [at, { bins, far, farthest }] of tallies.entries()) {
+      for (const [bin, rows] of bins.entries()) this.#tallies[at].bins[bin] += rows
+      if (far > 0) countFar(this.#tallies[at], farthest, far)
+    }
+    this.#sampled += sampled
+  }
+
   notes(): Warning[] {
     const mayDiffer = this.#sampled >= fewestRows || this.#tallies.some(({ far }) => far > 0)
     return [...(this.#profile.notes ?? []), ...(mayDiffer ? this.warnings() : [])]
@@ -109,12 +126,31 @@ function count(tally: Tally, values: Float64Array, weight: number, margin: numbe
   const { column, bins } = tally
   const [least, most] = column.range ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
   const [middle, reach] = [(least + most) / 2, (most - least) / 2 + Math.max(nearDistance(column), margin * (most - least))]
-  for (const value of values) {
-    bins[binOf(column, value)] += weight
-    if (!(Math.abs(value - middle) > reach)) continue
-    if (tally.far === 0 || Math.abs(value - middle) > Math.abs(tally.farthest - middle)) tally.farthest = value
-    tally.far += weight
+  const edges = edgesOf(column)
+  for (let row = 0; row < values.length; row++) {
+    const value = values[row]
+    bins[column.words || Number.isNaN(value) ? binOf(column, value) : 1 + edgesBelow(edges, value)] += weight
+    if (Math.abs(value - middle) > reach) countFar(tally, value, weight)
   }
+}
+
+/** The edges, padded to a power of two. */
+const edgesOf = remembered(({ edges = [] }: ColumnProfile) =>
+  Float64Array.from({ length: 2 ** (32 - Math.clz32(edges.length)) }, (_, at) => edges[at] ?? Number.POSITIVE_INFINITY),
+)
+
+/** A binary search without branches, because the processor cannot predict them. */
+function edgesBelow(edges: Float64Array, value: number): number {
+  let below = 0
+  for (let step = edges.length >> 1; step > 0; step >>= 1) below += step & -Number(value > edges[below + step - 1])
+  return below
+}
+
+function countFar(tally: Tally, value: number, weight: number): void {
+  const [least, most] = tally.column.range!
+  const middle = (least + most) / 2
+  if (tally.far === 0 || Math.abs(value - middle) > Math.abs(tally.farthest - middle)) tally.farthest = value
+  tally.far += weight
 }
 
 const placesByName = remembered(({ columns }: TrainedColumns) => new Map(columns.map(({ name }, at) => [name, at])))
@@ -123,7 +159,9 @@ const binsOfWords = remembered((column: ColumnProfile) => new Map(column.words!.
 /** @param words - The texts of the codes */
 function countWords({ column, bins }: Tally, codes: Float64Array, words: readonly string[]): void {
   const known = binsOfWords(column)
-  for (let row = 0; row < codes.length; row++) bins[Number.isNaN(codes[row]) ? 0 : (known.get(words[codes[row]]) ?? bins.length - 1)]++
+  const binAt = (code: number): number => known.get(words[code]) ?? bins.length - 1
+  const ofCodes = words.length < codes.length ? words.map((_, code) => binAt(code)) : undefined
+  for (let row = 0; row < codes.length; row++) bins[Number.isNaN(codes[row]) ? 0 : (ofCodes?.[codes[row]] ?? binAt(codes[row]))]++
 }
 
 /** How much a column differs, and the words for it. */

@@ -1,7 +1,7 @@
 /** The form in which every model answers: the rows, options and results of `predictRows`. */
 import type { PlainRow, TableRows } from '../../data/preprocessing/table.ts'
 import type { PredictorOptions } from '../predictor.ts'
-import { probabilitiesOf, type Scores } from '../scores.ts'
+import { probabilitiesOf, type Scores, toProbabilities } from '../scores.ts'
 import type { GenerationOptions } from './generation/generation-options.ts'
 
 /** The answer of a model for one row. It has only the fields that apply to the model. */
@@ -90,6 +90,21 @@ export function probabilitiesAt(answers: Answers, row: number): number[] {
   return classes.map((_, at) => (at === values[row] ? best : classes.length === 2 ? 1 - best : Number.NaN))
 }
 
+/** Like {@link probabilitiesAt} for all rows, in row-major order. */
+export function probabilitiesOfAll(answers: Answers): ArrayLike<number> {
+  const { rows, classes = [], scores, values } = answers
+  if (scores === 'probabilities') return values
+  const width = classes.length
+  if (scores) {
+    const all = new Float64Array(values)
+    for (let start = 0; start < all.length; start += width) toProbabilities(all, start, start + width, scores)
+    return all
+  }
+  const all = new Float64Array(rows * width).fill(Number.NaN)
+  if (answers.probability) for (let row = 0; row < rows; row++) all.set(probabilitiesAt(answers, row), row * width)
+  return all
+}
+
 /** The values of one row. A float32 becomes the shortest decimal, of 6 to 9 digits, that converts back to it. */
 export function valuesAt(answers: Answers, row: number): number[] {
   const values = rowAt(answers, row)
@@ -103,10 +118,26 @@ function rowAt({ rows, values }: Answers, row: number): number[] {
   return own
 }
 
-function shortest(value: number): number {
+export function shortest(value: number): number {
   for (let digits = 6; digits < 9; digits++) {
-    const rounded = Number(value.toPrecision(digits))
+    const rounded = toDigits(value, digits)
     if (Math.fround(rounded) === value) return rounded
   }
-  return Number(value.toPrecision(9))
+  return toDigits(value, 9)
+}
+
+/** These powers of ten are exact in float64. */
+const powersOfTen = Float64Array.from({ length: 23 }, (_, power) => Number(`1e${power}`))
+
+/** Equals `Number(value.toPrecision(digits))` for up to 9 digits, but rarely needs the text. */
+export function toDigits(value: number, digits: number): number {
+  const size = Math.abs(value)
+  const least = powersOfTen[digits - 1]!
+  let power = size < 1 ? digits : 0
+  while (power < 22 && size * powersOfTen[power]! < least) power++
+  const scaled = size * powersOfTen[power]!
+  const rounded = Math.floor(scaled + 0.5)
+  // Near a tie, the rounding error of the product could decide.
+  const isSure = scaled >= least && scaled < 10 * least && Math.abs(scaled - rounded) < 0.4999
+  return isSure ? (Math.sign(value) * rounded) / powersOfTen[power]! : value === 0 ? 0 : Number(value.toPrecision(digits))
 }

@@ -9,6 +9,8 @@ import { flagOf } from '../../terminal/output.ts'
 import { numberIn } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
+import { addOptions } from '../../options/run-options.ts'
+import { workerFlags } from '../predict/worker-flags.ts'
 
 /** The flags of `tutti evaluate`. */
 export interface EvaluateFlags extends FileReading, GroupFlags {
@@ -30,8 +32,8 @@ export const addEvaluate: AddCommand = (program, context) => {
     .addArgument(pathArgument('table', '[file]', 'a file with features and targets; rows without a target are skipped'))
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
-  addReadingFlags(command)
-    .option('--json', 'print one JSON document')
+  addReadingFlags(command).option('--json', 'print one JSON document')
+  addOptions(command, workerFlags)
     .optionsGroup('Rows that stay with their owners:')
     .option('--group <name>', 'score at the sites of this group; the file is then the name of their table (default: that of the fit)')
     .option(
@@ -44,7 +46,6 @@ export const addEvaluate: AddCommand = (program, context) => {
       'score with the noise of a private fit at this epsilon; it spends a part of that budget',
       numberIn({ min: 0.001, max: 1000 }),
     )
-    .option('--timeout-ms <n>', 'longest wait for a site that is not connected, in ms (default: 600000)', numberIn({ min: 1 }))
     .addHelpText(
       'after',
       '\nExamples:\n  tutti evaluate runs/my-run people.csv\n  tutti evaluate runs/my-run people.csv --target income --out scores.html',
@@ -52,15 +53,17 @@ export const addEvaluate: AddCommand = (program, context) => {
     .action((from: string, file: string | undefined) => evaluate(from, file, command, context))
   command.options.find(({ long }) => long === '--target')!.description =
     'target column: first, last, a name, or a number from 0 (default: that of training)'
+  command.options.find(({ long }) => long === '--timeout-ms')!.description +=
+    '; with --group, for a site that is not connected (default: 600000)'
 }
 
-const onlyAtSites = ['group', 'test', 'epsilon', 'timeoutMs']
+const onlyAtSites = ['group', 'test', 'epsilon']
 
 /** The modules are imported late, so that `--help` is fast. */
 async function evaluate(from: string, file: string | undefined, command: Command, context: CommandContext): Promise<void> {
   const given = Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli')
   if (given.includes('group')) {
-    refuseAtSites(given, [...onlyAtSites, 'target', 'label', 'out', 'json', 'quiet'])
+    refuseAtSites(given, [...onlyAtSites, 'timeoutMs', 'target', 'label', 'out', 'json', 'quiet'])
     requireSitePackages()
     return await (await import('./evaluate-group.ts')).evaluateGroup(from, file, command.opts(), context)
   }

@@ -1,103 +1,157 @@
-/** Reads the targets and the weights of a file, separately from its features. */
+/** Finds the targets and the weights of a file, and counts them before the model works. */
 import { basename } from 'node:path'
 import { DataError } from '../../../base/errors.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { ignoresCase, missingTexts } from '../../../data/preprocessing/table.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
-import { amountOf, findPoint, isAmount, numberOf } from '../../../data/readers/number-text.ts'
+import { findPoint } from '../../../data/readers/number-text.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
 import { onlyInFolders } from '../../../data/readers/folder-columns.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex, missingLabels } from '../../../data/readers/table-columns.ts'
-import { anyCaseFinder, findCategory, truthOf } from '../../../data/spellings.ts'
-import { columnNames, keptRows } from '../../../estimators/predict/kept-columns.ts'
-import { isSeparatedText } from '../../../estimators/predict/row-blocks.ts'
+import { columnNames, type KeptPlan, keptTexts, planKept } from '../../../estimators/predict/kept-columns.ts'
 import type { EvaluateFlags } from './evaluate.ts'
-import { rowOptions } from '../../../estimators/predict/file-reading.ts'
+import { type FileContext, rowOptions } from '../../../estimators/predict/file-reading.ts'
 import type { Answerer } from '../../../nn/inference/answerer.ts'
+import { isSeparatedText } from '../../../data/tables/is-separated-text.ts'
+import { storedValues } from '../../../data/disk/blocks.ts'
+import { listOfCells } from '../../../data/tables/cells.ts'
+import type { SplitItem } from '../../../estimators/predict/jobs/answer-task.ts'
+import type { RowJob } from '../../../estimators/predict/jobs/row-job.ts'
+import { type SideBlock, sideBlocks, textColumns, withSide } from '../../../estimators/predict/jobs/side-columns.ts'
+import { openSources, type Source } from '../../../estimators/predict/jobs/sources.ts'
+import {
+  addTruth,
+  countTruth,
+  noTruth,
+  truthCounts,
+  TruthReader,
+  type TruthRules,
+  type TruthSums,
+} from '../../../estimators/predict/jobs/truth-task.ts'
 
 /** The right predictions for the rows of a file. */
 export interface Truth {
   readonly name: string
-  /** The numbers of the columns that have the targets and the weights. */
-  readonly columns: readonly string[]
-  /** The classes of the model, and then the new ones. */
-  readonly classes: readonly string[]
-  /** Values, or positions in `classes`. NaN marks a row without a target. */
-  readonly targets: Float64Array
-  readonly weights: Float64Array | undefined
+  readonly rules: TruthRules
+  readonly sums: TruthSums
+  /** The rows, with their targets and weights beside them. */
+  readonly source: Source
 }
+
+interface TruthColumns {
+  readonly name: string
+  /** The names of the target and the weight in a block. */
+  readonly keys: readonly string[]
+  /** The same columns for a reader. Undefined if the format has no columns. */
+  readonly kept?: { readonly keep: readonly string[]; readonly plan: KeptPlan }
+}
+
+const fault = (file: string, what: string, expected: string, got: string, fix = 'name the target column with --target'): DataError =>
+  new DataError(faultText(`evaluate: ${basename(file)} has ${what}`, expected, got, fix))
+
+const featuresOf = ({ inputs }: Answerer) => (inputs.kind === 'columns' ? inputs.like.columns : [])
 
 /** @throws {DataError} if the file has no usable targets, or an invalid value or weight */
-export async function readTruth(file: string, model: Answerer, flags: EvaluateFlags, note: (text: string) => void): Promise<Truth> {
-  const fault = (what: string, expected: string, got: string, fix = 'name the target column with --target'): DataError =>
-    new DataError(faultText(`evaluate: ${basename(file)} has ${what}`, expected, got, fix))
-  const features = model.inputs.kind === 'columns' ? model.inputs.like.columns : []
-  const classNames = model.classes?.map(String) ?? []
-  const { name, columns, texts } = await readTexts(file, flags, model.target, (names) => {
-    const isCalled = (wanted?: string) => (each: string) => each.toLowerCase() === wanted?.toLowerCase()
-    const targetName = model.target
-    const spare = names.filter((each) => each !== flags.weight && !features.some((column) => isCalled(column.name)(each)))
-    const found =
-      spare.length === 1 && targetName === undefined
-        ? spare[0]
-        : spare.find(isCalled(targetName ?? names.findLast((each) => each !== flags.weight)))
-    if (found === undefined) throw fault('no target', `the column ${targetName ?? 'that the model predicts'}`, listed(names))
-    if (targetName === undefined) note(`${found} is taken for the target (--target names another column)`)
-    return found
-  })
+export async function readTruth(
+  job: RowJob,
+  file: string,
+  model: Answerer,
+  flags: EvaluateFlags,
+  note: (text: string) => void,
+): Promise<Truth> {
+  const columns = await findTruth(file, flags, model.target, (names) => usualTarget(file, names, model, flags.weight, note))
+  const { name, kept } = columns
+  const given = await rulesFor(file, columns, model, flags)
+  const { target: _, ...reading } = flags
+  const others = model.inputs.kind !== 'texts' && kept && { target: 'none', keep: kept.keep }
+  const bare = (await openSources([file], model, { ...reading, ...others }, job.context))[0]!
+  const sides = () => (kept ? sideBlocks(kept.plan, {}) : ownTargets(file))
+  const listedSplits = kept && bare.splits?.map((split) => ({ ...split, sidePlan: kept.plan }))
+  const { sums, newClasses, splits } = listedSplits
+    ? await countSplits(job, listedSplits, given)
+    : { ...(await truthCounts(sides(), given)), splits: undefined }
+  if (sums.scored === 0) throw fault(file, 'no targets', `a row with a value of ${name}`, 'none', 'for such rows, use tutti predict')
+  if (sums.ofNewClasses === sums.scored) throw fault(file, `no class of the model in ${name}`, listed(given.known), listed(newClasses))
+  if (sums.weight === 0) throw fault(file, 'no weights', 'a weight above 0', '0 in all rows', 'check --weight')
+  const rules = { ...given, newClasses }
+  async function* numbered(context: FileContext) {
+    const [reader, before] = [new TruthReader(rules), noTruth()]
+    for await (const { block, side } of withSide(bare.blocks(context), sides())) {
+      yield { block, side, scoredBefore: before.scored }
+      addTruth(before, reader.read(side!), 0)
+    }
+  }
+  return { name, rules, sums, source: { path: file, splits, blocks: numbered } }
+}
+
+async function countSplits(job: RowJob, all: readonly SplitItem[], rules: TruthRules) {
+  const sums = noTruth()
+  const newClasses = new Set<string>()
+  const splits: SplitItem[] = []
+  const exact = (split: SplitItem): SplitItem => ({ ...split, before: { inTable: sums.rows, inFile: 0 } })
+  for await (const { split, value } of job.scan(countTruth, rules, all, exact)) {
+    splits.push({ ...split, scoredBefore: sums.scored })
+    for (const key of Object.keys(sums) as (keyof TruthSums)[]) sums[key] += value.sums[key]
+    for (const name of value.newClasses) newClasses.add(name)
+  }
+  return { sums, newClasses: [...newClasses], splits }
+}
+
+/** The targets of a format without columns. */
+async function* ownTargets(file: string): AsyncGenerator<SideBlock> {
+  const { target, classes } = await readFile(file)
+  for (const values of target ? storedValues(target) : [])
+    yield textColumns({ target: { values: Array.from(values, (value) => classes?.[value] ?? String(value)) } })
+}
+
+/** The decimal separator of a column is detected from this many rows. */
+const sampledRows = 1000
+
+async function rulesFor(file: string, { keys, kept }: TruthColumns, model: Answerer, flags: EvaluateFlags): Promise<TruthRules> {
+  const features = featuresOf(model)
+  const known = model.classes?.map(String) ?? []
+  const first = keys.map((): string[] => [])
+  if (kept && flags.decimal === undefined && (known.length === 0 || keys.length > 1))
+    for await (const block of keptTexts(kept.plan, {}, sampledRows)) {
+      for (const [at, texts] of first.entries()) texts.push(...listOfCells([block[keys[at]!]!]).slice(0, sampledRows - texts.length))
+      if (first[0]!.length === sampledRows) break
+    }
+  const hadCommas = kept !== undefined && features.some(({ decimal }) => decimal)
+  const [target, weight] = keys.map((name, at) => ({ name, point: flags.decimal ?? findPoint(first[at]!, hadCommas).point }))
   const missing = new Set([...missingLabels, ...missingTexts(features), ...(flags.missingValues ?? [])])
-  const isMissing = (row: number): boolean => missing.has(texts[0]![row]!) && !classNames.includes(texts[0]![row]!)
-  const numbersOf = (cells: readonly string[], kind: string, least: number): Float64Array => {
-    const point =
-      flags.decimal ??
-      findPoint(
-        cells.slice(0, 1000),
-        features.some(({ decimal }) => decimal),
-      ).point
-    return Float64Array.from(cells, (text, row) => {
-      if (isMissing(row)) return Number.NaN
-      const value = (isAmount(text) ? amountOf : numberOf)(text, point)
-      if (value >= least) return value
-      throw fault(
-        `an invalid ${kind} in row ${row}, counted from 0`,
-        least === 0 ? 'a number of at least 0' : 'a number',
-        `'${text}'`,
-        `check --${kind}`,
-      )
-    })
-  }
-  const classes = [...classNames]
-  const codes = new Map<string, number>()
-  const findInAnyCase = anyCaseFinder(ignoresCase(features) ? classNames : [])
-  const codeOf = (text: string): number => findClass(classNames[findInAnyCase(text)] ?? text, classNames) ?? classes.push(text) - 1
-  const classOf = (text: string, row: number): number => {
-    if (!codes.has(text)) codes.set(text, isMissing(row) ? Number.NaN : codeOf(text))
-    return codes.get(text)!
-  }
-  const targets = classes.length > 0 ? Float64Array.from(texts[0]!, classOf) : numbersOf(texts[0]!, 'target', Number.NEGATIVE_INFINITY)
-  const weights = texts[1] && numbersOf(texts[1], 'weight', 0)
-  if (targets.every(Number.isNaN)) throw fault('no targets', `a row with a value of ${name}`, 'none', 'for such rows, use tutti predict')
-  if (classes.length > 0 && !targets.some((code) => code < classNames.length))
-    throw fault(`no class of the model in ${name}`, listed(classNames), listed(classes.slice(classNames.length)))
-  if (weights && !weights.some(Boolean)) throw fault('no weights', 'a weight above 0', '0 in all rows', 'check --weight')
-  return { name, columns, classes, targets, weights }
+  return { file, target: target!, weight, known, newClasses: [], ignoresCase: ignoresCase(features), missing }
 }
 
-/** Another file may spell the same number or boolean differently. */
-function findClass(text: string, classes: readonly string[]): number | undefined {
-  const at = classes.indexOf(findCategory(text, (name) => classes.includes(name)) ?? String(truthOf(text) ?? numberOf(text)))
-  return at < 0 ? undefined : at
+/** Chooses the target from a header. */
+function usualTarget(
+  file: string,
+  names: readonly string[],
+  model: Answerer,
+  weight: string | undefined,
+  note: (text: string) => void,
+): string {
+  const isCalled = (wanted?: string) => (each: string) => each.toLowerCase() === wanted?.toLowerCase()
+  const { target } = model
+  const spare = names.filter((each) => each !== weight && !featuresOf(model).some((column) => isCalled(column.name)(each)))
+  const found =
+    spare.length === 1 && target === undefined ? spare[0] : spare.find(isCalled(target ?? names.findLast((each) => each !== weight)))
+  if (found === undefined) throw fault(file, 'no target', `the column ${target ?? 'that the model predicts'}`, listed(names))
+  if (target === undefined) note(`${found} is taken for the target (--target names another column)`)
+  return found
 }
 
-/** The texts of the targets, and then those of the weights. @param choose - Chooses the target from a header if no flag names it */
-async function readTexts(file: string, flags: EvaluateFlags, trained: string | undefined, choose: (names: readonly string[]) => string) {
+/** @param choose - Chooses the target from a header if no flag names it */
+async function findTruth(
+  file: string,
+  flags: EvaluateFlags,
+  trained: string | undefined,
+  choose: (names: readonly string[]) => string,
+): Promise<TruthColumns> {
   const isText = await isSeparatedText(file)
   if (!isText && !('dates' in (await findReader(file)).options)) {
-    if ((flags.target ?? flags.weight) !== undefined)
-      throw new DataError(`evaluate: ${basename(file)} has no columns — expected a table (leave out --target and --weight)`)
-    const { target, classes } = await readFile(file)
-    return { name: 'the target', columns: [], texts: [Array.from(target?.values ?? [], (value) => classes?.[value] ?? String(value))] }
+    if ((flags.target ?? flags.weight) === undefined) return { name: 'the target', keys: ['target'] }
+    throw new DataError(`evaluate: ${basename(file)} has no columns — expected a table (leave out --target and --weight)`)
   }
   const options = { ...rowOptions(flags), target: 'none' }
   const found = isText ? await csvColumns(file, options) : (await columnNames(file, options)).map((name, column) => ({ name, column }))
@@ -108,12 +162,8 @@ async function readTexts(file: string, flags: EvaluateFlags, trained: string | u
   const target = flags.target ?? (found[0]?.name === undefined ? 'last' : choose(names))
   const at = columnIndex('--target', target === 'first' ? 0 : target === 'last' ? -1 : target, names.length, Array.from(names, String))
   const places = flags.weight === undefined ? [at] : [at, columnIndex('--weight', flags.weight, names.length, Array.from(names, String))]
-  const texts = places.map((): string[] => [])
   // A header may consist of numbers, so a name is safer than a position.
-  const columns = places.map((place) =>
-    names.includes(String(place)) || inFolders.includes(names[place]!) ? names[place]! : String(place),
-  )
-  for (const [i, column] of columns.entries())
-    for await (const row of keptRows(file, [column], options, {})) texts[i]!.push(Object.values(row)[0]!.trim())
-  return { name: names[at]!, columns, texts }
+  const keep = places.map((place) => (names.includes(String(place)) || inFolders.includes(names[place]!) ? names[place]! : String(place)))
+  const keys = places.map((place) => (found[0]?.name === undefined ? `column${place}` : names[place]!))
+  return { name: names[at]!, keys, kept: { keep, plan: await planKept(file, keep, options) } }
 }

@@ -7,19 +7,23 @@ import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { type Findings, findingsPage, type Frame } from '../../../estimators/trust/report/findings.ts'
 import type { Output } from '../../terminal/output.ts'
 import { scoreSection, siteScoreText, verdictText } from '../fit/fit-report.ts'
+import { stagesText, type StageTime } from '../../../base/stage-clock.ts'
 
 /** Writes the report of `tutti evaluate`, and prints the result. @param more - Further keys of the JSON document */
 export function reportEvaluation(
   findings: Findings & { readonly scores: Scores },
   frame: Omit<Frame, 'command'>,
-  { report, ...more }: { readonly report: string; readonly [key: string]: unknown },
+  { report, ...more }: { readonly report: string; readonly stages?: readonly StageTime[]; readonly [key: string]: unknown },
   output: Output,
 ): void {
   const { scores, sample, ...others } = findings
   replaceFile(report, new TextEncoder().encode(findingsPage(findings, { ...frame, command: 'evaluate' })))
   const { text, facts } = scoreSection(scores, output.json, sample?.weights !== undefined && !sample.areCounts)
+  const time = more.stages ? `time      ${stagesText(more.stages)}\n` : ''
   output.result({ ...more, task: scores.task, rows: scores.rows, ...facts, ...others, report }, () =>
-    [shownText(frame.origin), text, siteScoreText(findings), verdictText(findings), `report    ${report}`].filter(Boolean).join('\n\n'),
+    [shownText(frame.origin), text, siteScoreText(findings), verdictText(findings), `${time}report    ${report}`]
+      .filter(Boolean)
+      .join('\n\n'),
   )
 }
 

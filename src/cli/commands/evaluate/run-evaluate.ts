@@ -12,12 +12,16 @@ import { nameOfData } from '../../files/load-data.ts'
 import { noteRowsRead } from '../../files/local-copies.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import type { EvaluateFlags } from './evaluate.ts'
-import { judgeFile } from './judge-file.ts'
+import { judgeFile, scoreFile } from './judge-file.ts'
 import { readTruth } from './read-truth.ts'
 import { reportEvaluation, reportPath } from './report-evaluation.ts'
 import { openAnswerer } from '../../../estimators/predict/open-answerer.ts'
+import { StageClock } from '../../../base/stage-clock.ts'
+import { showJob } from '../predict/show-job.ts'
 
-export async function runEvaluate(from: string, file: string, command: Command, { output }: CommandContext): Promise<void> {
+export async function runEvaluate(from: string, file: string, command: Command, context: CommandContext): Promise<void> {
+  const { output } = context
+  const clock = new StageClock('start', context.startedMs)
   const flags = command.opts<EvaluateFlags>()
   const source = findModelToUse('evaluate', from)
   const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))
@@ -29,17 +33,27 @@ export async function runEvaluate(from: string, file: string, command: Command, 
     throw new ConfigError(`evaluate: ${source} predicts no column of a table — expected a classifier or a regressor (use tutti predict)`)
   const profile = readProfile(source)
   const targetName = model.target ?? profile?.table?.target
-  const truth = await readTruth(file, { ...model, target: targetName }, flags, (text) => output.note(shownText(text)))
-  noteRowsRead(file, truth.targets.length, output)
-  if (typeof profile?.weight === 'string' && flags.weight === undefined)
-    output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
-  requireWritable(report)
-  const findings = await judgeFile(file, truth, { source, opened, flags, output })
-  const [{ rows }, { name: target }, { weight }] = [findings.scores, truth, flags]
-  const skippedRows = truth.targets.length - rows
+  const asked = model.inputs.kind === 'texts' ? {} : { network: { batchSize: 256 } }
+  using stop = context.interrupts()
+  const scored = await showJob(opened, asked, { command: 'evaluate', flags, output, stop }, async (job) => {
+    clock.enter('read')
+    const truth = await readTruth(job, file, { ...model, target: targetName }, flags, (text) => output.note(shownText(text)))
+    noteRowsRead(file, truth.sums.rows, output)
+    if (typeof profile?.weight === 'string' && flags.weight === undefined)
+      output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
+    requireWritable(report)
+    clock.enter('score')
+    return await scoreFile(job, truth)
+  })
+  await stop.close()
+  stop.signal.throwIfAborted()
+  clock.enter('importances')
+  const findings = await judgeFile(scored, asked, output)
+  const [{ rows }, { name: target, sums }, { weight }] = [findings.scores, scored.truth, flags]
+  const skippedRows = sums.rows - rows
   const weighted = weight === undefined ? '' : `, weighted by ${weight}`
   const skipped = skippedRows > 0 ? ` This leaves out ${counted(skippedRows, 'row')} without a target.` : ''
   const origin = `The model ${basename(from)} was scored on ${counted(rows, 'row')} of ${basename(file)}${weighted}.${skipped}`
   const frame = { title: `Predicting ${target} in ${basename(file)}`, target, origin, meanOf: 'these rows' }
-  reportEvaluation(findings, frame, { model: model.name, target, weight, skippedRows, report }, output)
+  reportEvaluation(findings, frame, { model: model.name, target, weight, skippedRows, report, stages: clock.times() }, output)
 }

@@ -1,8 +1,8 @@
-import type { TableFile } from '../../tables/table-file.ts'
+import type { TableFile } from '../../../data/tables/table-file.ts'
 import type { Background } from '../../../estimators/explain/rare-rows.ts'
 import type { ExplainOptions } from '../../../estimators/explain/explain.ts'
 import type { Output } from '../../terminal/output.ts'
-import type { AnswerFile } from '../predict/answer-file.ts'
+import type { AnswerFile } from '../../../data/tables/answer-file.ts'
 import type { ExplainFlags } from './explain.ts'
 import type { Opened } from '../../../estimators/predict/open-answerer.ts'
 

@@ -8,10 +8,10 @@ import type { Dataset } from '../../../data/dataset.ts'
 import type { Forecaster, ForecastRow } from '../../../estimators/forecast/forecaster.ts'
 import { usualLevel } from '../../../estimators/forecast/intervals.ts'
 import { hasNumberTimes } from '../../../estimators/forecast/new-rows.ts'
-import { commonType, typeOfField } from '../../tables/cell-types.ts'
-import { type Column, distinctColumns } from '../../tables/columns.ts'
-import { openTableFile } from '../../tables/table-file.ts'
-import { csvEncoder } from '../../tables/text-encoders.ts'
+import { commonType, typeOfField } from '../../../data/tables/cell-types.ts'
+import { type Column, distinctColumns } from '../../../data/tables/columns.ts'
+import { openTableFile } from '../../../data/tables/table-file.ts'
+import { csvText } from '../../../data/tables/text-encoders.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseTyped } from './refuse-typed.ts'
@@ -63,11 +63,11 @@ export async function printForecast(
   ])
   const result = { model: 'Forecaster', rows: rows.length, level, chart, ...printNotes(notes, model[answerer](), output) }
   if (flags.output === undefined)
-    return output.result({ ...result, predictions }, () => String(csvEncoder(columns, { exact, isPrinted: true }).add(rows)).trimEnd())
+    return output.result({ ...result, predictions }, () => csvText(columns, rows, { exact, isPrinted: true }).trimEnd())
   await using file = await openTableFile(flags.output, output, { exact })
   await file.write(columns, rows)
   await file.finish()
-  output.result({ ...result, file: resolve(file.path) }, () => `${file.path}: ${counted(rows.length, 'forecast')}`)
+  output.result({ ...result, file: resolve(flags.output) }, () => `${flags.output}: ${counted(rows.length, 'forecast')}`)
 }
 
 /** Scores the later rows of a file, and writes the page `report`. */

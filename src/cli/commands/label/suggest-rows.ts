@@ -15,11 +15,13 @@ import { isTable } from '../../../data/is-table.ts'
 import { chooseEstimator } from '../../../estimators/workflow/choose-estimator.ts'
 import { partFiles } from '../../../data/files/part-files.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
-import { cellBlocks } from '../../tables/cell-blocks.ts'
-import type { Column, Row } from '../../tables/columns.ts'
-import { copiedTable } from '../../tables/copied-table.ts'
-import { openTableFile, type TableFile } from '../../tables/table-file.ts'
+import { cellBlocks } from '../../../data/tables/cell-blocks.ts'
+import type { Column, Row } from '../../../data/tables/columns.ts'
+import { copiedCells, FoundColumns } from '../../../data/tables/copied-table.ts'
+import { openTableFile, type TableFile } from '../../../data/tables/table-file.ts'
 import { noteChange } from '../run/run-display.ts'
+import { cellAt } from '../../../data/tables/cells.ts'
+import { isTyped } from '../../../data/tables/table-format.ts'
 
 /** Some rows as they are in their file, by their number from 0. */
 interface FileRows {
@@ -74,7 +76,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
       noteChange(event, output)
     },
   })
-  const how = { ...settings, isWritten: file !== undefined, isTyped: file?.isTyped === true, signal: stop.signal }
+  const how = { ...settings, isWritten: file !== undefined, isTyped: file !== undefined && isTyped(file.form), signal: stop.signal }
   const original = await fileRows(flags.data, data, new Set(found.map(({ row }) => row)), how)
   const rows = found.map(({ row, ...rest }): Suggestion => ({ ...original?.rows.get(row)?.place, row: row + 1, ...rest }))
   const labelled = rowsThatAre('labelled', classNumbers(data)).length
@@ -133,18 +135,20 @@ async function fileRows(
   if (!((how.isWritten ? 'dates' : 'headerRow') in options) || id === 'numpy') return undefined
   const layout = present({ sheet: how.sheet, headerRow: how.headerRow, encoding: how.encoding, decimal: data.decimal })
   const read = () => cellBlocks(path, { ...layout, header: data.featureNames !== undefined, keepsEmpty: false })
-  const copied = await copiedTable([path], read, how)
+  const copied = (await new FoundColumns({ isTyped: how.isTyped }).read(read(), how.signal)).table()
   const hasLines = 'delimiter' in options && !partFiles(path)
   const rows = new Map<number, { place: object; cells: Row }>()
   let first = 0
   for await (const block of read()) {
-    for (const [at, fields] of block.rows.entries()) {
-      if (!wanted.has(first + at)) continue
-      const cells = copied.rowsOf({ ...block, rows: [fields] })[0]!
-      const line = block.lines?.[at]
+    const places = Array.from(wanted, (row) => row - first).filter((at) => at >= 0 && at < block.rows)
+    const table = places.length > 0 ? copiedCells(copied, block) : []
+    const lines = block.lines?.()
+    for (const at of places) {
+      const cells = table.map((column) => cellAt(column.cells, at))
+      const line = lines?.[at]
       rows.set(first + at, { cells, place: hasLines ? { line } : id === 'xlsx' ? { sheetRow: line } : {} })
     }
-    first += block.rows.length
+    first += block.rows
   }
-  return first === data.rows ? { columns: copied.columns, hasLines, rows } : undefined
+  return first === data.rows ? { columns: [...copied.values()], hasLines, rows } : undefined
 }

@@ -80,7 +80,7 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
 }
 
 /** @throws {ConfigError} if the user typed one of the flags `names`, which need the `expected` kind of model */
-export function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: string, expected: string, got = 'another model'): void {
+function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: string, expected: string, got = 'another model'): void {
   const name = names.find((each) => typed.includes(each))
   if (name === undefined) return
   const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'

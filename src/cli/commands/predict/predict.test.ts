@@ -75,7 +75,7 @@ describe('tutti predict', () => {
     const rows = Array.from({ length: 1000 }, (_, i) => `${i % 7},${3}`)
     const [path, target] = [await csv('many.csv', `${rows.join('\n')}\n`), join(home, 'out.csv')]
     const { stdout } = await tutti('predict', model, path, '-o', target, '--batch-size', '64', '--json')
-    expect(JSON.parse(stdout)).toEqual({ model: 'identity', rows: 1000, file: target })
+    expect(JSON.parse(stdout)).toEqual({ model: 'identity', rows: 1000, seconds: expect.any(Number), file: target })
     const lines = (await readFile(target, 'utf8')).trimEnd().split('\n')
     expect(lines[0]).toBe('class,probability')
     expect(lines).toHaveLength(1001)

@@ -2,7 +2,7 @@ import { Option } from 'commander'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
-import { tableEndings } from '../../tables/table-format.ts'
+import { tableEndings } from '../../../data/tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
@@ -10,6 +10,8 @@ import { addReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import type { ModelFlags } from './model-flags.ts'
+import { addOptions } from '../../options/run-options.ts'
+import { workerFlags } from './worker-flags.ts'
 
 /** The flags of `tutti predict`. */
 export interface PredictOptions extends Omit<FileReading, 'text' | 'batchSize'>, ModelFlags {
@@ -44,7 +46,13 @@ export const addPredict: AddCommand = (program, context) => {
         "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'; for a forecast, optional newer rows",
       ),
     )
-    .addOption(pathOption('output', '-o, --output <file>', `write the predictions to a table: ${tableEndings}`))
+    .addOption(
+      pathOption(
+        { kind: 'output', mayHaveParts: true },
+        '-o, --output <file>',
+        `write the predictions to a table: ${tableEndings}; scored/ or scored.csv/ is a folder of parts, also on S3`,
+      ),
+    )
     .option(
       '--keep <column>',
       'column to copy in front of the predictions, such as an id: name, or number from 0; may be repeated',
@@ -66,13 +74,14 @@ export const addPredict: AddCommand = (program, context) => {
       'side of the images of a pretrained model; smaller is faster (default: set by the model)',
       argument(parseCount),
     )
-  addReadingFlags(addForecastFlags(addTextFlags(command)))
-    .option('--json', 'print one JSON document')
+  addReadingFlags(addForecastFlags(addTextFlags(command))).option('--json', 'print one JSON document')
+  addOptions(command, workerFlags)
     .addHelpText(
       'after',
       '\nExamples:\n  tutti predict runs/my-run data/mnist/t10k-images-idx3-ubyte.gz --top 3\n' +
         '  tutti predict runs/my-run new-people.csv --keep id -o answers.csv\n' +
         '  tutti predict runs/my-run new-people.csv --keep-all -o answers.xlsx\n' +
+        "  tutti predict runs/my-run 'new/*.parquet' -o scored/ --fabric mpi --hosts a:8,b:8\n" +
         '  tutti predict iris.onnx measured.csv --target species -o classes.csv\n' +
         '  tutti predict hf:sentence-transformers/all-MiniLM-L6-v2 reviews.csv --text text -o vectors.csv\n' +
         '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',

@@ -1,27 +1,23 @@
 import { existsSync } from 'node:fs'
-import { basename, resolve } from 'node:path'
-import { setImmediate } from 'node:timers/promises'
+import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { DataError } from '../../../base/errors.ts'
-import { noteRowsRead } from '../../files/local-copies.ts'
-import { formatCount } from '../../../base/text/format.ts'
-import type { DataProgress } from '../../../data/read-context.ts'
-import { type Column, distinctColumns, type Row, textOf } from '../../tables/columns.ts'
-import { openTableFile, printedTable } from '../../tables/table-file.ts'
-import type { CommandContext } from '../../terminal/context.ts'
-import { shownLines } from '../../terminal/output.ts'
-import { createProgress } from '../../terminal/progress.ts'
-import { type Answer, answerCells, answerColumns, answersOf } from './answers.ts'
-import { needsExactText } from '../../../estimators/predict/column-needs.ts'
-import { idColumn, keptRows, nextRows } from '../../../estimators/predict/kept-columns.ts'
-import type { PredictOptions } from './predict.ts'
+import { formatCount, formatSeconds } from '../../../base/text/format.ts'
+import { fileInto } from '../../../data/tables/answer-file.ts'
+import { TableFile } from '../../../data/tables/table-file.ts'
 import { rowOptions } from '../../../estimators/predict/file-reading.ts'
-import { answerOptionsOf, openWithFlags, withFlags } from './model-flags.ts'
+import type { RowJob } from '../../../estimators/predict/jobs/row-job.ts'
+import { encodedAnswers, openSink, writeAnswers, type Writing } from '../../../estimators/predict/jobs/write-answers.ts'
+import { idColumn } from '../../../estimators/predict/kept-columns.ts'
 import type { Opened } from '../../../estimators/predict/open-answerer.ts'
-import { answerBlock, notesFor } from '../../../nn/inference/answerer.ts'
-import { answerFile } from '../../../estimators/predict/file-blocks.ts'
+import { noteRowsRead } from '../../files/local-copies.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import type { Output } from '../../terminal/output.ts'
+import { type Answer, answersOf } from './answers.ts'
+import { answerOptionsOf, openWithFlags, withFlags } from './model-flags.ts'
+import type { PredictOptions } from './predict.ts'
 import { printNotes } from './print-notes.ts'
-import { withTableFlags } from '../../options/table-flags.ts'
+import { showJob } from './show-job.ts'
+import { isAddress } from '../../../base/text/address.ts'
 
 /** Runs `tutti predict`. */
 export async function runPredict(
@@ -51,82 +47,55 @@ async function printAnswers(
   opened: Opened,
   files: readonly string[],
   options: PredictOptions,
-  { output, interrupts }: CommandContext,
+  { output, interrupts, startedMs = performance.now() }: CommandContext,
 ): Promise<void> {
-  const model = opened.answerer
-  const { kind } = model.inputs
+  const { answerer: model } = opened
+  const path = options.output
   using stop = interrupts()
   // Ctrl-C must leave no incomplete file.
-  if (options.output !== undefined) stop.listen()
-  await using sink = options.output === undefined ? undefined : await openTableFile(options.output, output, options)
-  const { keep, keepAll = false, input } = options
-  const target = sink ?? (output.json ? undefined : printedTable(output, options, keepAll))
-  const texts = model.inputs.kind === 'columns' ? model.inputs.like.columns.filter(needsExactText).map(({ name }) => name) : []
-  const how = { isTyped: sink?.isTyped === true, texts, signal: stop.signal }
-  const copies = kind !== 'images' && (keepAll || (keep && how.isTyped))
-  await using inputs = copies
-    ? await (await import('./input-columns.ts')).openInputColumns(files, kind === 'texts', options, how)
-    : undefined
-  const predictions: Answer[] = []
-  const notes = notesFor(model)
-  const asked = answerOptionsOf(opened, options, stop.signal)
-  const unit = kind === 'texts' || kind === 'images' ? 'rows' : 'bytes'
-  let columns: readonly Column[] | undefined
-  let rows = 0
-  let id: string | undefined
-  const isPrinted = options.output?.startsWith('/dev/') ?? true
+  if (path !== undefined) stop.listen()
+  const id = await likelyId(opened, files, options)
+  await using sink = path === undefined ? printedTable(output, options) : await openSink(path, files, output, options.exact)
+  const asked = answerOptionsOf(opened, options)
   // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
-  const isShown = output.stdout.isTTY === true && isPrinted
-  const harmless = (answer: Answer): Answer => (isShown && 'text' in answer ? { text: shownLines(answer.text) } : answer)
-  for (const file of input ? ['--input'] : files) {
-    let rowsBefore = 0
-    using progress = input ? undefined : createProgress(output, { title: 'predict', total: 0, unit })
-    const onProgress = ({ done, total }: DataProgress): void =>
-      progress?.update(done, unit === 'rows' ? '' : `${formatCount(rows)} rows`, total)
-    const context = { onProgress, signal: stop.signal, notes, onGuess: (line: string) => progress?.note(withTableFlags(line)) }
-    const blocks = input
-      ? [{ answers: await answerBlock(model, { rows: input.length, values: input }, asked, notes), kept: undefined }]
-      : answerFile(file, model, { ...options, ...asked, batchSize: asked.network?.batchSize }, context)
-    const kept = keep && !inputs ? keptRows(file, keep, rowOptions(options), {}) : undefined
-    for await (const { answers: made, kept: own } of blocks) {
-      const count = made.rows
-      const plain = answersOf(made, opened, options).map(harmless)
-      const inFront = own ?? (kept && (await nextRows(kept, count)))
-      const answers = inFront?.map((row, i) => ({ kept: row, ...plain[i]! })) ?? plain
-      const copied = await inputs?.take(count)
-      // After the first write, the unfinished output may look like a part of the input.
-      if (sink && rows === 0 && !keep && !keepAll && model.inputs.kind === 'columns')
-        id = await idColumn(file, model.inputs.like, rowOptions(options))
-      columns ??= answerColumns(answers[0]!, model, options, inputs?.columns)
-      if (target)
-        await target.write(
-          columns,
-          answers.map((answer, i) => answerCells(answer, copied?.[i])),
-        )
-      else for (const answer of copied ? withKept(answers, copied, inputs!.columns) : answers) predictions.push(answer)
-      // Signals arrive only between turns of the event loop.
-      if (sink) await setImmediate()
-      stop.signal.throwIfAborted()
-      rows += count
-      rowsBefore += count
-    }
-    progress?.close()
-    noteRowsRead(file, rowsBefore, output)
-  }
-  if (rows === 0)
-    throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
-  await inputs?.take(0)
-  await target?.finish()
-  const said = printNotes(notes, model, output)
-  if (sink !== undefined) {
-    if (id !== undefined) output.note(`--keep ${id} would put that column in front, to identify the rows`)
-    const result = { model: model.name, rows, file: resolve(options.output as string), ...said }
-    output.result(result, () => `${options.output}: ${formatCount(rows)} predictions`)
-  } else if (output.json) output.result({ model: model.name, rows, predictions, ...said }, () => '')
+  const isShown = output.stdout.isTTY === true && (path?.startsWith('/dev/') ?? true)
+  const how = { ...options, batchSize: asked.network?.batchSize, isShown }
+  let predictions: Answer[] | undefined
+  const { rows, rowsOf, notes } = await showJob(opened, asked, { command: 'predict', flags: options, output, stop }, async (job) => {
+    if (sink) await writeAnswers(job, files, how, sink)
+    else predictions = await listAnswers(job, files, how)
+    return job
+  })
+  for (const [file, count] of rowsOf) noteRowsRead(file, count, output)
+  if (path !== undefined) stop.listen('the output', 'finishing')
+  await sink?.finish()
+  const result = { model: model.name, rows, predictions, ...printNotes(notes, model, output) }
+  if (id !== undefined) output.note(`--keep ${id} would put that column in front, to identify the rows`)
+  if (path !== undefined) {
+    const seconds = (performance.now() - startedMs) / 1000
+    const file = isAddress(path) ? path : resolve(path)
+    output.result({ ...result, file, seconds }, () => `${path}: ${formatCount(rows)} predictions in ${formatSeconds(seconds)}`)
+  } else if (output.json) output.result(result, () => '')
 }
 
-/** In `--json`, kept cells are texts. */
-function withKept(answers: readonly Answer[], rows: readonly Row[], columns: readonly Column[]): Answer[] {
-  const names = distinctColumns(columns).map(({ name }) => name)
-  return answers.map((answer, i) => ({ ...answer, kept: Object.fromEntries(names.map((name, at) => [name, textOf(rows[i]![at])])) }))
+/** A column that would identify the rows of an output file. If the input cannot be read, the reader of its rows says why. */
+async function likelyId({ answerer: { inputs } }: Opened, files: readonly string[], options: PredictOptions): Promise<string | undefined> {
+  if (options.output === undefined || options.keep || options.keepAll || inputs.kind !== 'columns') return undefined
+  return idColumn(files[0]!, inputs.like, rowOptions(options)).catch(() => undefined)
+}
+
+/** Prints the predictions as CSV, unless they belong into the document of `--json`. */
+function printedTable(output: Output, { exact, keepAll = false }: PredictOptions): TableFile | undefined {
+  const file = fileInto((lines) => lines.length > 0 && output.print(lines.toString().slice(0, -1)))
+  return output.json ? undefined : new TableFile(file, { format: 'csv', exact, isPrinted: true, hasHeader: keepAll }, output)
+}
+
+async function listAnswers(job: RowJob, files: readonly string[], how: Writing): Promise<Answer[]> {
+  const lists: Answer[][] = []
+  for await (const { columns, numKept, pieces } of encodedAnswers(job, files, { ...how, keepsDigits: true }))
+    for (const block of pieces.flatMap(({ blocks }) => blocks!)) {
+      const table = block.map((cells, at) => ({ column: columns[at]!, cells }))
+      lists.push(answersOf(table.slice(numKept), table.slice(0, numKept)))
+    }
+  return lists.flat()
 }

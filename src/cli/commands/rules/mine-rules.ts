@@ -19,7 +19,7 @@ import { formatCount, formatPercent, formatRatio } from '../../../base/text/form
 import { reworded } from '../../terminal/failure.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { openTableFile } from '../../tables/table-file.ts'
+import { openTableFile } from '../../../data/tables/table-file.ts'
 import { noteChange } from '../run/run-display.ts'
 
 /** The parsed flags of `tutti rules`. */

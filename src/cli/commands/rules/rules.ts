@@ -1,7 +1,7 @@
 import { pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
-import { tableEndings } from '../../tables/table-format.ts'
+import { tableEndings } from '../../../data/tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { ofRun } from '../fit/fit-flags.ts'

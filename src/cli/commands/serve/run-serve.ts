@@ -13,6 +13,7 @@ import { type Answerer, notesFor } from '../../../nn/inference/answerer.ts'
 import { answerList } from '../../../estimators/predict/answer-list.ts'
 import { answersOf } from '../predict/answers.ts'
 import { requestForm } from './request-form.ts'
+import { answerTable } from '../../../estimators/predict/answer-table.ts'
 
 /** Runs `tutti serve` until an interrupt. */
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
@@ -57,7 +58,9 @@ function answering(opened: Opened, flags: ServeFlags): AnswerRows {
     await answerList(model, rows, { options, notes }, (answers) => {
       if (rows.length * (answers.classes ? flags.top : answers.values.length / answers.rows) > mostAnswers)
         throw new ConfigError(`serve: the answer is too large — expected at most ${mostAnswers} values (send fewer rows)`)
-      for (const each of answers.forecasts ?? answersOf(answers, opened, flags)) predictions.push(each)
+      for (const each of answers.forecasts ??
+        answersOf(answerTable(answers, opened, { top: flags.top, probabilityOf: flags.probabilityOf, keepsDigits: true })))
+        predictions.push(each)
     })
     return { predictions, notes: notes.lines() }
   }

@@ -5,7 +5,7 @@
 import { Zip, ZipDeflate } from 'fflate'
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { type Column, type Encoder, isNumeric, millisOf, type Row, textOf } from './columns.ts'
+import { type Column, isNumeric, millisOf, type Row, textOf } from './columns.ts'
 
 /** Excel's limits for a sheet and for a cell. */
 const [sheetRows, mostColumns, mostLetters] = [2 ** 20, 2 ** 14, 32_767]
@@ -29,7 +29,7 @@ const styles = `<styleSheet ${main}><fonts><font><sz val="11"/><name val="Calibr
 <cellStyles><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>`
 
 /** Writes a workbook row by row. Rows and texts beyond Excel's limits go to further sheets. @throws {ConfigError} for too many columns */
-export function xlsxEncoder(columns: readonly Column[], mostRows = sheetRows): Encoder {
+export function xlsxEncoder(columns: readonly Column[], mostRows = sheetRows) {
   if (columns.length > mostColumns)
     throw new ConfigError(faultText('Excel: too many columns', `at most ${mostColumns}`, columns.length, 'write .parquet or .csv'))
   const pieces: Uint8Array[] = []
@@ -80,14 +80,14 @@ export function xlsxEncoder(columns: readonly Column[], mostRows = sheetRows): E
 
   startSheet(names)
   return {
-    add(block) {
+    add(block: readonly Row[]): Uint8Array {
       for (const row of block) {
         if (rows === mostRows || bytes > sheetBytes) startSheet(names)
         addRow(row, columns)
       }
       return Buffer.concat(pieces.splice(0))
     },
-    end(note) {
+    end(note: (text: string) => void): Uint8Array {
       if (sheets > 1)
         note(`the rows do not fit on one Excel sheet, so they are on ${sheets} sheets (for one table, write .parquet or .csv)`)
       if (longTexts.length > 0) {

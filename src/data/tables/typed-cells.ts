@@ -1,25 +1,31 @@
 /** Reads the cells of Parquet and Arrow files, with all digits of their integers, decimals and timestamps. */
 import { type DataType, Type } from '@uwdata/flechette'
-import { parquetMetadataAsync, parquetReadObjects, parquetSchema, type SchemaElement, type SchemaTree } from 'hyparquet'
-import { daysIn, textOfDays, type TimeUnit } from '../../data/dates/day-count.ts'
-import { openFileBytes } from '../../data/files/file-bytes.ts'
-import { dayUnit, valueType } from '../../data/readers/arrow-columns.ts'
-import { openArrow } from '../../data/readers/arrow.ts'
-import { checkedPages } from '../../data/readers/parquet-pages.ts'
-import { durationsIn, integerOfBytes, timeUnit } from '../../data/readers/parquet-table.ts'
-import { unreadable } from '../../data/readers/parquet.ts'
+import { parquetMetadataAsync, parquetRead, parquetSchema, type SchemaElement, type SchemaTree } from 'hyparquet'
+import { daysIn, textOfDays, type TimeUnit } from '../dates/day-count.ts'
+import { openFileBytes } from '../files/file-bytes.ts'
+import { dayUnit, valueType } from '../readers/arrow-columns.ts'
+import { openArrow } from '../readers/arrow.ts'
+import { checkedPages } from '../readers/parquet-pages.ts'
+import { durationsIn, integerOfBytes, ParquetTable, timeUnit } from '../readers/parquet-table.ts'
+import { unreadable } from '../readers/parquet.ts'
 import type { CellBlock } from './cell-blocks.ts'
 import type { Column } from './columns.ts'
+import { type Cells, mapCells } from './cells.ts'
+import type { FilePiece } from '../readers/splits/file-split.ts'
+import { cutRange } from '../disk/lazy-tensor.ts'
 
 /** The type of a column, and the conversion of its decoded values to cells. */
 type Decoded = Omit<Column, 'name'> & { readonly convert?: (value: never) => unknown }
 
-const blockRows = 2 ** 17
+const blockRows = 2 ** 18
 
-function blockOf(names: readonly string[], columns: readonly Decoded[], length: number, valueAt: (row: number, at: number) => unknown) {
-  const cellOf = (value: unknown, { convert }: Decoded): unknown => (convert && value !== null ? convert(value as never) : value)
-  const rows = Array.from({ length }, (_, row) => columns.map((column, at) => cellOf(valueAt(row, at) ?? null, column)))
-  return { names, rows, typeAt: (at: number) => columns[at]! }
+function blockOf(names: readonly string[], columns: readonly Decoded[], rows: number, valuesAt: (at: number) => unknown[]): CellBlock {
+  function cellsAt(at: number): Cells {
+    const { convert } = columns[at]
+    const cells = { values: valuesAt(at) }
+    return convert ? mapCells(cells, (value) => (value === null || value === undefined ? null : convert(value as never))) : cells
+  }
+  return { names, rows, cellsAt, typeAt: (at) => ({ type: columns[at].type, schema: columns[at].schema }) }
 }
 
 /** Databases write "never" as a count that no date can show, so such a count stays as it is. */
@@ -78,30 +84,43 @@ function parquetColumn(tree: SchemaTree, unit: TimeUnit | undefined): Decoded {
   return { type: plain, schema: elementsOf(tree).every(isCopied) ? elementsOf(tree) : undefined }
 }
 
-/** The first block has no rows, so that a caller who needs only the columns decodes nothing. */
-export async function* parquetCells(path: string): AsyncGenerator<CellBlock> {
+/** The first block has no rows, so that a file without rows shows its columns. @param needed - The columns to decode (default: all) */
+export async function* parquetCells(path: string, needed?: readonly string[], piece?: FilePiece): AsyncGenerator<CellBlock> {
   const file = await openFileBytes(path)
   try {
-    const metadata = await parquetMetadataAsync(file, { geoparquet: false })
+    const metadata = await parquetMetadataAsync(file, { geoparquet: false, initialFetchSize: 2 ** 13 })
     const [schema, durations] = [parquetSchema(metadata), await durationsIn(metadata)]
     const names = schema.children.map(({ element }) => element.name)
     const columns = schema.children.map((tree) => parquetColumn(tree, timeUnit(tree.element) ?? durations.get(tree.element.name)))
-    yield blockOf(names, columns, 0, () => null)
-    let rowStart = 0
+    yield blockOf(names, columns, 0, () => [])
+    const range = piece ? (await ParquetTable.open(file)).rowsOf(piece) : { start: 0, end: Number.POSITIVE_INFINITY }
+    const reading = { metadata, parsers, utf8: false, columns: names.filter((name) => needed?.includes(name) !== false) }
+    let first = 0
     for (const group of metadata.row_groups) {
       const chunks = group.columns.map(({ meta_data: chunk }) => chunk!)
-      for (const end = rowStart + Number(group.num_rows); rowStart < end; ) {
-        const range = { rowStart, rowEnd: Math.min(end, rowStart + blockRows), columns: names }
-        const records = await parquetReadObjects({ ...checkedPages(file, chunks, schema), ...range, metadata, parsers, utf8: false })
-        yield blockOf(names, columns, records.length, (row, at) => records[row]![names[at]!])
-        rowStart = range.rowEnd
+      const own = { start: Math.max(first, range.start), end: Math.min(first + Number(group.num_rows), range.end) }
+      for (const { start, end } of cutRange(own, blockRows)) {
+        const values = await decodedColumns({ ...checkedPages(file, chunks, schema), ...reading }, start, end)
+        yield blockOf(names, columns, end - start, (at) => values.get(names[at])!)
       }
+      first += Number(group.num_rows)
     }
   } catch (error) {
     throw unreadable(path, error)
   } finally {
     await file.close()
   }
+}
+
+async function decodedColumns(options: Parameters<typeof parquetRead>[0], start: number, end: number): Promise<Map<string, unknown[]>> {
+  const all = new Map(options.columns!.map((name) => [name, new Array<unknown>(end - start)]))
+  // Whole pages are decoded, so they may have rows outside the range.
+  const onChunk: typeof options.onChunk = ({ columnName, columnData, rowStart, rowEnd }) => {
+    const values = all.get(columnName)!
+    for (let row = Math.max(start, rowStart); row < Math.min(end, rowEnd); row++) values[row - start] = columnData[row - rowStart]
+  }
+  if (all.size > 0) await parquetRead({ ...options, rowStart: start, rowEnd: end, onChunk })
+  return all
 }
 
 function arrowColumn(type: DataType): Decoded {
@@ -123,6 +142,8 @@ function arrowColumn(type: DataType): Decoded {
 export async function* arrowCells(path: string): AsyncGenerator<CellBlock> {
   const { table, rows } = await openArrow(path, {}, {})
   const columns = table.children.map(({ type }) => arrowColumn(valueType(type)))
-  for (let start = 0; start < rows; start += blockRows)
-    yield blockOf(table.names as string[], columns, Math.min(blockRows, rows - start), (row, at) => table.children[at]!.at(start + row))
+  for (const { start, end } of cutRange({ start: 0, end: rows }, blockRows)) {
+    const valuesAt = (at: number): unknown[] => Array.from({ length: end - start }, (_, row) => table.children[at].at(start + row))
+    yield blockOf(table.names as string[], columns, end - start, valuesAt)
+  }
 }

@@ -4,18 +4,19 @@ import { join } from 'node:path'
 import { inflateRawSync } from 'node:zlib'
 import { parquetWriteFile } from 'hyparquet-writer'
 import { afterAll, expect, it } from 'vitest'
-import { tutti } from '../../../tests/cli/run-command.ts'
-import { readSheet } from '../../data/readers/xlsx.ts'
-import * as nn from '../../nn/index.ts'
-import { TrainedModel } from '../../nn/inference/trained-model.ts'
-import { OneHotEncoder } from '../../data/preprocessing/one-hot-encoder.ts'
-import { fromRecords } from '../../data/convert/from-records.ts'
-import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
-import { cellBlocks } from './cell-blocks.ts'
-import type { Row } from './columns.ts'
-import { xlsxEncoder } from './xlsx-encoder.ts'
-import { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
-import { matchedTable } from '../../data/preprocessing/column-block.ts'
+import { tutti } from '../../../../tests/cli/run-command.ts'
+import { readSheet } from '../../../data/readers/xlsx.ts'
+import * as nn from '../../../nn/index.ts'
+import { TrainedModel } from '../../../nn/inference/trained-model.ts'
+import { OneHotEncoder } from '../../../data/preprocessing/one-hot-encoder.ts'
+import { fromRecords } from '../../../data/convert/from-records.ts'
+import { UnseenWords } from '../../../data/preprocessing/unseen-words.ts'
+import { cellBlocks } from '../../../data/tables/cell-blocks.ts'
+import type { Row } from '../../../data/tables/columns.ts'
+import { xlsxEncoder } from '../../../data/tables/xlsx-encoder.ts'
+import { ColumnTransformer } from '../../../data/preprocessing/column-transformer.ts'
+import { matchedTable } from '../../../data/preprocessing/column-block.ts'
+import { rowsOfCells } from '../../../data/tables/cells.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-tables-'))
 afterAll(() => rmSync(home, { recursive: true }))
@@ -103,7 +104,8 @@ it('keeps all digits of Parquet columns', async () => {
     columnData: columns.map(({ name }) => ({ name, data: [100_000_000_000_000_001n] })),
   })
   const rows: Row[] = []
-  for await (const block of cellBlocks(await keepAll('copy.parquet', at('exact.parquet')), {})) rows.push(...block.rows)
+  for await (const block of cellBlocks(await keepAll('copy.parquet', at('exact.parquet')), {}))
+    rows.push(...rowsOfCells(block.names.map((_, column) => block.cellsAt(column))))
   expect(rows).toEqual([[100_000_000_000_000_001n, '1000000000000000.01', '1973-03-03T09:46:40.000000001Z', 1e17]])
 })
 

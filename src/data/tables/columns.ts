@@ -17,12 +17,6 @@ export interface Column {
 /** One cell for each column. A missing value is null or undefined. */
 export type Row = readonly unknown[]
 
-/** Converts the rows of a table to consecutive pieces of a file. */
-export interface Encoder {
-  add(rows: readonly Row[]): string | Uint8Array
-  end(note: (text: string) => void): string | Uint8Array
-}
-
 export const isNumeric = (type: Column['type']): boolean => type === 'number' || type === 'integer'
 
 /** Bytes that are not text become Base64, and lists and objects become JSON. */

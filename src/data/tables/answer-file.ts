@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { Replacement, writeError } from '../../../base/files/replace-file.ts'
+import { Replacement, writeError } from '../../base/files/replace-file.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
@@ -21,11 +21,18 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
   let file: Replacement | undefined
   const opened = (): Replacement => (file ??= new Replacement(target))
   return {
-    write: async (content) => opened().write(Buffer.from(content)),
+    write: async (content) => opened().write(typeof content === 'string' ? Buffer.from(content) : content),
     finish: async () => opened().finish(),
     [Symbol.asyncDispose]: async () => file?.[Symbol.dispose](),
   }
 }
+
+/** Passes the content to a function instead of a file. */
+export const fileInto = (take: (content: Buffer) => unknown): AnswerFile => ({
+  write: async (content) => void (await take(Buffer.from(content))),
+  finish: () => Promise.resolve(),
+  [Symbol.asyncDispose]: () => Promise.resolve(),
+})
 
 async function openDevice(path: string): Promise<AnswerFile> {
   const fail = (cause: unknown): never => {

@@ -1,0 +1,97 @@
+import { throwIfAborted } from '../../base/abort.ts'
+import { ConfigError } from '../../base/errors.ts'
+import { isSameFile } from '../../base/files/local-path.ts'
+import { requireWritable } from '../../base/files/replace-file.ts'
+import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { present } from '../../base/present.ts'
+import { warn } from '../../base/warn.ts'
+import { partFiles } from '../../data/files/part-files.ts'
+import { remoteKind } from '../../data/remote/remote-source.ts'
+import { findModelToUse, isPretrained } from '../../engine/records/find-model.ts'
+import { loadPretrained } from '../../nn/inference/load-pretrained.ts'
+import { spreadOptions } from '../../run/options/known-options.ts'
+import { workerOptionNames, type WorkerOptions } from './jobs/worker-options.ts'
+import { type Opened, openAnswerer, openNetwork } from './open-answerer.ts'
+
+interface PredictFileOptions extends WorkerOptions {
+  /** The columns to copy in front of the predictions. */
+  readonly keep?: readonly string[] | 'all'
+  /** The class whose probability each row also gets. */
+  readonly probabilityOf?: string
+  /** For a model that reads texts: their column. */
+  readonly text?: string
+  /** Receives each note about the rows (default: a warning). */
+  readonly onNote?: (text: string) => unknown
+  readonly signal?: AbortSignal
+}
+
+const isColumnList = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(kinds.text.fits)
+
+const known = {
+  ...Object.fromEntries(workerOptionNames.map((name) => [name, spreadOptions[name]])),
+  keep: { expected: "'all' or a list of column names", fits: (value: unknown) => value === 'all' || isColumnList(value) },
+  probabilityOf: kinds.text,
+  text: kinds.text,
+  onNote: kinds.callback,
+  signal: kinds.signal,
+}
+
+/**
+ * Predicts all rows of a file with a saved model, and writes them as `tutti predict` does. A large input uses all cores by default.
+ * @param model - A run folder, an ONNX or safetensors file, or a pretrained model
+ * @param input - A file, a folder of parts, a pattern or an address
+ * @param output - A file, or a folder of parts if it ends with a slash
+ * @throws {DataError} for a bad row; an earlier output then stays unchanged
+ * @example
+ * ```ts
+ * const { rows } = await predictFile('runs/late', 'new/*.parquet', 'scored.parquet', { keep: ['id'] })
+ * ```
+ */
+export async function predictFile(
+  model: string,
+  input: string,
+  output: string,
+  options: PredictFileOptions = {},
+): Promise<{ readonly rows: number }> {
+  for (const [name, path] of Object.entries({ model, input, output })) requireKind('predictFile', name, kinds.text, path)
+  requireOptions('predictFile', options, known)
+  const { keep, probabilityOf, text, onNote = warn, signal, ...spread } = options
+  throwIfAborted(signal)
+  const [{ RowJob }, { openSink, writeAnswers }] = await Promise.all([import('./jobs/row-job.ts'), import('./jobs/write-answers.ts')])
+  await using opened = isPretrained(model)
+    ? await openNetwork(await loadPretrained(model, present({ signal })), {})
+    : await openAnswerer('predictFile', findModelToUse('predictFile', model))
+  requireFit(opened, options)
+  using copy = remoteKind(input) && (await copyOf(input, signal))
+  const path = copy?.path ?? input
+  requireFreeOutput(output, [opened.file ?? model, ...(partFiles(path) ?? [path])])
+  const notes: string[] = []
+  const note = (line: string): void => void notes.push(line)
+  // The batches have the size of the command, so that the last digits agree.
+  const network = opened.kind === 'network' && opened.model.origin ? {} : { batchSize: 256 }
+  await using sink = await openSink(output, [path], { note })
+  await using job = new RowJob(opened, { spread: present(spread), asked: { network }, signal, onGuess: note })
+  await writeAnswers(job, [path], { ...network, probabilityOf, text, ...(keep === 'all' ? { keepAll: true } : { keep }) }, sink)
+  await sink.finish()
+  for (const line of [...notes, ...job.notes.lines()]) await onNote(line)
+  return { rows: job.rows }
+}
+
+async function copyOf(address: string, signal: AbortSignal | undefined) {
+  if (remoteKind(address) === 'postgres')
+    throw new ConfigError('predictFile: the input is a database — expected a file (use tutti predict --query)')
+  return (await import('../../data/remote/local-copy.ts')).localCopy(address, present({ signal }))
+}
+
+function requireFit({ answerer: { name, inputs } }: Opened, { text, keep }: PredictFileOptions): void {
+  if (inputs.kind === 'series')
+    throw new ConfigError('predictFile: the rows of a forecast depend on each other — expected a model of single rows (use predictRows)')
+  const unused = text !== undefined && inputs.kind !== 'texts' ? 'text' : keep && inputs.kind === 'images' && 'keep'
+  if (unused) throw new ConfigError(`predictFile: ${unused} does not apply to ${name}, which reads ${inputs.kind} (leave it out)`)
+}
+
+function requireFreeOutput(output: string, inputs: readonly string[]): void {
+  if (!output.endsWith('/')) requireWritable(output)
+  if (inputs.some((file) => isSameFile(file, output)))
+    throw new ConfigError(`predictFile: ${output} is a file that is read — expected another one for the output, got the same`)
+}
