@@ -37,6 +37,7 @@ import { remembered } from '../data/preprocessing/remembered.ts'
 import { estimatorRows } from './estimator-answers.ts'
 import { onSummarised, type TimedOptions } from '../run/options/time-stages.ts'
 import { shareOutPasses } from '../run/prepare/use-workers.ts'
+import { DateDifference, DateParts, MissingIndicator } from '../data/preprocessing/derived-columns.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -282,7 +283,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 }
 
-registerModels(Pipeline, LegacyEmbedder, MemberColumns, ...knownModels)
+registerModels(Pipeline, LegacyEmbedder, MemberColumns, DateParts, DateDifference, MissingIndicator, ...knownModels)
 
 const listOfSteps: Kind = {
   expected: "a list such as ['auto', new LinearRegression()], the last one an estimator",

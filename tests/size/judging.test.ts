@@ -70,6 +70,18 @@ it('searches with groups and weights, and records the stages', async () => {
   expect(readFileSync(join(folder, 'out/report.html'), 'utf8')).toContain('Time of each stage')
 })
 
+it('predicts no held-out row on the driver', async () => {
+  asLarge()
+  using predict = vi.spyOn(Ridge.prototype, 'predict')
+  const { testScores } = await autofit(await data.readFile(file, { target: 'price', workers: 2 }), {
+    estimator: 'ridge',
+    workers: 2,
+    refit: false,
+  })
+  expect(testScores!['r2']).toBeGreaterThan(0.9)
+  expect(predict).not.toHaveBeenCalled()
+})
+
 it('gives the same scores in the library, also for a class that the workers lack', async () => {
   class Shifted extends Ridge {
     override predict(x: Parameters<Ridge['predict']>[0]) {

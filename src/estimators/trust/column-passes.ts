@@ -1,11 +1,9 @@
 /** The facts about columns for which the warnings need all rows, because a sample would miss single values. */
 import type { Dataset } from '../../data/dataset.ts'
-import { tensorBlocks, copiedRows } from '../../data/disk/blocks.ts'
-import { cutRange, lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { copiedRows } from '../../data/disk/blocks.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
-import { widthOf } from '../../data/sparse.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
-import { sumOf } from '../../base/sums.ts'
 
 export type Range = readonly [low: number, high: number]
 
@@ -18,51 +16,6 @@ function* columnBlocks(rows: Dataset, places: readonly Place[]): Generator<{ rea
   for (const range of cutRange({ start: 0, end: rows.rows }, table.blockRows ?? rows.rows))
     for (const [at, place] of places.entries())
       yield { at, values: place === 'target' ? copiedRows(rows.target!, range).values : table.read(place, range.start, range.end) }
-}
-
-const noLimits = (width: number): [least: Float64Array, most: Float64Array] => [
-  new Float64Array(width).fill(Number.POSITIVE_INFINITY),
-  new Float64Array(width).fill(Number.NEGATIVE_INFINITY),
-]
-
-export const findRanges: SplitTask<undefined, Float64Array[]> = {
-  module: import.meta.url,
-  name: 'findRanges',
-  start:
-    () =>
-    ({ rows }) => {
-      const limits = noLimits(widthOf(rows))
-      for (const { block } of tensorBlocks(rows.features)) widenRanges(block.values, ...limits)
-      return limits
-    },
-}
-
-/** Visits 128 rows at a time, column by column, so that the limits stay in registers. */
-function widenRanges(values: ArrayLike<number>, least: Float64Array, most: Float64Array): void {
-  for (let first = 0, width = least.length; first < values.length; first += 128 * width)
-    for (let column = 0, end = Math.min(values.length, first + 128 * width); column < width; column++)
-      for (let at = first + column, low = least[column], high = most[column]; at < end; at += width) {
-        const value = values[at]
-        if (value < low && Number.isFinite(value)) least[column] = low = value
-        if (value > high && Number.isFinite(value)) most[column] = high = value
-      }
-}
-
-const knownLimits = new WeakMap<object, Float64Array[]>()
-
-/** The smallest and the largest finite value of each column. */
-export function rangesOf(data: Dataset): Range[] {
-  const lazy = lazyOf(data.features)
-  const [least, most] = (lazy && knownLimits.get(lazy)) ?? limitsOf(data)
-  if (lazy) knownLimits.set(lazy, [least, most])
-  const { scale, shift } = data.normalize
-  return Array.from(least, (value, at) => [value * scale + shift, most[at] * scale + shift])
-}
-
-function limitsOf(data: Dataset): Float64Array[] {
-  const limits = noLimits(widthOf(data))
-  for (const own of overSplits(data, findRanges, undefined)) for (const values of own) widenRanges(values, ...limits)
-  return limits
 }
 
 /** Positive for a value outside the range. */
@@ -134,28 +87,4 @@ export function countValues(data: Dataset, place: number): Map<number, number> {
   const counts = new Map<number, number>()
   for (const own of overSplits(data, findCounts, place)) for (const [value, rows] of own) counts.set(value, (counts.get(value) ?? 0) + rows)
   return counts
-}
-
-export const findRises: SplitTask<number, { rises: number; count: number }> = {
-  module: import.meta.url,
-  name: 'findRises',
-  start:
-    (place) =>
-    ({ rows }) => {
-      let [rises, count, last] = [0, 0, Number.NaN]
-      for (const { values } of columnBlocks(rows, [place]))
-        for (let row = 0; row < values.length; row++) {
-          if (Number.isNaN(values[row])) continue
-          if (values[row] > last) rises++
-          last = values[row]
-          count++
-        }
-      return { rises, count }
-    },
-}
-
-/** The fraction of the values of a column that exceed the one before them in their split. */
-export function risingShare(data: Dataset, place: number): number {
-  const found = [...overSplits(data, findRises, place)]
-  return sumOf(found.map(({ rises }) => rises)) / sumOf(found.map(({ count }) => count))
 }

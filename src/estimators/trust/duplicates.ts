@@ -52,24 +52,35 @@ export interface Copies {
 interface Wanted {
   readonly columns: readonly number[]
   readonly hashes: Int32Array
-  /** The hashes of {@link headOf} the columns. */
+  /** Their results of {@link headHashes}. */
   readonly heads: Int32Array
 }
 
 /** Most rows differ from all wanted ones in their first columns already, so their other columns need no hash. */
-const headOf = (columns: readonly number[]): readonly number[] => columns.slice(0, 4)
+function headHashes({ features, rows }: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array {
+  const [{ values }, width] = [features, features.shape[1]]
+  const heads = new Int32Array(rows)
+  for (const [at, column] of columns.slice(0, 4).entries()) {
+    const order = orders?.[at]
+    for (let row = 0; row < rows; row++)
+      heads[row] = Math.imul(heads[row] ^ (1021 * values[(order ? order[row] : row) * width + column]), 0x9e3779b1)
+  }
+  return heads
+}
 
 /** Marks the wanted hashes that occur in a split, with one bit for each. */
 export const findCopies: SplitTask<Wanted, Uint8Array> = {
   module: import.meta.url,
   name: 'findCopies',
   start({ columns, hashes: wanted, heads }) {
-    const [head, mayMatch] = [headOf(columns), new Uint8Array(2 ** 18)]
+    const mayMatch = new Uint8Array(2 ** 18)
     for (const hash of heads) mayMatch[hash >>> 14] = 1
     return ({ rows }) => {
       const unseen = new Set(wanted)
-      for (const { block } of datasetBlocks(rows))
-        for (let row = 0; row < block.rows; row++) if (mayMatch[hashOf(block, row, head) >>> 14]) unseen.delete(hashOf(block, row, columns))
+      for (const { block } of datasetBlocks(rows)) {
+        const own = headHashes(block, columns)
+        for (let row = 0; row < own.length; row++) if (mayMatch[own[row] >>> 14]) unseen.delete(hashOf(block, row, columns))
+      }
       const bits = new Uint8Array(Math.ceil(wanted.length / 8))
       for (let at = 0; at < wanted.length; at++) if (!unseen.has(wanted[at])) bits[at >> 3] |= 1 << (at & 7)
       return bits
@@ -81,8 +92,8 @@ export const findCopies: SplitTask<Wanted, Uint8Array> = {
 export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
   const some = evenSample(rowsAtHand(test), sampledRows)
   const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
-  const realAndShuffled = (places: readonly number[]) => Int32Array.of(...hashes(some, places), ...hashes(some, places, orders))
-  const wanted = { columns, hashes: realAndShuffled(columns), heads: realAndShuffled(headOf(columns)) }
+  const realAndShuffled = (hash: typeof hashes) => Int32Array.of(...hash(some, columns), ...hash(some, columns, orders))
+  const wanted = { columns, hashes: realAndShuffled(hashes), heads: realAndShuffled(headHashes) }
   const compared = Math.min(train.rows, Math.ceil(mostValues / widthOf(train)))
   // With `missingValues`, the selection would need a pass to count them.
   const first = compared < train.rows ? take(changeDataset(train, { missingValues: undefined }), compared) : train

@@ -6,12 +6,11 @@ import { widthOf } from '../../data/sparse.ts'
 import { type ColumnInfo, tableOf } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { type SampledColumn, sampleColumns } from './sample.ts'
+import { type SampledColumn, sampleColumns, rangesOf } from './sample.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
 import { isDated } from '../../data/preprocessing/cell-formats.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
-import { rangesOf } from './column-passes.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories. */
 export interface ColumnProfile extends ColumnInfo {

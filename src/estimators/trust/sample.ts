@@ -8,6 +8,8 @@ import { word } from '../../base/rng.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import type { Split } from '../../data/splits/over-splits.ts'
 import { lazyWeightsOf } from '../../data/rows/lazy-weights.ts'
+import { type Survey, survey } from './survey.ts'
+import { workersOfRows } from '../../data/splits/holders.ts'
 
 const sampleStream = 42
 
@@ -35,9 +37,12 @@ export const evenValues = (values: ArrayLike<number>, most: number): Float64Arra
 /** Copies the rows of {@link evenRows} into memory, in their order. */
 export function evenSample(data: Dataset, most: number): Dataset {
   const rows = evenRows(data.rows, most)
-  const target = data.target && takeOf(data.target, rows)
-  return changeDataset(data, { features: takeOf(data.features, rows), target, source: undefined, test: undefined })
+  if (workersOfRows(data)) return withRows(data, survey(data, rows))
+  return withRows(data, { features: takeOf(data.features, rows), target: data.target && takeOf(data.target, rows) })
 }
+
+const withRows = (data: Dataset, { features, target }: Omit<Survey, 'limits'>): Dataset =>
+  changeDataset(data, { features, target, source: undefined, test: undefined })
 
 /** A feature column with the values of a sample of the rows. */
 export interface SampledColumn extends Column {
@@ -56,16 +61,25 @@ export const checkedRows = (width: number): number => Math.max(fewestRows, Math.
 
 /** The driver receives this share of the rows of a large table, but at least `rows`, and at most {@link checkedRows}. */
 const received = { share: 1e-3, rows: 2000 } as const
-const samples = new WeakMap<Dataset['features'], { readonly of: Dataset['target']; readonly sample: Dataset }>()
+const surveys = new WeakMap<Dataset['features'], Survey & { readonly of: Dataset['target'] }>()
+
+function sharedSurvey(data: Dataset): Survey {
+  const known = surveys.get(data.features)
+  if (known && known.of === data.target) return known
+  const most = Math.min(checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
+  const found = { ...survey(data, evenRows(data.rows, most)), of: data.target }
+  surveys.set(data.features, found)
+  return found
+}
 
 /** The rows that the driver may look at: a table in memory itself, or one sample of a large table, which all callers share. */
-export function rowsAtHand(data: Dataset): Dataset {
-  if (!lazyOf(data.features)) return data
-  const most = Math.min(checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
-  const known = samples.get(data.features)
-  const sample = known && known.of === data.target ? known.sample : evenSample(data, most)
-  samples.set(data.features, { of: data.target, sample })
-  return changeDataset(data, { features: sample.features, target: sample.target, source: undefined, test: undefined })
+export const rowsAtHand = (data: Dataset): Dataset => (lazyOf(data.features) ? withRows(data, sharedSurvey(data)) : data)
+
+/** The smallest and the largest finite value of each column of dense rows. All rows are read, because a sample would miss the extremes. */
+export function rangesOf(data: Dataset): (readonly [low: number, high: number])[] {
+  const [least, most] = (lazyOf(data.features) ? sharedSurvey(data) : survey(data, new Int32Array(0))).limits
+  const { scale, shift } = data.normalize
+  return Array.from(least, (value, at) => [value * scale + shift, most[at] * scale + shift])
 }
 
 /** Whether the columns of a dataset can be checked. Images, token ids, sparse rows and very wide tables cannot. */

@@ -26,7 +26,7 @@ import { costsOf } from '../automl/search-budget.ts'
 import { stdOf } from '../automl/search-setup.ts'
 import { withTargetInMemory } from '../matrix.ts'
 import { modelFrom } from '../recipe.ts'
-import { evenRows, evenWeights } from '../trust/sample.ts'
+import { evenRows, evenWeights, evenSample } from '../trust/sample.ts'
 import { atMostWorkers } from '../at-most-workers.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -48,6 +48,7 @@ import { usesMpi } from '../../fabric/launch.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
 import type { FitOptions } from '../estimator.ts'
 import { mean } from '../../base/statistics.ts'
+import { scaledWeights, sumWeights } from '../../data/rows/lazy-weights.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
@@ -147,8 +148,7 @@ async function saveEarlyModel(
   const id = firstWithin(instant) ?? firstWithin(most.seconds)
   if (id === undefined) return undefined
   try {
-    const numbers = evenRows(train.rows, rows)
-    const sample = withTargetInMemory(take(train, numbers))
+    const sample = lazyOf(train.features) ? evenSample(train, rows) : withTargetInMemory(take(train, evenRows(train.rows, rows)))
     const { columns, encoder, preparation } = searchedRows(sample, plan, embedded)
     const target = { classes: train.classes?.length ?? 0, targetStd: stdOf(sample.target!.values), isPositive: false }
     const shape = { ...columns, ...target, rows, width: plan.derived?.width ?? widthOf(train) }
@@ -188,6 +188,9 @@ function spreadOf(data: Dataset, members: number, how: AutofitOptions): { readon
   return { lanes, spread: atMostWorkers(Math.floor(threads / lanes), { workers: 'auto' }) }
 }
 
+const withMeanOfOne = (weights: ArrayLike<number>): ArrayLike<number> =>
+  weights instanceof Float64Array ? relativeWeights(weights) : scaledWeights(weights, sumWeights(weights).total / weights.length)
+
 /** Fits the model that a search has chosen. */
 async function fitChosen(
   choice: Choice,
@@ -199,7 +202,7 @@ async function fitChosen(
   const { chosen, plan } = choice
   const { first, members } = prepare(choice, changeDataset(data, { test: undefined, assumed: undefined }))
   const { lanes, spread } = spreadOf(data, members.length, how)
-  const each = { ...spread, ...(weights && { sampleWeight: relativeWeights(Float64Array.from(weights)) }) }
+  const each = { ...spread, ...(weights && { sampleWeight: withMeanOfOne(weights) }) }
   const fitted: Member[] = []
   const shares = members.map(() => 0)
   const advance = (at: number, share: number): void => {

@@ -4,18 +4,17 @@ import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { ownTarget } from '../../data/preprocessing/automatic.ts'
-import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
-import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
+import { columnKinds, presentIn } from '../../data/preprocessing/column-kinds.ts'
+import { namesInFile, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tellingIds } from '../../data/preprocessing/telling-ids.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
-import { rangesOf, risingShare } from '../trust/column-passes.ts'
 
 /** Marks the serial numbers in all parts, without reading a target. */
 export function withSerialNumbers(parts: HeldOut): HeldOut {
   if (!isTable(parts.all)) return parts
   const table = tableOf(parts.all)
   const declared = columnKinds(table).map(({ kind }, at) =>
-    kind === 'id' && !table.columns[at].words && isSerialNumber(parts.all, at) ? 'serial' : (table.columns[at].declared ?? null),
+    kind === 'id' && isSerialNumber(table, at) ? 'serial' : (table.columns[at].declared ?? null),
   )
   if (!declared.includes('serial')) return parts
   const declare = (rows: Dataset): Dataset => changeDataset(rows, { declared })
@@ -34,9 +33,10 @@ export function noteSerialNumbers(rows: Dataset, note: (text: string) => void): 
 }
 
 /** Whether ids come from outside the file: they neither count its rows nor follow its order. */
-function isSerialNumber(data: Dataset, at: number): boolean {
-  const rising = risingShare(data, at)
-  if (!(rising > 0.1 && rising < 0.9)) return false
-  const [least, most] = rangesOf(data)[at]
-  return most - least >= 2 * data.rows
+function isSerialNumber(table: Table, at: number): boolean {
+  if (table.columns[at].words) return false
+  const ids = presentIn(table, at)
+  const risingShare = ids.filter((id, row) => id > ids[row - 1]).length / ids.length
+  ids.sort()
+  return ids.at(-1)! - ids[0] >= 2 * table.rows && risingShare > 0.1 && risingShare < 0.9
 }
