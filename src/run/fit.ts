@@ -68,8 +68,11 @@ export interface FitRun extends RunRecord {
   readonly dir?: string
 }
 
+/** Marks the options of a run whose caller does not need `ofRows`. */
+export const withoutRowResults = Symbol('withoutRowResults')
+
 /** Checks the options and builds the job. @throws {ConfigError} if an option is invalid */
-export async function planFit(spec: FitSpec, { workload }: RunOptions = {}): Promise<RolePlan> {
+export async function planFit(spec: FitSpec, run: RunOptions = {}): Promise<RolePlan> {
   requireOptions('fit', spec, fitOptions)
   const system = findSystem(spec.system)
   const input = { ...spec.input, ...spec.extra }
@@ -84,11 +87,20 @@ export async function planFit(spec: FitSpec, { workload }: RunOptions = {}): Pro
   const maxSteps = program ? Math.min(context.maxSteps, lengthOf(program)) : context.maxSteps
   const { partition, sampleWeight } = spec
   const described = {
-    workload: workload ?? (rows ? `${system.id}/${rows.rows.name}` : system.id),
+    workload: run.workload ?? (rows ? `${system.id}/${rows.rows.name}` : system.id),
     samplesPerStep: 'stream' in system || rows ? undefined : 0,
     options: { maxSteps, ...(partition && { partition: withoutGroups(partition) }), ...(sampleWeight && { weighted: true }) },
   }
-  return await planRoles(system, spec, { spread, options, input, rows, maxSteps, ...(program && { program }), described })
+  return await planRoles(system, spec, {
+    spread,
+    options,
+    input,
+    rows,
+    maxSteps,
+    ...(program && { program }),
+    omitsRows: withoutRowResults in run,
+    described,
+  })
 }
 
 /** The maximum number of steps of a Program. A closed-form solution takes one step, whatever `maxSteps` is. */

@@ -24,7 +24,7 @@ import { learnerReference } from './user-code/system-reference.ts'
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
   extends Pick<RoleJob, 'options' | 'input' | 'maxSteps'>,
-    Partial<Pick<RoleJob, 'program' | 'judged' | 'stopAt' | 'remembered' | 'virtualSecondsPerRow'>> {
+    Partial<Pick<RoleJob, 'program' | 'judged' | 'stopAt' | 'remembered' | 'omitsRows' | 'virtualSecondsPerRow'>> {
   readonly spread: Spread
   /** The dataset that the workers load (default: none). */
   readonly rows?: JobRows | undefined
@@ -91,7 +91,8 @@ export async function planRoles(
     hasBackend,
     takesPasses,
     heapBytes: (each) =>
-      largestBlock(each.rows) * ((system.learns === 'centres' ? labelBytes : 0) + (readsOnDemand(each) ? rowBytesOf(each.rows) : 0)),
+      largestBlock(each.rows) *
+      ((system.learns === 'centres' && !each.omitsRows ? labelBytes : 0) + (readsOnDemand(each) ? rowBytesOf(each.rows) : 0)),
     prefersPasses:
       takesPasses === 'once'
         ? lazyOf(spec.data?.features) !== undefined

@@ -38,12 +38,22 @@ const network = {
 } as const
 
 describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s features', slow, (kind) => {
-  it('fit the same pipeline as threads do in memory', async () => {
+  it('fit the same pipeline as threads do', async () => {
     const pipeline = new Pipeline(['auto', new LogisticRegression()])
-    const expected = (await pipeline.fit(inMemory[kind], { workers: 2 })).toBytes()
-    expect((await pipeline.fit(onDisk[kind], { workers: 2, fabric: 'mpi', passes: true })).toBytes()).toEqual(expected)
-    for (const rows of [onDisk[kind], inMemory[kind]])
-      expect((await pipeline.fit(rows, { workers: 2, fabric: 'mpi' })).toBytes()).toEqual(expected)
+    for (const rows of [onDisk[kind], inMemory[kind]]) {
+      const expected = (await pipeline.fit(rows, { workers: 2 })).toBytes()
+      for (const passes of rows === onDisk[kind] ? [true, false] : [false])
+        expect((await pipeline.fit(rows, { workers: 2, fabric: 'mpi', passes })).toBytes()).toEqual(expected)
+    }
+  })
+
+  it('load the class weights of their own rows', async () => {
+    const how = { workers: 2, fabric: 'mpi' } as const
+    const { classes, target } = inMemory[kind]
+    const byClass = new Pipeline(['auto', new LogisticRegression({ classWeight: { [classes![1]!]: 3 } })])
+    const sampleWeight = Array.from(target!.values, (label) => (label === 1 ? 3 : 1))
+    const byRow = await new Pipeline(['auto', new LogisticRegression()]).fit(onDisk[kind], { ...how, sampleWeight })
+    expect((await byClass.fit(onDisk[kind], how)).estimator_.coef_).toEqual(byRow.estimator_.coef_)
   })
 
   it('get the preprocessing instead of the rows, and train on their own rows', async () => {

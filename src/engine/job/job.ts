@@ -163,6 +163,8 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
   /** The run stops when the score on `judged` reaches `metric`. */
   readonly stopAt?: { readonly metric: number; readonly better: 'higher' | 'lower' }
   readonly mayLose?: boolean
+  /** Whether the workers keep their arrays with one value per row, because the driver does not need them. */
+  readonly omitsRows?: boolean
   /** The ranks whose workers are replaced if they fail. */
   readonly replaces?: readonly number[]
   /** Whether sums are added in a fixed order. */

@@ -132,7 +132,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
     savingSeconds: saver.checkpoints.savingSeconds,
     ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),
     facts: { ...facts, ...(outcome?.privacy && { privacy: outcome.privacy }) },
-    ...(outcome?.ofRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),
+    ...(outcome?.ofRows && !job.omitsRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),
   }
 }
 

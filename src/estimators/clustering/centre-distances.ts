@@ -14,6 +14,7 @@ import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { shifted } from '../../systems/clustering/parts/shifted.ts'
 import { SparseCentres } from '../../systems/clustering/parts/sparse-centres.ts'
 import { highestClass } from '../../systems/shared/highest-class.ts'
+import type { SplitTask } from '../../data/splits/over-splits.ts'
 
 /** −2c and |c|², measured from an origin near the centres, because the squares would lose precision far from 0. */
 function termsOf({ values, shape: [k = 0, d = 0] }: NamedTensor, far?: number) {
@@ -83,6 +84,12 @@ interface AssignedBlock {
 
 function assigned(centres: NamedTensor, data: Dataset): Iterable<AssignedBlock> {
   return isSparse(data.features) ? assignedSparse(centres, data) : assignedDense(centres, data)
+}
+
+export const labelSplit: SplitTask<NamedTensor, Int32Array> = {
+  module: import.meta.url,
+  name: 'labelSplit',
+  start: (centres) => (split) => nearestCentres(centres, split.rows),
 }
 
 const blockRows = 4096

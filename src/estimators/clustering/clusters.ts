@@ -4,18 +4,21 @@ import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { middleOf } from '../../systems/clustering/parts/middle-of.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
-import type { FitRun } from '../../run/fit.ts'
+import { type FitRun, withoutRowResults } from '../../run/fit.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { Estimator, type FitOptions, type Plan } from '../estimator.ts'
 import { defineForm, type Lowered } from '../form.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { newFeatures, withNewColumns } from '../new-columns.ts'
-import { centreDistances, inertiaOf, lowerCentreDistances, nearestCentres } from './centre-distances.ts'
+import { centreDistances, inertiaOf, labelSplit, lowerCentreDistances, nearestCentres } from './centre-distances.ts'
 import { builtInOf } from '../chosen-system.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
 import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
+import { hasRecipe } from '../../data/facts/tensor-facts.ts'
+import { joined } from '../../data/rows/row-numbers.ts'
+import { overSplits } from '../../data/splits/over-splits.ts'
 
 /** Centres `[k, d]`. */
 export interface Centres extends NamedTensor {
@@ -67,6 +70,21 @@ function requireApart(values: ArrayLike<number>, k: number, d: number): void {
     }
 }
 
+/** The systems that end by giving each row the label of its nearest centre. */
+const labelByNearest: readonly unknown[] = ['km-lloyd', 'km-minibatch']
+
+/** The labels of a large table take much memory, and few callers need them. So they are computed on first use. */
+function withLateLabels(run: FitRun, data: Dataset): FitRun {
+  let labels: Int32Array | undefined
+  const ofRows = {
+    get labels(): Int32Array {
+      labels ??= joined([...overSplits(data, labelSplit, centres.from(run.state))])
+      return labels
+    },
+  }
+  return { ...run, ofRows }
+}
+
 /** The method that chooses the initial centres, or the centres themselves. */
 export type Init = 'k-means++' | Numbers | readonly Numbers[]
 
@@ -100,6 +118,10 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
 
   /** A system for streams scores each row before the centres are final, so the labels and the inertia need another pass. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    if (hasRecipe(data.features) && labelByNearest.includes(how.system === undefined ? plan.system : builtInOf(how)?.id)) {
+      const lean = { ...how, [withoutRowResults]: true }
+      return withLateLabels(await super.learn(data, plan, lean), data)
+    }
     const run = await super.learn(data, plan, how)
     if (!('stream' in (builtInOf(how) ?? {}))) return run
     const { centers } = run.state

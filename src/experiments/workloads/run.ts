@@ -17,7 +17,7 @@ import { findSystem } from '../../systems/index.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { warningScope } from '../../base/warn.ts'
-import { fit, type FitSpec, planFit, stateArray } from '../../run/fit.ts'
+import { fit, type FitSpec, planFit, stateArray, withoutRowResults } from '../../run/fit.ts'
 import { type Described, runConfig } from '../../run/launch/run-config.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
 import { describeTraining, train, type TrainRun } from '../../run/train.ts'
@@ -80,7 +80,8 @@ export async function runWorkload(
   const workload = typeof id === 'string' ? findWorkload(id) : id
   const dataset = data ?? (await loadFor(workload, options, run))
   const earlier = typeof options.resume === 'string' ? { ...readConfig(options.resume), ...readSummary(options.resume) } : undefined
-  const { learned: state, ofRows: _, ...record } = await runWhole(workload, options, run, dataset)
+  const lean = { ...run, [withoutRowResults]: true }
+  const { learned: state, ofRows: _, ...record } = await runWhole(workload, options, lean, dataset)
   const { config, summary } = record
   // A finished run with nothing left to do keeps its record. Any other run has a new id.
   if (config.id === earlier?.id) return record

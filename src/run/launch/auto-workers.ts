@@ -10,6 +10,9 @@ import type { JobSize } from '../../systems/job-sizes.ts'
 import { autoFolder } from '../options/auto-resume.ts'
 import { automatic, type SpreadOptions } from '../options/spec.ts'
 import { memoryOf } from './spread.ts'
+import { isDataset } from '../../data/dataset.ts'
+import { workersOfRows } from '../../data/splits/holders.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** The key of an upper limit for `auto` in the options of a run. */
 export const mostWorkers = Symbol('mostWorkers')
@@ -48,6 +51,12 @@ export function savedWorkers(options: SpreadOptions): number | undefined {
   return saved && existsSync(join(saved, 'latest.json')) ? readManifest(saved).worldSize : undefined
 }
 
+/** The number of task workers, if the rows of a run are on other hosts. */
+function remoteHolders({ data, fabric }: SpreadOptions & { readonly data?: unknown }): number | undefined {
+  const workers = usesMpi(fabric) && isDataset(data) ? workersOfRows(data) : undefined
+  return workers?.isLocal === false ? workers.count : undefined
+}
+
 /**
  * Replaces `auto` with a number. If it stays, the run treats it as a missing option.
  * @param sizeOf - Returns undefined if the result depends on the number of workers, or if the size is unknown
@@ -60,16 +69,20 @@ export function withChosenWorkers<Options extends SpreadOptions>(
   // Some systems resume only with the same number, and the cores may have changed.
   const saved = savedWorkers(options)
   if (saved) return { ...options, workers: saved }
-  const job = choosesWorkers(options) ? sizeOf(options) : undefined
+  if (!choosesWorkers(options)) return options
+  const [job, holders] = [sizeOf(options), remoteHolders(options)]
+  // With fewer workers, hosts would have to read the rows of the others again.
+  if (holders) return { ...options, workers: Math.max(1, Math.floor(Math.min(holders, job?.parts ?? Infinity))) }
   return job ? { ...options, workers: fastestWorkers(options, job) } : options
 }
 
 /** Starts a run with the chosen workers. If its plan refuses that number, for example for lack of memory, it tries half of them. */
 export async function onChosenWorkers<Options extends SpreadOptions, Result>(
-  options: Options,
+  given: Options,
   sizeOf: (options: Options) => JobSize | undefined,
   run: (options: Options) => Promise<Result>,
 ): Promise<Result> {
+  const options = given.workers === undefined && remoteHolders(given) ? { ...given, workers: automatic } : given
   for (let chosen = withChosenWorkers(options, sizeOf); ; chosen = { ...chosen, workers: Number(chosen.workers) >> 1 })
     try {
       return await run(chosen)

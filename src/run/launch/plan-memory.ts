@@ -14,6 +14,8 @@ import { windowStep } from '../../engine/rows/row-window.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Spread } from './spread.ts'
 import { taskWorkerBytes } from './start-workers.ts'
+import { freeOnHosts } from './free-on-hosts.ts'
+import { heldHere } from '../../engine/rows/data-reference.ts'
 
 /** A job, and the functions that count its memory. */
 export interface MemoryQuestion<J extends Job> {
@@ -78,7 +80,8 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const prefersPasses = spread.passes || question.prefersPasses === true
   if (spread.memory !== undefined) giveBackMemory()
   const loaded = usageOf(question, job)
-  const { freeBytes } = memoryFor(loaded.workerBytes / safeShare)
+  const features = spread.isLocal ? undefined : heldHere(job.data)?.features
+  const freeBytes = (features && freeOnHosts(features)) ?? memoryFor(loaded.workerBytes / safeShare).freeBytes
   // Like the driver, the task workers of this host already have their memory.
   const driverBytes = process.memoryUsage.rss() + (taskWorkerBytes() * spread.processesOnHost) / spread.processes
   const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
