@@ -1,13 +1,38 @@
-import type { NumericArray } from '../../base/memory/dtype.ts'
+import { exportsOn } from '../../base/kernels/kernel-memory.ts'
+import type { F32, NumericArray } from '../../base/memory/dtype.ts'
+import { Segment } from '../../base/memory/segment.ts'
 
 /** For each column of a split: the value that each of its own codes has in the whole table. NaN and negative codes stay. */
 export type Recoding = readonly (ArrayLike<number> | undefined)[]
 
+/** The kernel takes blocks with this many values. */
+const blockLength = { least: 256, most: 2 ** 20 } as const
+/** Memory for the kernel: a block, and the values of one column. */
+let room: F32 | undefined
+
 /** Converts dense rows of a split to those of the whole table. `into` may have another dtype. */
 export function recode(own: NumericArray, rows: number, recoding: Recoding | undefined, into: NumericArray): void {
   const width = own.length / rows
+  const suitsKernel =
+    own instanceof Float32Array && into instanceof Float32Array && own.length >= blockLength.least && own.length <= blockLength.most
+  if (suitsKernel && recoding?.every((values) => !values || values.length <= own.length)) {
+    into.set(recodedByKernel(own, width, recoding))
+    return
+  }
   into.set(own)
   for (const [column, values] of recoding?.entries() ?? []) {
     if (values) for (let at = column; at < own.length; at += width) if (own[at] >= 0) into[at] = values[own[at] | 0]
   }
+}
+
+function recodedByKernel(own: Float32Array, width: number, recoding: Recoding): F32 {
+  room ??= Segment.create(8 * blockLength.most, 'codes').allocate('float32', 2 * blockLength.most)
+  const end = room.byteOffset + own.byteLength
+  room.set(own)
+  for (const [column, values] of recoding.entries()) {
+    if (!values) continue
+    room.set(values, own.length)
+    exportsOn(room).recodeColumn(room.byteOffset + 4 * column, end, 4 * width, end)
+  }
+  return room.subarray(0, own.length)
 }
