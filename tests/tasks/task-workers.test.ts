@@ -35,7 +35,7 @@ const firstRows = (table: Dataset) => [...overSplits(table, firstRow, undefined)
 const expected = [0, 0, 5000, 2, 10_000, 3]
 
 describe.each(['threads', 'mpi'] as const)('task workers on %s', (fabric) => {
-  const start = () => startWorkers({ fabric, workers: 2 })
+  const start = () => startWorkers({ fabric, workers: 2, ...(fabric === 'mpi' && { hosts: ['localhost:2'] }) })
 
   it('return results in order, and an error in the place of its item', async () => {
     const results: unknown[] = []
@@ -56,6 +56,8 @@ describe.each(['threads', 'mpi'] as const)('task workers on %s', (fabric) => {
     const before = workers.usage().receivedBytes
     expect([...take(table, [11_000, 3, 7000, 3]).features.values]).toEqual([11_000, 3, 3, 0, 7000, 2, 3, 0])
     expect(workers.usage().receivedBytes - before).toSatisfy((bytes: number) => bytes > 0 && bytes < 1000)
+    const many = Array.from({ length: 1000 }, (_, at) => 3 + 11 * at).reverse()
+    expect([...take(table, many).features.values].filter((_, at) => at % 2 === 0)).toEqual(many)
   })
 
   it('lose no item and no split with a worker', async () => {

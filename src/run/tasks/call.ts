@@ -1,4 +1,5 @@
 import { deserialize, serialize } from 'node:v8'
+import { inflateRawSync } from 'node:zlib'
 import { errorFromJSON } from '../../base/errors.ts'
 import type { TaskAddress, TaskOptions } from '../../data/splits/task.ts'
 import type { Outcome } from './messages.ts'
@@ -104,6 +105,6 @@ export class Call {
     if ('thrown' in outcome) throw outcome.thrown
     if ('error' in outcome) throw errorFromJSON(outcome.error)
     this.#heldBytes -= outcome.bytes.length
-    return deserialize(outcome.bytes)
+    return deserialize(outcome.isDeflated ? inflateRawSync(outcome.bytes) : outcome.bytes)
   }
 }

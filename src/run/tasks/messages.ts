@@ -23,7 +23,7 @@ export type ToWorker =
   | { readonly type: 'free'; readonly batch: string }
   | ({ readonly type: 'answer' } & Outcome)
 
-export type Outcome = { readonly bytes: Uint8Array } | { readonly error: ErrorJSON }
+export type Outcome = { readonly bytes: Uint8Array; readonly isDeflated?: true } | { readonly error: ErrorJSON }
 
 /** Results and answers come in the order of their items and questions. */
 export type FromWorker =

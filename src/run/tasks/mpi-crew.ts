@@ -47,14 +47,14 @@ export class MpiCrew implements Crew {
   async #launch(placement: Placement | undefined): Promise<void> {
     const settings = { ...this.#data.settings, ...placement }
     const { fabric = 'mpi', hosts, mpirunArgs, timeoutMs, restarts } = settings
-    const { workers, threadsPerProcess } = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
+    const { workers, threadsPerProcess, isLocal } = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
     const firstId = this.#numStarted
     const relays = Array.from({ length: workers }, () => new Relay(this.#numStarted++))
     sendUp(this.#data, { type: 'started', workers: relays.map(({ id, farPort }) => ({ id, port: farPort })) })
     const { error, loss } = await launch({
       ...{ fabric, workers, threadsPerProcess, ...present({ hosts, mpirunArgs, timeoutMs }) },
       module: new URL('./task-rank.js', import.meta.url),
-      job: { firstId, threadsPerProcess },
+      job: { firstId, threadsPerProcess, isLocal },
       survives: restarts !== 0,
       stopAtOnce: this.#stop.signal,
       answerRank: (rank) => relays[rank as number]!.next(),
