@@ -42,6 +42,8 @@ interface Branch {
 
 /** The rows of the first timing. */
 const timedRows = 2500
+/** On a large table, the trials of the first family have at least this fraction of the rows of a final fit, if the sample allows. */
+const forecastShare = 0.1
 /** A family is timed only if a trial may be too long. This is the time of the slowest default for one row of up to 50 columns. */
 const secondsPerRow = 1e-4
 /** The rows at which a quadratic family becomes slower than that. */
@@ -92,8 +94,9 @@ export class ModelSearch implements Searcher {
     this.#branches = setup.estimators.map((id) => {
       const family = families[id] ?? untuned
       const slowdown = Math.max(1, width / 50) * Math.max(1, classes / 10) * (family.isQuadratic ? Math.max(1, rows / quadraticRows) : 1)
-      const isTimed = rows <= timedRows || secondsPerRow * rows * slowdown <= 1.5 * this.#longestTrial
-      return { id, family, entries: [], rows: isTimed ? rows : timedRows, isTimed, isTiming: false, spent: 0 }
+      const fewest = this.#fewestRows(id, family)
+      const isTimed = rows <= fewest || secondsPerRow * rows * slowdown <= 1.5 * this.#longestTrial
+      return { id, family, entries: [], rows: isTimed ? rows : fewest, isTimed, isTiming: false, spent: 0 }
     })
     this.#add({ id: 'dummy', family: untuned, rows }, {}, 'baseline').wanted = setup.folds.length
   }
@@ -209,6 +212,13 @@ export class ModelSearch implements Searcher {
     return 0.95 * limit - Math.min(reserve + prepareSeconds(bests.slice(0, 4), this.#setup), 0.3 * limit) - seconds
   }
 
+  /** The first family decides whether a large job can keep its limit. On few rows, fixed costs would make that forecast far too high. */
+  #fewestRows(id: string, { isQuadratic }: Family): number {
+    const { large, estimators } = this.#setup
+    const isForecast = large && id === estimators[0] && !isQuadratic
+    return Math.max(timedRows, isForecast ? Math.floor(forecastShare * large.refitRows[0]) : 0)
+  }
+
   #branchOf(id: string): Branch | undefined {
     return this.#branches.find((branch) => branch.id === id)
   }
@@ -228,7 +238,7 @@ export class ModelSearch implements Searcher {
     // The chosen models are fitted on all rows, which takes too long for a quadratic family that needs a sample.
     if (isQuadratic && (reach < all / 2 || (branch.isTimed && reach < all))) branch.problem = 'too slow for this many rows'
     else if (reach >= 0.7 * all) Object.assign(branch, { rows: all, isTimed: true })
-    else branch.rows = Math.max(timedRows, branch.isTimed ? reach : Math.min(reach, 4 * branch.rows))
+    else branch.rows = Math.max(this.#fewestRows(branch.id, branch.family), branch.isTimed ? reach : Math.min(reach, 4 * branch.rows))
   }
 
   #add(branch: Pick<Branch, 'id' | 'family' | 'rows'>, candidate: Candidate, kind: Entry['kind']): Entry {

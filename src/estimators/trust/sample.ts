@@ -60,7 +60,7 @@ const [mostColumns, mostValues, fewestRows, mostRows] = [2000, 2 ** 18, 500, 500
 export const checkedRows = (width: number): number => Math.max(fewestRows, Math.min(mostRows, Math.floor(mostValues / width)))
 
 /** The driver receives this share of the rows of a large table, but at least `rows`, and at most {@link checkedRows}. */
-const received = { share: 1e-3, rows: 2000 } as const
+const received = { share: 5e-4, rows: 2000 } as const
 const surveys = new WeakMap<Dataset['features'], Survey & { readonly of: Dataset['target'] }>()
 
 function sharedSurvey(data: Dataset): Survey {

@@ -14,10 +14,7 @@ import { judge } from './judge.ts'
 import { runStages } from './run-stages.ts'
 import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
 import type { Fitted, RowPlace, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
-import { lazyOf } from '../../data/disk/lazy-tensor.ts'
-import { workersOfRows } from '../../data/splits/holders.ts'
-import { attachWorkers } from '../../data/splits/attach-workers.ts'
-import { startWorkers } from '../../run/launch/start-workers.ts'
+import { shareOutPasses } from '../../run/prepare/use-workers.ts'
 
 /**
  * The workflow of `autofit` and `tutti fit`, for rows that this process can read. It searches for a model, or fits one estimator.
@@ -26,7 +23,7 @@ import { startWorkers } from '../../run/launch/start-workers.ts'
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const place = rowsHere(table, options)
   // The table may have been generated, or read without options for workers.
-  if (lazyOf(table.features) && !workersOfRows(table)) attachWorkers(table, startWorkers(options))
+  shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
   return await runStages(place, options, listener)
 }
 

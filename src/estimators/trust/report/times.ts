@@ -8,7 +8,7 @@ const [width, top, step, valueWidth] = [440, 38, 20, 80]
 
 /** Adds the time of each stage to the end of a report. The rest is written earlier, so that a failed second fit does not lose it. */
 export function withTimes(page: string, stages: readonly StageTime[]): string {
-  const caption = `All stages together took ${formatSeconds(totalSeconds(stages))}. A longer bar means a longer stage.`
+  const caption = `All stages together took ${formatSeconds(totalSeconds(stages))}. They are shown in their order.`
   const section = html`<h2>Time</h2>${figures([figure(timeChart(stages), caption)])}`
   return page.replace('</main>', (end) => `${section.toString()}${end}`)
 }
