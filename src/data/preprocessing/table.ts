@@ -402,7 +402,7 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
 export function textFault(table: string, { name, date }: ColumnInfo, text: string, row: number): DataError {
   const [content, expected] = date ? ['a text that cannot be read', dateExample(date)] : ['text', 'numbers']
   const what = `data: column ${name} of ${table} contains ${content}`
-  const isUnclear = plainOrder(date) === 'year' && !Number.isNaN(daysInColumn(text, 'day'))
+  const isUnclear = date && date !== 'time' && (['day', 'month'] as const).some((order) => !Number.isNaN(daysInColumn(text, order)))
   const fix = isUnclear ? 'write the year first; for a file, you can also set --dates day or month' : 'fix it, or leave the field empty'
   return cellFault(row, name, what, `${expected}, as in training`, `'${brief(text)}'`, fix)
 }

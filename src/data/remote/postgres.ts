@@ -53,7 +53,8 @@ async function begin(client: Client, timezone: string | undefined): Promise<void
 const fixes: readonly (readonly [RegExp, string])[] = [
   [/^22023.*parameter/, 'check PGTZ, PGDATESTYLE and the parameter options'],
   [/require_auth|target_session_attrs/, 'name another server, or change that parameter'],
-  [/^(0A|2[25]|42)/, 'give one query that only reads, such as select * from TABLE'],
+  [/^22/, 'check the values that the query computes or converts'],
+  [/^(0A|25|42)/, 'give one query that only reads, such as select * from TABLE'],
   [/not support SSL|pg_hba.*encryption/, 'check sslmode, and that the server admits this user and machine'],
   [/no channel binding/, 'it needs TLS, and a login with a password of the kind scram-sha-256'],
   [/^28.*certificate/, 'name your certificate and its key in sslcert and sslkey'],
