@@ -4,6 +4,7 @@ import { exportsFor } from './load.ts'
 export const numLanes = 8
 /** The number of different n-grams, and of those that a kernel gets at once. */
 const [mostGrams, chunkGrams] = [2 ** 16, 2 ** 12]
+const tileGrams = 256
 
 /** Computes with the weights of eight models at once, so that they share each access to memory. */
 class GramLanes {
@@ -17,8 +18,12 @@ class GramLanes {
   /** Sets the weights of each lane. A lane without weights gets zeros. */
   load(lanes: readonly (Float64Array | undefined)[], numGrams: number): void {
     const table = this.#table.fill(0, 0, numLanes * numGrams)
-    for (const [lane, weights] of lanes.entries())
-      for (let at = 0; weights && at < numGrams; at++) table[numLanes * at + lane] = weights[at]
+    // All lanes fill a few rows before the next ones, so that those rows stay in the cache.
+    for (let first = 0; first < numGrams; first += tileGrams) {
+      const end = Math.min(numGrams, first + tileGrams)
+      for (const [lane, weights] of lanes.entries())
+        for (let at = first; weights && at < end; at++) table[numLanes * at + lane] = weights[at]
+    }
   }
 
   weightsOf(lane: number, numGrams: number): Float64Array {
