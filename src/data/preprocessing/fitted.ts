@@ -140,9 +140,9 @@ export class Transformation {
     return piecesOfRows(readStored(table, 0, table.rows), part.steps, table.dtype)[0] as RowBlock
   }
 
-  /** Whether {@link all} would give sparse rows if the table were in memory. @param mostRows - Limits the rows that are judged */
-  isSparse(sparseThreshold: number, mostRows = this.#judgedRows): boolean {
-    const rows = Math.min(mostRows, this.#judgedRows)
+  /** Whether {@link all} would give sparse rows if the table were in memory. */
+  isSparse(sparseThreshold: number): boolean {
+    const rows = this.#judgedRows
     let filled = 0
     for (const { start, end } of cutRange({ start: 0, end: rows }, this.#blockRows)) filled += countFilled(this.#pieces(start, end))
     return filled < sparseThreshold * this.#width * rows

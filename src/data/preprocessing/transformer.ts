@@ -7,6 +7,8 @@ import { replaceFile } from '../../base/files/replace-file.ts'
 import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
 import { declaredCodes } from './declared-codes.ts'
 import { costlyColumns, type Fitted, outputNames, type Trainings, Transformation, withTrainings } from './fitted.ts'
+import { filledShare } from './filled-share.ts'
+import type { PreparedRecipe } from '../disk/recipe.ts'
 import { invert, type TransformedRows } from './invert.ts'
 import { learn } from './learn.ts'
 import type { CrossFits } from './learn-steps.ts'
@@ -30,9 +32,6 @@ export interface TransformerJSON extends Omit<Fitted, 'parts'> {
     readonly steps: readonly { kind: string; options: object; facts: readonly unknown[] }[]
   })[]
 }
-
-/** The driver reads this many rows of a large table to decide whether its features are sparse. */
-const judgedRows = 1024
 
 /** Respells words, and removes options that are null, like Python's `None`. Options that give null a meaning keep it. */
 function plainOptions(options: object, known: KnownOptions): object {
@@ -150,18 +149,29 @@ export abstract class Transformer {
     const transformation = new Transformation(groups ? withGroups(tableOf(rows as Dataset), groups) : rows, this.fitted, trainings)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
     if (!raw || costlyColumns(this.fitted.parts) > 0) return transformation.all(this.sparseThreshold)
-    const isSparse = transformation.isSparse(this.sparseThreshold, ifLarge(rows) && judgedRows)
-    const lazy = transformation.lazy(isSparse)
     // Workers cannot compute values from a list of folds. Without a recipe, they get the rows through a scratch file.
-    if (!withTrainings(this.fitted.parts, trainings).every(({ steps }) => steps.every(isPortable))) return lazyTensor(lazy)
-    const { name, featureNames, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
+    const of = withTrainings(this.fitted.parts, trainings).every(({ steps }) => steps.every(isPortable)) ? raw.recipe : undefined
+    const recipe = of && {
+      of,
+      other: lazyOf(groups)?.recipe,
+      table: this.#rawTable(rows as Dataset),
+      preparation: this.toJSON(),
+      trainings,
+    }
+    const featuresAs = (isSparse: boolean): Dataset['features'] => {
+      const lazy = transformation.lazy(isSparse)
+      return lazyTensor({ ...lazy, recipe: recipe && { ...recipe, kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, isSparse } })
+    }
+    return featuresAs(ifLarge(rows) ? filledShare(featuresAs(true)) < this.sparseThreshold : transformation.isSparse(this.sparseThreshold))
+  }
+
+  /** The facts about the raw columns that workers need. */
+  #rawTable(rows: Dataset): PreparedRecipe['table'] {
+    const { name, featureNames, dates, amounts, missingTexts, decimal, normalize } = rows
     const { columns, parts, isNamed } = this.fitted
     const used = new Set(parts.flatMap((part) => part.columns))
     const isUnused = (at: number): boolean => !used.has(at) && (isNamed ? columns[at]?.name === featureNames?.[at] : !featureNames)
-    const needed = usedCategories(rows as Dataset, (at) => !isUnused(at))
-    const table = { name, featureNames, categories: needed, dates, amounts, missingTexts, decimal, normalize }
-    const made = { kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, table, preparation: this.toJSON(), isSparse } as const
-    return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, trainings, of: raw.recipe, other: lazyOf(groups)?.recipe } })
+    return { name, featureNames, categories: usedCategories(rows, (at) => !isUnused(at)), dates, amounts, missingTexts, decimal, normalize }
   }
 
   /** Fits the transformer and transforms the same rows. `TargetEncoder` and `StringEncoder` encode each row without its own target. */
