@@ -126,25 +126,42 @@ function count(tally: Tally, values: Float64Array, weight: number, margin: numbe
   const { column, bins } = tally
   const [least, most] = column.range ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
   const [middle, reach] = [(least + most) / 2, (most - least) / 2 + Math.max(nearDistance(column), margin * (most - least))]
-  const edges = edgesOf(column)
+  const grid = column.words ? undefined : gridOf(column)
   for (let row = 0; row < values.length; row++) {
     const value = values[row]
-    bins[column.words || Number.isNaN(value) ? binOf(column, value) : 1 + edgesBelow(edges, value)] += weight
+    bins[grid && !Number.isNaN(value) ? 1 + grid.edgesBelow(value) : binOf(column, value)] += weight
     if (Math.abs(value - middle) > reach) countFar(tally, value, weight)
   }
 }
 
-/** The edges, padded to a power of two. */
-const edgesOf = remembered(({ edges = [] }: ColumnProfile) =>
-  Float64Array.from({ length: 2 ** (32 - Math.clz32(edges.length)) }, (_, at) => edges[at] ?? Number.POSITIVE_INFINITY),
-)
+const lastCell = 255
 
-/** A binary search without branches, because the processor cannot predict them. */
-function edgesBelow(edges: Float64Array, value: number): number {
-  let below = 0
-  for (let step = edges.length >> 1; step > 0; step >>= 1) below += step & -Number(value > edges[below + step - 1])
-  return below
+/** Finds bins with a table of equal cells. A search is slower, because the processor cannot predict its branches. */
+class EdgeGrid {
+  readonly #edges: Float64Array
+  readonly #scale: number
+  /** The number of edges in earlier cells. */
+  readonly #before = new Int32Array(lastCell + 1)
+
+  constructor(edges: readonly number[]) {
+    this.#edges = Float64Array.of(...edges, Number.POSITIVE_INFINITY)
+    this.#scale = edges.length > 1 ? (lastCell - 2) / (edges.at(-1)! - edges[0]) : 1
+    for (const [at, edge] of edges.entries()) this.#before.fill(at + 1, this.#cellOf(edge) + 1)
+  }
+
+  edgesBelow(value: number): number {
+    let below = this.#before[this.#cellOf(value)]
+    while (value > this.#edges[below]) below++
+    return below
+  }
+
+  #cellOf(value: number): number {
+    const cell = (value - this.#edges[0]) * this.#scale
+    return cell < 0 ? 0 : cell > lastCell ? lastCell : cell | 0
+  }
 }
+
+const gridOf = remembered(({ edges = [] }: ColumnProfile) => new EdgeGrid(edges))
 
 function countFar(tally: Tally, value: number, weight: number): void {
   const [least, most] = tally.column.range!
