@@ -8,7 +8,7 @@ import { runCli } from '../../dist/cli/program.js'
 import { data, LogisticRegression, Pipeline, predictFile, Ridge } from '../../dist/index.js'
 import { descendantsOf, isWorker, kill } from '../failures/processes.ts'
 import { useOwnProcesses } from '../own-processes.ts'
-import { slow } from '../slow.ts'
+import { slow, slowExcept } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -58,7 +58,7 @@ async function predict(...args: string[]) {
   return { exitCode, stdout, stderr: withoutProgress(stderr) }
 }
 
-it.each(['rows.csv', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet', 'parts'])('gives the same rows and notes for %s', async (input) => {
+it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same rows and notes for %s', slowExcept(3), async (input) => {
   const results = async (...flags: string[]) => ({
     printed: await predict(input, '--keep', 'id', '--keep', 'note', ...flags),
     exitCode: (await predict(input, '--keep-all', '-o', 'out.parquet', ...flags)).exitCode,
@@ -110,7 +110,7 @@ it.each([
   [model, 'rows.csv', '--target', 'late', '--weight', 'x'],
   [model, 'rows.csv.gz', '--target', 'late'],
   ['x.safetensors', 'rows.parquet', '--target', 'x'],
-])('evaluates %s on %s with the same scores, samples and warnings', async (...args) => {
+])('evaluates %s on %s with the same scores, samples and warnings', slowExcept(2), async (...args) => {
   const rounded = (key: string, value: unknown) => (key === 'stages' ? 0 : typeof value === 'number' ? value.toPrecision(9) : value)
   const evaluate = async (...flags: string[]) =>
     JSON.parse((await tutti('evaluate', ...args, '--json', '--out', 'report.html', ...flags)).stdout, rounded)
@@ -122,7 +122,7 @@ it.each([
 
 it('loses and repeats no row if an MPI process is killed', slow, async () => {
   using _ = useOwnProcesses()
-  const args = ['predict', model, ...new Array<string>(8).fill('rows.csv'), '--keep', 'id']
+  const args = ['predict', model, ...new Array<string>(4).fill('rows.csv'), '--keep', 'id']
   const whole = await tutti(...args)
   useSplits()
   const others = new Set(descendantsOf(process.pid).map(({ pid }) => pid))

@@ -55,7 +55,7 @@ export async function predictFile(
 ): Promise<{ readonly rows: number }> {
   for (const [name, path] of Object.entries({ model, input, output })) requireKind('predictFile', name, kinds.text, path)
   requireOptions('predictFile', options, known)
-  const { keep, probabilityOf, text, onNote = warn, signal, ...spread } = options
+  const { keep, probabilityOf, text, onNote, signal, ...spread } = options
   throwIfAborted(signal)
   const [{ RowJob }, { openSink, writeAnswers }] = await Promise.all([import('./jobs/row-job.ts'), import('./jobs/write-answers.ts')])
   await using opened = isPretrained(model)
@@ -73,7 +73,10 @@ export async function predictFile(
   await using job = new RowJob(opened, { spread: present(spread), asked: { network }, signal, onGuess: note })
   await writeAnswers(job, [path], { ...network, probabilityOf, text, ...(keep === 'all' ? { keepAll: true } : { keep }) }, sink)
   await sink.finish()
-  for (const line of [...notes, ...job.notes.lines()]) await onNote(line)
+  for (const line of [...notes, ...job.notes.lines()]) {
+    if (onNote) await onNote(line)
+    else warn(line)
+  }
   return { rows: job.rows }
 }
 

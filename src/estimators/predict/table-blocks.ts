@@ -30,6 +30,7 @@ import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { haveOtherRules, isLocal, plainOrder, withRules } from '../../data/dates/date-order.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { present } from '../../base/present.ts'
+import { sourceBytes } from '../../data/files/part-files.ts'
 
 /** The options with which a reader parses each column as in training. */
 export type TableReading = CsvOptions & Pick<RowOptions, 'indexBase'>
@@ -66,14 +67,14 @@ export async function* tableBlocks(
   path: string,
   inputs: ColumnInputs | NumberInputs,
   { indexBase, ...options }: TableReading,
-  { notes, ...context }: FileContext,
+  { notes, onProgress, ...context }: FileContext,
 ): AsyncGenerator<Dataset> {
   const like = inputs.kind === 'columns' ? inputs.like : undefined
   const isText = await isSeparatedText(path, context)
   const used = usedBy(inputs)
   const libsvm = { dims: inputs.width, ...(indexBase !== undefined && { indexBase }) }
   const datasets = isText
-    ? csvBlocks(path, options, context)
+    ? csvBlocks(path, options, { ...context, ...present({ onProgress }) })
     : [
         await ((await findReader(path, context)).id === 'libsvm'
           ? readForModel(path, libsvm, context)
@@ -83,10 +84,27 @@ export async function* tableBlocks(
     for await (const dataset of datasets) {
       if (like && !isText) noteTextsInUtc(dataset, like.columns, notes)
       const rows = blockRowsFor(widthOf(dataset))
-      yield* dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })
+      const pieces = dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })
+      yield* isText || !onProgress ? pieces : counting(pieces, dataset.rows, path, onProgress)
     }
   } catch (error) {
     throw commandFault(error)
+  }
+}
+
+/** A file that is read at once would show 100 % before its first prediction, so the progress follows its rows. */
+function* counting(
+  pieces: Iterable<Dataset>,
+  rows: number,
+  path: string,
+  onProgress: NonNullable<ReadContext['onProgress']>,
+): Generator<Dataset> {
+  const total = sourceBytes(path)
+  let done = 0
+  for (const piece of pieces) {
+    yield piece
+    done += piece.rows
+    onProgress({ phase: 'read', name: basename(path), done: Math.round((total * done) / rows), total, unit: 'bytes' })
   }
 }
 

@@ -7,11 +7,13 @@ import { findReader } from '../../../data/readers/find-reader.ts'
 import { bytesOfSplit } from '../../../data/readers/splits/file-split.ts'
 import { listSplits } from '../../../data/readers/splits/list-splits.ts'
 import { isSeparatedText } from '../../../data/tables/is-separated-text.ts'
-import type { Answerer, ColumnInputs, NumberInputs } from '../../../nn/inference/answerer.ts'
+import type { ColumnInputs, NumberInputs } from '../../../nn/inference/answerer.ts'
 import { fileBlocks, type FilePlan, planFile, plannedBlocks } from '../file-blocks.ts'
 import type { FileBlock, FileContext, FileReading } from '../file-reading.ts'
 import type { BlockItem, SplitItem } from './answer-task.ts'
 import { queryCopies } from '../../../data/files/query-copies.ts'
+import type { Opened } from '../open-answerer.ts'
+import { costlyColumns } from '../../../data/preprocessing/fitted.ts'
 
 /** One input of a job. */
 export interface Source<Read = Omit<BlockItem, 'path'>> {
@@ -29,11 +31,12 @@ const mostSplitBytes = 2 ** 25
 /** The splits depend only on the files and the model, so the output does not depend on the workers. @param outputs - Values per prediction */
 export async function openSources(
   files: readonly string[],
-  model: Answerer,
+  opened: Opened,
   reading: FileReading,
   context: FileContext,
   outputs = 1,
 ): Promise<Source<FileBlock>[]> {
+  const model = opened.answerer
   const { inputs } = model
   if (inputs.kind !== 'columns' && inputs.kind !== 'numbers')
     return files.map((path) => ({ path, blocks: (own) => fileBlocks(path, model, reading, own) }))
@@ -42,13 +45,20 @@ export async function openSources(
   const splitBytes = Math.max(2 ** 14, Math.min(2 ** 23, mostBytesInMemory() / 2) / Math.max(1, outputs / inputs.width))
   const allBytes = sumOf(files.map(sourceBytes))
   const splits: Source['splits'][] = []
-  if (allBytes * mostPacking > splitBytes) for (const plan of plans) splits.push(await splitsOf(plan, inputs, splitBytes))
+  if (allBytes * mostPacking > splitBytes && !isCostly(opened))
+    for (const plan of plans) splits.push(await splitsOf(plan, inputs, splitBytes))
   const isLarge = splits.some((own = []) => own.length > 1) || (files.length > 1 && 2 * allBytes > splitBytes)
   return plans.map((plan, at) => ({
     path: plan.path,
     splits: isLarge ? splits[at] : undefined,
     blocks: (own) => plannedBlocks(plan, inputs, own),
   }))
+}
+
+/** Embeddings, neighbours and kernels may take minutes for one split. Blocks keep more workers busy, and reading them costs little. */
+function isCostly({ model, answerer: { inputs } }: Opened): boolean {
+  const last = (model as { estimator_?: object }).estimator_ ?? model
+  return 'kneighbors' in last || 'supportVectors_' in last || (inputs.kind === 'columns' && costlyColumns(inputs.like.parts ?? []) > 0)
 }
 
 async function splitsOf(plan: FilePlan, inputs: ColumnInputs | NumberInputs, splitBytes: number): Promise<SplitItem[] | undefined> {

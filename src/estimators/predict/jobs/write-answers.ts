@@ -44,7 +44,7 @@ export async function* encodedAnswers(job: RowJob, files: readonly string[], how
   const hasTypes = sink !== undefined && isTyped(sink.form)
   const copies = answerer.inputs.kind !== 'images' && (keepAll || (keep !== undefined && hasTypes))
   const outputs = kind === 'network' ? elementsPerSample(outputNamed(model.model.graph, 'output').shape) : 2 * top
-  const bare = await openSources(files, answerer, how, job.context, outputs)
+  const bare = await openSources(files, job.opened, how, job.context, outputs)
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []
   if (!copies) for (const source of bare) sources.push(await withKeptTexts(job, source, how))
   if (input) sources.push({ path: '', blocks: () => [{ block: { rows: input.length, values: input } }] })
