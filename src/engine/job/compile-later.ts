@@ -19,7 +19,12 @@ const isAdjustable = process.versions.v8.startsWith('11.3.') && getEnvironmentDa
 
 /** Makes V8 optimise only very hot code if the workers fill all cores. This affects the whole process, until the result is disposed. */
 export function compileLater({ worldSize, isVirtual }: Pick<RankEnvironment, 'worldSize' | 'isVirtual'>): Disposable | undefined {
-  if (!isAdjustable || isVirtual || worldSize === 1 || worldSize < availableCores()) return undefined
+  return isVirtual || worldSize === 1 || worldSize < availableCores() ? undefined : compileOnlyHotCode()
+}
+
+/** {@link compileLater} in any case. Load modules first, because their code cache is not valid meanwhile. */
+export function compileOnlyHotCode(): Disposable | undefined {
+  if (!isAdjustable) return undefined
   setFlagsFromString(`--interrupt-budget=${budgets.raised}`)
   return { [Symbol.dispose]: () => setFlagsFromString(`--interrupt-budget=${budgets.usual}`) }
 }

@@ -7,6 +7,7 @@ import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import { usageNow } from '../../fabric/launchers/usage.ts'
 import type { FromWorker, Outcome, ToWorker } from './messages.ts'
+import { compileOnlyHotCode } from '../../engine/job/compile-later.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
@@ -34,7 +35,9 @@ export class TaskServer {
         let started: ReturnType<typeof startTask> | undefined
         this.#calls.set(message.call, async (item) => {
           started ??= startTask(message.task, deserialize(message.input))
-          return (await started)(item)
+          const handle = await started
+          using _ = compileOnlyHotCode()
+          return await handle(item)
         })
         return
       }
