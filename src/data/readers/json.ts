@@ -217,7 +217,9 @@ export async function* recordsOf(path: string, context: ReadContext, wanted?: Wa
 
 /** Whether a file is JSON Lines. */
 export async function startsWithRecord(path: string): Promise<boolean> {
-  let head = await readHead(path, 2 ** 20)
+  let head = await readHead(path, 2 ** 14)
+  const hasWholeLine = head.subarray(head.indexOf('}'.charCodeAt(0)), -4).includes(10)
+  if (!hasWholeLine) head = await readHead(path, 2 ** 20)
   if (head[0] === '{'.charCodeAt(0) && !head.includes(10) && /\.(jsonl|ndjson)(\.\w+)?$/i.test(path)) {
     head = await readHead(path, mostRowBytes)
     // The reader of lines then reports that the line is too long.

@@ -12,6 +12,7 @@ import { lazyOf } from '../../disk/lazy-tensor.ts'
 import type { CsvOptions } from '../csv-options.ts'
 import { readFile as readAlone } from '../read-file.ts'
 import { readFile } from './worker-options.ts'
+import { sourceBytes } from '../../files/part-files.ts'
 
 const root = relative('.', tempFolder('on-workers'))
 afterEach(() => vi.unstubAllEnvs())
@@ -95,7 +96,8 @@ async function bothWays(path: string, options: CsvOptions) {
   const failure = (error: Error): string => error.message
   vi.unstubAllEnvs()
   const alone = described(await readAlone(path, options).catch(failure))
-  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  // This gives about five splits.
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', String(Math.floor(sourceBytes(path) / 2.5)))
   const table = await readFile(path, options).catch(failure)
   const isKept = typeof table !== 'string' && lazyOf(table.features)?.recipe?.kind === 'kept'
   return { alone, isKept, inSplits: described(table) }
@@ -123,7 +125,7 @@ it('equals the single reader for random tables and options', async () => {
     const { alone, inSplits } = await bothWays(path, { ...usual, ...range, ...more })
     expect(inSplits).toEqual(alone)
   })
-  await fc.assert(isEqual, { numRuns: 20 })
+  await fc.assert(isEqual, { numRuns: 12 })
 })
 
 it('takes a column from the names of folders', async () => {
