@@ -6,6 +6,7 @@ import { flagOf, spellingsOf, withOneSpelling } from '../spellings.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
 import { numberOf } from './number-text.ts'
 import type { ReadOptions } from './reader.ts'
+import { sorted } from './categories.ts'
 
 const autoClassLimit = 20
 const distinctLimit = 1000
@@ -136,9 +137,17 @@ export class LabelColumn {
     return this.wantsText && !this.#areNumbers
   }
 
-  /** Ends a part of the rows without a decision. The target has values, given classes, or positions in `texts`. */
+  /** Ends a part of the rows without a decision. The target has values, given classes, or positions among the sorted `texts`. */
   finishPart(): { readonly target: Tensor<TargetDType>; readonly texts: readonly string[] } {
-    return { target: (this.#rowCodes ?? this.#values).finish([]), texts: this.#texts }
+    const texts = this.#texts
+    if (!this.#rowCodes || this.#fixed) return { target: (this.#rowCodes ?? this.#values).finish([]), texts }
+    return { target: this.#renumbered(Int32Array.from(sorted(texts).numbers)), texts }
+  }
+
+  #renumbered(position: Int32Array): Tensor<'int32'> {
+    return this.#rowCodes!.finish([], (codes) => {
+      for (let row = 0; row < codes.length; row++) if (codes[row] !== unlabelled) codes[row] = position[codes[row]]
+    })
   }
 
   #becomeValues(): void {
@@ -165,10 +174,7 @@ export class LabelColumn {
     if (areNumbers) classes.sort((a, b) => this.#read(a) - this.#read(b))
     const rank = new Map(classes.map((name, position) => [name, position]))
     const position = Int32Array.from(names, (name) => rank.get(name)!)
-    const target = this.#rowCodes!.finish([], (codes) => {
-      for (let row = 0; row < codes.length; row++) if (codes[row] !== unlabelled) codes[row] = position[codes[row]]
-    })
-    return { target, classes }
+    return { target: this.#renumbered(position), classes }
   }
 }
 

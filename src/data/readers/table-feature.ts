@@ -8,6 +8,7 @@ import { Categories, sorted } from './categories.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
 import { declaredTypes, named, nameOfColumn, type TableColumns } from './table-columns.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
+import { replaceCodes } from '../splits/recode.ts'
 
 /** A column that becomes a feature. */
 export interface Feature {
@@ -156,8 +157,4 @@ export function codeReplacer(facts: readonly Pick<FeatureFacts, 'numbers' | 'cod
     }
     first += values.length / width
   }
-}
-
-function replaceCodes(values: NumericArray, start: number, end: number, step: number, numbers: Float64Array): void {
-  for (let at = start; at < end; at += step) if (values[at] >= 0) values[at] = numbers[values[at] | 0]
 }

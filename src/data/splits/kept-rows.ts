@@ -1,7 +1,7 @@
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { sparseBlockRows } from '../disk/blocks.ts'
-import { denseRows, emptyArray, type LazyRows, rowLength } from '../disk/lazy-tensor.ts'
+import { denseRows, type LazyRows, rowLength } from '../disk/lazy-tensor.ts'
 import type { Recipe } from '../disk/recipe.ts'
 import type { ScratchRef } from '../disk/scratch-file.ts'
 import type { RowRange } from '../rows/row-numbers.ts'
@@ -81,14 +81,11 @@ type PieceReader = (piece: Piece, room?: NumericArray) => Tensor
 
 function denseKept(recipe: Recipe & KeptRecipe, readPiece: PieceReader): LazyRows {
   const width = rowLength(recipe)
-  let spare: NumericArray | undefined
   const fill = (start: number, end: number, all: NumericArray): void => {
     for (const piece of piecesIn(recipe, { start, end })) {
       const [rows, at, recoding] = [piece.end - piece.start, piece.first + piece.start - start, recipe.recodings?.[piece.index]]
       const into = all.subarray(at * width, (at + rows) * width)
-      if (recoding && (spare?.length ?? 0) < into.length) spare = emptyArray(recipe.dtype, into.length)
-      const { values } = readPiece(piece, recoding ? spare?.subarray(0, into.length) : into)
-      if (values !== into) recode(values, rows, recoding, into)
+      recode(readPiece(piece, into).values, rows, recoding, into)
     }
   }
   const copyFew = (numbers: Int32Array, into: NumericArray): void => {

@@ -10,18 +10,24 @@ const blockLength = { least: 256, most: 2 ** 20 } as const
 /** Memory for the kernel: a block, and the values of one column. */
 let room: F32 | undefined
 
-/** Converts dense rows of a split to those of the whole table. `into` may have another dtype. */
+/** Converts dense rows of a split to those of the whole table. `into` may be `own`, or have another dtype. */
 export function recode(own: NumericArray, rows: number, recoding: Recoding | undefined, into: NumericArray): void {
-  const width = own.length / rows
+  const width = (own.length / rows) | 0
   const suitsKernel =
     own instanceof Float32Array && into instanceof Float32Array && own.length >= blockLength.least && own.length <= blockLength.most
   if (suitsKernel && recoding?.every((values) => !values || values.length <= own.length)) {
     into.set(recodedByKernel(own, width, recoding))
     return
   }
-  into.set(own)
-  for (const [column, values] of recoding?.entries() ?? []) {
-    if (values) for (let at = column; at < own.length; at += width) if (own[at] >= 0) into[at] = values[own[at] | 0]
+  if (into !== own) into.set(own)
+  for (const [column, values] of recoding?.entries() ?? []) if (values) replaceCodes(into, column, own.length, width, values)
+}
+
+/** Replaces the codes of one column of dense rows by their numbers. */
+export function replaceCodes(values: NumericArray, start: number, end: number, step: number, numbers: ArrayLike<number>): void {
+  for (let at = start; at < end; at += step) {
+    const code = values[at]
+    if (code >= 0) values[at] = numbers[code | 0]
   }
 }
 

@@ -111,7 +111,7 @@ export class MergedTable {
       this.#labelPlaces.set(text, this.#labelPlaces.size)
     }
     if (hasValues && label.wantsText) throw new Mismatch('the target has words and numbers', 'classification')
-    return Int32Array.from(hasValues ? [] : labels, (text) => this.#labelPlaces.get(text)!)
+    return Int32Array.from(hasValues ? [] : labels.toSorted(), (text) => this.#labelPlaces.get(text)!)
   }
 
   #addNotes({ pieces, line = 1 }: FileSplit, { item, notes, strays, compared }: SplitSummary): void {

@@ -34,7 +34,8 @@ const features: Columns = {
   marked: (row) => (row > 1500 && row % 400 === 0 ? '-' : draw(row, 90) + 0.5),
   zip: (row) => (row === 2700 ? 'SW1A' : 10_000 + draw(row, 30)),
   late: (row) => (row < 2200 ? null : `new ${row % 3}`),
-  flag: (row) => (row < 2000 ? ['true', 'false'] : ['TRUE', 'FALSE'])[row % 2],
+  // Both spellings occur early, because the name of a boolean otherwise depends on the size of the reader's first block.
+  flag: (row) => (row % 100 < 50 || row > 2000 ? ['true', 'false'] : ['TRUE', 'FALSE'])[row % 2],
   day: (row) => `${iso(row).slice(8, 10)}/03/2024`,
   clock: (row) => `${iso(row).slice(8, 10)}/03/2024 ${iso(row).slice(11, 16)}`,
   stamp: (row) => iso(row).replace('Z', row < 2400 ? '+01:00' : '+02:00'),
