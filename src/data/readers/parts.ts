@@ -26,14 +26,14 @@ export class Parts {
     return !this.split && !this.workers?.areRemote
   }
 
-  /** The number of rows that `skipRows` left out. */
-  get skipped(): number {
-    return [...this.#counts.values()].reduce((sum, { skipped }) => sum + skipped, 0)
+  /** The parts that were read, even if all their rows were skipped. */
+  get allCounts(): readonly PartRows[] {
+    return [...this.#counts.values()]
   }
 
   /** The parts that had rows. */
   get counts(): readonly PartRows[] {
-    return [...this.#counts.values()].filter(({ rows }) => rows > 0)
+    return this.allCounts.filter(({ rows }) => rows > 0)
   }
 
   /** Adds rows that were taken from a file, and rows that were skipped. */

@@ -19,7 +19,7 @@ import type { SplitReader } from './splits/table-plan.ts'
 import { valueReader } from '../disk/blocks.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
-const sortedRows = 1000
+export const sortedRows = 1000
 /** Fewer records are added one by one. */
 const leastRun = 16
 

@@ -9,10 +9,10 @@ const fewestIds = 2 ** 13
 /** Joins the texts of one column. Looking up ids would take most of the driver's time, so they are only appended while none seem to repeat. */
 export class MergedCategories {
   readonly #codes: Categories
-  readonly #limit: CategoryLimit
+  readonly #limit: Pick<CategoryLimit, 'add'>
   #sample: Set<string> | undefined = new Set()
 
-  constructor(codes: Categories, limit: CategoryLimit) {
+  constructor(codes: Categories, limit: Pick<CategoryLimit, 'add'>) {
     this.#codes = codes
     this.#limit = limit
   }

@@ -129,6 +129,16 @@ it('equals the single reader for random tables and options', async () => {
   await fc.assert(isEqual, { numRuns: 12 })
 })
 
+it('skips whole splits, and stops inside one', async () => {
+  const { alone, inSplits } = await bothWays(write('csv', { ...features, y: targets['rising'] }, [300]), {
+    ...usual,
+    skipRows: 1300,
+    rows: 1000,
+  })
+  expect(inSplits).toEqual(alone)
+  expect(inSplits).toMatchObject({ rows: 1000 })
+})
+
 it('takes a column from the names of folders', async () => {
   const { alone, inSplits, isKept } = await bothWays(write('parquet', { y: targets['rising'] }, [1100, 2000]), { categorical: ['year'] })
   expect(inSplits).toEqual(alone)

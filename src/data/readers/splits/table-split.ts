@@ -48,7 +48,6 @@ export interface FeatureSummary {
 export interface SplitSummary extends Pick<TableFindings, 'missingCount' | 'unlabelledCount'> {
   readonly item: TableItem
   readonly rows: number
-  readonly skipped: number
   readonly counts: readonly PartRows[]
   /** By the position of the feature. Numbers and given categories are left out. */
   readonly features: ReadonlyMap<number, FeatureSummary>
@@ -124,11 +123,11 @@ class SummarisingReader implements SplitReader {
   finish(table: Table, notes: LineNotes): Dataset {
     const { findings, rows, label } = table
     const { features, strays, merged, missingCount, unlabelledCount } = findings
-    const { counts, skipped, doubts } = this.#parts
+    const { allCounts: counts, doubts } = this.#parts
     const coded = features.map((feature, at) => codesOf(feature, table, this.#input.orders?.[at]))
     const { target, texts: labels } = label.finishPart()
     this.#summary = {
-      ...{ item: this.#item, rows, skipped, counts, missingCount, unlabelledCount, labels, notes, doubts },
+      ...{ item: this.#item, rows, counts, missingCount, unlabelledCount, labels, notes, doubts },
       features: new Map(coded.flatMap(({ summary }, at) => (summary ? [[at, summary]] : []))),
       rounded: features.flatMap(({ isRounded }, at) => (isRounded ? at : [])),
       hasValues: !label.wantsText,
